@@ -305,6 +305,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     const gone = { mount: 'database', name: 'cache' };
     expect((await http.vault.call('database.deleteStaticRole', gone))['warnings']).toEqual([
       expect.stringMatching(/wait for it: ldap\/static-role\/mail; .* change only on request/),
+      expect.stringContaining('The previous password'),
     ]);
     const shown = await stateOf('mail');
     expect(shown).toMatchObject({

@@ -455,3 +455,10 @@ it('a request is accepted for exactly 15 minutes after it was signed', async () 
   await login('timely', signed('WEB', { agoMs: 15 * 60_000 + 1000 }));
   expect(checkThatFailed()).toContain('more than 15 minutes');
 });
+
+it('IAM is not asked about a caller whom no pattern of the role can match', async () => {
+  await role('exact', arnOf('role/web'));
+  cloud.requests.length = 0;
+  expect((await login('exact', signed('WORKER'))).status).toBe(400);
+  expect(cloud.requests.map(({ action }) => action)).toEqual(['GetCallerIdentity']);
+});

@@ -100,7 +100,7 @@ it('a bundle has 1 to 32 certificates', async () => {
   const { certificate } = await issue({ name: 'CN=Company CA', isCa: true }, NOW_MS);
   const bundleOf = (length: number) => read(...Array.from({ length }, () => certificate));
   expect(await bundleOf(32)).toHaveLength(32);
-  for (const length of [0, 33]) await expect(bundleOf(length)).rejects.toThrow();
+  for (const length of [0, 33]) await expect(bundleOf(length)).rejects.toThrow('1 to 32');
 });
 
 it('a chain has at most eight certificates below the trusted one', async () => {

@@ -314,7 +314,13 @@ describe('a machine', () => {
     const token = instance('replaced', { role: 'named' });
     expect(await statusOf('named', token)).toBe(200);
     const path = `shop-prod/zones/${ZONE}/instances/replaced`;
-    cloud.instances.set(path, { ...cloud.instances.get(path), id: '1' });
+    cloud.instances.set(path, {
+      id: '1',
+      name: 'replaced',
+      zone: ZONE,
+      selfLink: '',
+      labels: { team: 'shop' },
+    });
     expect(await statusOf('named', token)).toBe(400);
   });
 

@@ -14,8 +14,13 @@ it('a network is within itself, but not within one of its halves', () => {
 });
 
 it('"." and ".." are never names', () => {
-  const { isName } = namesLike(/^[a-z.]+$/, 'letters and dots');
-  expect(['.', '..', 'a.b', 'A'].map((name) => isName(name))).toEqual([false, false, true, false]);
+  const form = namesLike(/^[a-z.]+$/, 'letters and dots');
+  expect(['.', '..', 'a.b', 'A'].map((name) => form.isName(name))).toEqual([
+    false,
+    false,
+    true,
+    false,
+  ]);
 });
 
 it('a responder has an HTTP address without credentials', () => {
@@ -75,6 +80,6 @@ describe('a caller from AWS', () => {
 
   it('may leave its headers empty, but not send something else', () => {
     expect([null, ''].map(sentHeaders)).toEqual(['', '']);
-    expect(() => sentHeaders(7)).toThrow();
+    expect(() => sentHeaders(7)).toThrow('is a JSON object');
   });
 });

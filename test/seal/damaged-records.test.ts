@@ -179,6 +179,6 @@ describe('a set of shares', () => {
       [3, 2.5],
       [2.5, 2],
     ])
-      expect(check(counts)).toThrow();
+      expect(check(counts)).toThrow(expect.objectContaining({ code: 'seal.slot-unfit' }));
   });
 });

@@ -204,7 +204,10 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
   });
 
   it('ends the previous one when its role is deleted, with a warning that this may fail', async () => {
-    await v.call('database.putStaticRole', role('cache', { canaryConsumers: { items: [] } }));
+    await v.call(
+      'database.putStaticRole',
+      role('cache', { canaryConsumers: { items: [] }, canaryMs: 0 }),
+    );
     const former = await read('cache', 'shop');
     await rotate('cache');
     expect(await works.cache(former)).toBe(true);

@@ -1,14 +1,20 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Attribute, Change } from 'ldapts';
 import { hasDirectory, startDirectory } from '../directory.ts';
 import { type Claims, startIdentityProvider } from '../identity-provider.ts';
 import { startKubernetesApi } from '../kubernetes-api.ts';
 import { startKubernetesCluster } from '../kubernetes-cluster.ts';
 import { hasMariadb, startMariadb } from '../servers/mariadb.ts';
+import { hasMonitoring, startMonitoring } from '../servers/monitoring.ts';
 import { hasPostgres, startPostgres } from '../servers/postgres.ts';
 import { hasRabbitmq, startRabbitmq } from '../servers/rabbitmq.ts';
 import { hasRedis, startRedis } from '../servers/redis.ts';
 import { hasDomainController, startDomainController } from '../servers/samba.ts';
+import { temporaryFolder } from '../temporary-folder.ts';
 import type { TestIdentity } from '../tls.ts';
+import { startTlsVault } from '../tls-vault.ts';
+import { json } from '../vault.ts';
 
 /** The password of every account, which pages give in `typed`. */
 const PASSWORD = 'example';
@@ -40,6 +46,8 @@ export const pageServers: Readonly<Record<string, Start | false>> = {
   Kubernetes: cluster,
   'a pod': pod,
   GitHub: github,
+  Alertmanager: hasMonitoring && alertmanager,
+  'another vault': anotherVault,
   'an identity provider': identityProvider,
   'a name for the vault': async (_, vault) => ({
     actual: { 'vault.example.com:8200': vault, 'vault.example:8200': vault },
@@ -148,6 +156,24 @@ async function rabbitmq(identity: TestIdentity): Promise<PageServer> {
     actual: { 'mq.example.com:15671': `127.0.0.1:${server.securePort}` },
     files: {},
   };
+}
+
+async function alertmanager(): Promise<PageServer> {
+  const folder = temporaryFolder();
+  const file = join(folder, 'alertmanager.yml');
+  writeFileSync(file, 'route: { receiver: nobody }\nreceivers: [{ name: nobody }]\n');
+  const flags = [`--config.file=${file}`, `--storage.path=${folder}`, '--cluster.listen-address='];
+  const server = await startMonitoring('prometheus-alertmanager', flags);
+  return { server, actual: { 'http://127.0.0.1:9093': server.url }, files: {} };
+}
+
+/** A second Strongroom, which has the same API as Vault. */
+async function anotherVault(): Promise<PageServer> {
+  const server = await startTlsVault([]);
+  const { vault, address, identity } = server;
+  await vault.call('kv.put', { mount: 'secret', path: 'shop/db', data: json({ user: 'app' }) });
+  const files = { 'old-ca.pem': identity.ca, 'old-token': vault.rootToken };
+  return { server, actual: { 'old.example:8200': address }, files };
 }
 
 function github(): Promise<PageServer> {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { parsePasswordPolicy } from '../../../src/vault/policies/password-policy.ts';
 import { startHttpVault } from '../../api/http/http-vault.ts';
 
-const rule = (charset = 'ab', min: unknown = 0) =>
+const rule = (charset = 'ab', min = 0) =>
   `rule "charset" { charset = ${JSON.stringify(charset)}\nmin-chars = ${min} }\n`;
 const policy = (length: number, rules = rule()) => `length = ${length}\n${rules}`;
 const characters = (length: number) =>
@@ -19,7 +19,7 @@ it.each([
   ['largest charset', policy(8, rule(characters(1000))), policy(8, rule(characters(1001)))],
 ])('a password policy has a limit on its %s', (_, within, beyond) => {
   expect(() => parsePasswordPolicy(within)).not.toThrow();
-  expect(() => parsePasswordPolicy(beyond)).toThrow();
+  expect(() => parsePasswordPolicy(beyond)).toThrow('Cannot take the password policy');
 });
 
 it.each([

@@ -125,7 +125,7 @@ it('"default" is left out on request, unless the request names it', async () => 
 });
 
 it('the metadata of a token have at most 16 KiB', async () => {
-  const full = Object.fromEntries([...'abcd'].map((key) => [key, 'x'.repeat(4095)]));
+  const full = Object.fromEntries(['a', 'b', 'c', 'd'].map((key) => [key, 'x'.repeat(4095)]));
   const codeWith = (meta: object) => v.codeOf('token.create', { policies: ['default'], meta });
   expect([await codeWith(full), await codeWith({ ...full, e: '' })]).toEqual([
     'ok',
@@ -140,7 +140,7 @@ it('a chosen id needs sudo, and cannot be chosen twice', async () => {
   const token = await maker('"update"');
   await expect(create(chosen, { token })).rejects.toThrow('sudo');
   await create(chosen, { token: await maker('"update", "sudo"') });
-  await expect(create({ ...chosen, policies: ['root'] })).rejects.toThrow();
+  await expect(create({ ...chosen, policies: ['root'] })).rejects.toThrow('its id is in use');
   expect(await v.call('token.lookupSelf', {}, { token: chosen.id })).toMatchObject({
     policies: ['default'],
   });
@@ -169,7 +169,7 @@ it('the type of a login token is that of its role, or else that of its mount', a
 });
 
 it('a page of living tokens is full, and says whether more follow', async () => {
-  const all = [...'abcdefg'];
+  const all = 'a b c d e f g'.split(' ');
   const pageOf = (shown: string) =>
     livingPage(
       async ({ after = '', limit }) => {
