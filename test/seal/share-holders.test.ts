@@ -211,3 +211,11 @@ it('a change of the record of logins fails if another node was faster', async ()
   const wait = record.unchangedFor(1000, record.read(), new SteppedClock(), AbortSignal.abort());
   expect(await wait).toBe(false);
 });
+
+it('a wait for the login of another node that is cancelled does not count as unanswered', async () => {
+  const record = new PinRecord(new MemorySealRecords(), 'hsm');
+  const stop = new AbortController();
+  const wait = record.unchangedFor(1000, record.read(), new SteppedClock(), stop.signal);
+  stop.abort();
+  expect(await wait).toBe(false);
+});

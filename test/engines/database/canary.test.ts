@@ -206,7 +206,7 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
   it('ends the previous one when its role is deleted, with a warning that this may fail', async () => {
     await v.call(
       'database.putStaticRole',
-      role('cache', { canaryConsumers: { items: [] }, canaryMs: 0 }),
+      role('cache', { canaryConsumers: { items: [] }, canaryMs: 0, canaryUrl: '' }),
     );
     const former = await read('cache', 'shop');
     await rotate('cache');
