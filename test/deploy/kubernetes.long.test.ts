@@ -132,6 +132,7 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
         .replace('vault.example:8200', vault)
         .replace('https://cluster.example:6443', cluster.host),
     );
+    await strongroom(`cp ${CA} /shared/ca.pem`);
     symlinkSync(resolve('deploy'), join(shared, 'deploy'));
     for (const { command } of stepsOf({ language: 'sh', text: install + trust }))
       if (/^(?:helm|kubectl) /.test(command)) await cluster.shell(command, shared);
