@@ -152,9 +152,10 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
       env: [{ name: 'DATABASE_URL', valueFrom: { secretKeyRef } }],
     };
     const spec = { serviceAccountName: 'web', containers: [container] };
+    await cluster.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata }, parse(synced));
+    // Unlike a kubelet, the machines of this cluster don't wait for a missing Secret.
+    await expect.poll(() => cluster.kubectl('get', 'secrets', '-n', 'shop')).toContain('shop-db');
     await cluster.apply(
-      { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-      parse(synced),
       { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, annotations }, spec },
       {
         apiVersion: 'apps/v1',
