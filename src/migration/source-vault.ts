@@ -55,6 +55,7 @@ export class SourceVault {
     const answer = await this.#send(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
     if (answer.status === 403) await this.requireToken();
+    requireVault(answer, path);
     return answer;
   }
 
@@ -128,6 +129,15 @@ export class SourceVault {
 }
 
 const NO_LIST = 'the server has no such list';
+
+/** A proxy may answer with its login page or a redirect, which must not count as an empty folder or a deleted secret. */
+function requireVault({ status, body }: VaultAnswer, path: string): void {
+  if (status === 204 || status >= 400 || (status < 300 && body !== undefined)) return;
+  throw new StrongroomError(
+    'client.unreachable',
+    `Cannot read ${path}: the answer (status ${status}) is not that of a vault. Check the address, and any proxy before it`,
+  );
+}
 
 /** Returns the JSON body of a response, or an empty object if it has none. */
 export function bodyOf<Body>({ body }: VaultAnswer): Partial<Body> {

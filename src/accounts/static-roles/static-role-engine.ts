@@ -73,6 +73,8 @@ export interface StaticRoleEngine<
   release(at: WritesMount, role: Role): void;
   /** Returns warnings for the caller after the first rotation of a new role. */
   warningsAfterCreation?(c: ProcedureContext, name: string, role: Role): Promise<readonly string[]>;
+  /** Returns warnings for the caller who deletes a role. */
+  deleteWarnings?(at: ReadsMount, name: string): readonly string[];
   /** Runs in the transaction that deletes a role, while its records still exist. */
   beforeDelete?(c: WriteContext, name: string, role: Role): void;
 }

@@ -25,7 +25,10 @@ export function staticRoleSupport<
       lastRotationAtMs: roles.find(c, name)?.account.rotatedAtMs ?? 0,
       ...(await shownOrder(order, c, { mount: c.mount, name })),
     }),
-    deleteWarnings: (c, name) => followerWarnings(order, c, { mount: c.mount, name }),
+    deleteWarnings: async (c, name) => [
+      ...(await followerWarnings(order, c, { mount: c.mount, name })),
+      ...(engine.deleteWarnings?.(c, name) ?? []),
+    ],
     dropped(c, name, role) {
       engine.beforeDelete?.(c, name, role);
       deleteDependents(engine, c, name, role);

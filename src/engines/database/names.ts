@@ -1,1 +1,6 @@
-export const connectionField = { type: 'string', max: 128, about: 'The connection' } as const;
+export const connectionField = {
+  type: 'string',
+  max: 128,
+  isName: true,
+  about: 'The connection',
+} as const;

@@ -16,6 +16,8 @@ import { owners, requireFree, type StaticRole, staticRoles } from './static-role
 
 const WARNINGS_TIMEOUT_MS = 10_000;
 const CHECK_TIMEOUT_MS = 15_000;
+const ONE_ATTEMPT =
+  'The previous password of the account still works. The vault tries once to end it: if the database is down now, change the password there';
 
 /** The static roles of databases. A role has one account, or two that take turns. */
 export function databaseStaticRoles(parts: StaticParts) {
@@ -89,6 +91,8 @@ export function databaseStaticRoles(parts: StaticParts) {
         return [];
       }
     },
+    deleteWarnings: (at, name) =>
+      staticRoles.accounts.read(at, name)?.former === undefined ? [] : [ONE_ATTEMPT],
     beforeDelete: (c, name, role) => endPreviousPassword(parts, c, name, role),
   });
 }

@@ -12,7 +12,7 @@ import {
 import { mountField } from '../common-fields.ts';
 import { kinds } from './config.ts';
 
-export const nameField = { type: 'string', max: 128, about: 'The name' } as const;
+export const nameField = { type: 'string', max: 128, isName: true, about: 'The name' } as const;
 const CLOUD = 'https://www.googleapis.com/auth/cloud-platform';
 /** The longest lifetime that Google allows for an access token, in organisations that allow more than an hour. */
 const TOKEN_MS_MAX = 43_200_000;

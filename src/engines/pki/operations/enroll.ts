@@ -31,7 +31,7 @@ import { issuing } from './issue.ts';
 const READS_MAX = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
-const role = { type: 'string', max: 128, about: 'The role' } as const;
+const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 export const enrollAnswer = {
   revision,
