@@ -7,7 +7,6 @@
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { LocalCluster } from '../chaos/index.ts';
-import type { StrongroomClient } from '../src/client/index.ts';
 import { fillStopped } from './load/fill-stopped.ts';
 import { fillIn } from './load/lease-records.ts';
 import { ownMegabytes, startOf, untilQuiet } from './load/live-cluster.ts';
@@ -24,14 +23,16 @@ const REQUESTS_A_ROUND = 2000;
 const LOAD = { inFlight: 64, puts: 10_000 } as const;
 const data = new TextEncoder().encode('{"password":"x"}');
 
-interface Voter extends AsyncDisposable {
+interface Voter {
   readonly cluster: LocalCluster;
   readonly secrets: number;
   readonly samples: Readonly<Record<'get' | 'put' | 'start' | 'megabytes', number[]>>;
 }
 
-await using many = await startVoter(Number(flags.secrets));
-await using few = await startVoter(FEW);
+await using large = await LocalCluster.start({ voters: 1 });
+const many = await filled(large, Number(flags.secrets));
+await using small = await LocalCluster.start({ voters: 1 });
+const few = await filled(small, FEW);
 for (let round = 0; round < Number(flags.rounds); round++)
   for (const voter of [few, many]) await measureRound(voter);
 for (const { secrets, samples } of [few, many]) {
@@ -44,9 +45,7 @@ for (const { secrets, samples } of [few, many]) {
   console.log(`${secrets} secrets: get ${get}, put ${put}, start ${start}, memory ${memory}`);
 }
 
-async function startVoter(secrets: number): Promise<Voter> {
-  await using owned = new AsyncDisposableStack();
-  const cluster = owned.use(await LocalCluster.start({ voters: 1 }));
+async function filled(cluster: LocalCluster, secrets: number): Promise<Voter> {
   const client = await cluster.client();
   await client.call('kv.put', { mount: 'secret', path: 'there', data });
   const { clusterId } = await client.call('cluster.status', {});
@@ -55,18 +54,12 @@ async function startVoter(secrets: number): Promise<Voter> {
   process.stderr.write(`Filled with ${secrets} secrets\n`);
   await cluster.node(1).start();
   await cluster.untilSettled();
-  owned.move();
-  return {
-    cluster,
-    secrets,
-    samples: { get: [], put: [], start: [], megabytes: [] },
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  };
+  return { cluster, secrets, samples: { get: [], put: [], start: [], megabytes: [] } };
 }
 
 async function measureRound({ cluster, secrets, samples }: Voter): Promise<void> {
   const node = cluster.node(1);
-  await using client: StrongroomClient = await cluster.client();
+  await using client = await cluster.client();
   const anySecret = () => ({ mount: 'secret', path: `app/${randomInt(secrets)}` });
   const get = () => client.call('kv.get', anySecret());
   const put = () => client.call('kv.put', { ...anySecret(), data });
