@@ -175,9 +175,9 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
     };
     const file = () => cluster.exec('shop/web', 'cat', '/vault/secrets/db').catch(String);
     const arrives = async (password: string) => {
-      const url = `postgres://app:${password}@db/shop\n`;
+      const url = `postgres://app:${password}@db/shop`;
       await expect.poll(file).toBe(url);
-      await expect.poll(variables).toContain(url);
+      await expect.poll(variables).toContain(`${url}\n`);
     };
     await arrives('first');
     // The file changes in the running pod. The variable changes because the deployment is restarted.
