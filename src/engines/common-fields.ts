@@ -25,7 +25,7 @@ export function nameRule(pattern: RegExp, description: string): NameForm {
     isName,
     check(name) {
       if (isName(name)) return name;
-      throw invalidRequest(`Cannot take the name: it has 1 to 128 letters, digits, ${description}`);
+      throw invalidRequest(`Invalid name: it has 1 to 128 letters, digits, ${description}`);
     },
   };
 }

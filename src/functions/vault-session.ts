@@ -6,7 +6,7 @@ import {
   type VaultAnswer,
   VaultHttp,
   type VaultHttpOptions,
-  type VaultQuestion,
+  type VaultHttpRequest,
 } from '../vault-http/index.ts';
 
 /** A login of any auth method, as Vault's HTTP API has it. */
@@ -106,7 +106,7 @@ export class VaultSession implements Disposable {
   }
 
   /** Sends a request of another program, with this session's token if it has none. @throws StrongroomError */
-  async pass(request: VaultQuestion): Promise<VaultAnswer> {
+  async pass(request: VaultHttpRequest): Promise<VaultAnswer> {
     if ((request.token ?? '') !== '') return await this.#send(request);
     if (this.#isDue) await this.#read([]);
     const used = this.#token;
@@ -211,7 +211,7 @@ export class VaultSession implements Disposable {
   }
 
   /** Tries each node once, and a single node again if it has just closed the connection. */
-  async #send(request: VaultQuestion, isRead = request.method === 'GET'): Promise<VaultAnswer> {
+  async #send(request: VaultHttpRequest, isRead = request.method === 'GET'): Promise<VaultAnswer> {
     const { stalenessMs } = this.#options;
     const headers = {
       ...(stalenessMs === undefined
@@ -285,7 +285,7 @@ function answerOf({ status, code, body }: Item): VaultAnswer {
 }
 
 /** @throws StrongroomError `request.invalid` */
-function targetOf(path: string): Pick<VaultQuestion, 'path' | 'query'> {
+function targetOf(path: string): Pick<VaultHttpRequest, 'path' | 'query'> {
   const [position = '', query = ''] = path.split('?', 2);
   try {
     const fields = Object.fromEntries(new URLSearchParams(query));

@@ -1,12 +1,12 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { StrongroomError } from '../lib/index.ts';
-import type { VaultQuestion } from '../vault-http/index.ts';
+import type { VaultHttpRequest } from '../vault-http/index.ts';
 import { LIST_AS } from './list-verb.ts';
 import { bodyOf } from './request-body.ts';
 
 /** A request of a local program, as it is sent to the vault. */
 export interface ProxiedRequest {
-  readonly method: VaultQuestion['method'];
+  readonly method: VaultHttpRequest['method'];
   /** The decoded path after `/v1/`. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;

@@ -77,7 +77,7 @@ export interface Foundation extends Platform {
   readonly integrity: IntegrityWatch;
   readonly space: SpaceWatch;
   readonly peers: OwnPeerPort;
-  readonly knocks: ReachabilityProbes;
+  readonly probes: ReachabilityProbes;
   /** Proves to others that this node is unsealed, once it is. */
   readonly keys: KeyProof;
   readonly stopped: Promise<{ readonly because: unknown }>;
@@ -141,13 +141,13 @@ export async function openFoundation(
     }),
   );
   const space = closers.own('space', watchSpace(platform, store));
-  const knocks = closers.own('knocks', new ReachabilityProbes({ clock, lookup: sharedLookup }));
+  const probes = closers.own('probes', new ReachabilityProbes({ clock, lookup: sharedLookup }));
   const keys = closers.own('proof of the keys', new KeyProof());
   const options = {
     ...platform,
     store,
     keys,
-    knocks,
+    probes,
     peerServices: peers.port,
     credentials: (node: number) =>
       peerChannelCredentials(peers.tls(), { clusterId: identity.clusterId, node }),
@@ -175,7 +175,7 @@ export async function openFoundation(
     integrity,
     space,
     peers,
-    knocks,
+    probes,
     keys,
     stopped: Promise.race([failed.promise, participation.stopped]),
     end: fail,

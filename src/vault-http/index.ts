@@ -3,5 +3,5 @@ export {
   type VaultAnswer,
   VaultHttp,
   type VaultHttpOptions,
-  type VaultQuestion,
+  type VaultHttpRequest,
 } from './vault-http.ts';

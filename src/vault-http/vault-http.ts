@@ -48,7 +48,7 @@ export interface VaultHttpOptions {
   readonly random?: Random | undefined;
 }
 
-export interface VaultQuestion {
+export interface VaultHttpRequest {
   readonly method: 'GET' | 'LIST' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'SCAN' | 'HEAD';
   /** The path below `/v1/`. */
   readonly path: string;
@@ -116,7 +116,7 @@ export class VaultHttp implements Disposable {
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
    * `request.deadline-exceeded`
    */
-  async ask(request: VaultQuestion): Promise<VaultAnswer> {
+  async ask(request: VaultHttpRequest): Promise<VaultAnswer> {
     const retriesMax = request.retriesMax ?? this.#options.retriesMax ?? 0;
     for (let failures = 1; ; failures++) {
       const isLast = failures > retriesMax;
@@ -138,7 +138,7 @@ export class VaultHttp implements Disposable {
     this.#secure.destroy();
   }
 
-  async #sendToAny(request: VaultQuestion): Promise<VaultAnswer> {
+  async #sendToAny(request: VaultHttpRequest): Promise<VaultAnswer> {
     let failure: unknown;
     for (const server of this.#servers) {
       try {
@@ -152,7 +152,7 @@ export class VaultHttp implements Disposable {
     throw failure;
   }
 
-  #sendTo(server: URL, request: VaultQuestion): Promise<VaultAnswer> {
+  #sendTo(server: URL, request: VaultHttpRequest): Promise<VaultAnswer> {
     const { method, answerBytesMax = ANSWER_BYTES_MAX } = request;
     const isSocket = server.protocol === 'unix:';
     const isSecure = server.protocol === 'https:';
@@ -213,7 +213,7 @@ export class VaultHttp implements Disposable {
     });
   }
 
-  #headersOf(request: VaultQuestion, body: Uint8Array | undefined): OutgoingHttpHeaders {
+  #headersOf(request: VaultHttpRequest, body: Uint8Array | undefined): OutgoingHttpHeaders {
     const token = request.token ?? this.#options.token ?? '';
     const namespace = request.namespace ?? this.#options.namespace ?? '';
     const consumer = request.consumer ?? this.#options.consumer ?? '';
@@ -237,7 +237,7 @@ function parseAddress(address: string): URL {
   );
 }
 
-function urlOf(server: URL, { path, query = {} }: VaultQuestion): URL {
+function urlOf(server: URL, { path, query = {} }: VaultHttpRequest): URL {
   const url = new URL(server);
   url.pathname += `${url.pathname.endsWith('/') ? '' : '/'}v1/${path.split('/').map(encodeURIComponent).join('/')}`;
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
@@ -264,7 +264,7 @@ function isPassing(status: number): boolean {
 }
 
 /** Whether a failed request may be repeated. A read always may, and a write only if it certainly did nothing. */
-function mayRetry({ method }: VaultQuestion, error: unknown): boolean {
+function mayRetry({ method }: VaultHttpRequest, error: unknown): boolean {
   if (hasCode(error, 'client.unreachable')) return true;
   const isRead = method === 'GET' || method === 'LIST' || method === 'SCAN' || method === 'HEAD';
   return isRead && hasCode(error, 'request.deadline-exceeded');

@@ -44,15 +44,15 @@ function startNetwork() {
 test('tells once when an address that was silent answers, and which attempts are lost', async () => {
   const door = await startDoor();
   const network = startNetwork();
-  using knocks = new ReachabilityProbes({ lookup: network.lookup });
+  using probes = new ReachabilityProbes({ lookup: network.lookup });
   const back = deferred<number>();
   const shown: number[] = [];
   const onBack = (knockedAtMs: number) => {
     shown.push(knockedAtMs);
     back.resolve(knockedAtMs);
   };
-  knocks.silent(`peer.test:${door.port}`, onBack);
-  knocks.silent(`peer.test:${door.port}`, onBack);
+  probes.silent(`peer.test:${door.port}`, onBack);
+  probes.silent(`peer.test:${door.port}`, onBack);
   await expect.poll(() => network.asked.length).toBeGreaterThan(1);
   expect(shown).toEqual([]);
   network.heal();
@@ -67,15 +67,15 @@ test('tells once when an address that was silent answers, and which attempts are
 
 test('says nothing of an address that answers the first knock: it was never silent', async () => {
   const door = await startDoor();
-  using knocks = new ReachabilityProbes();
+  using probes = new ReachabilityProbes();
   const shown: string[] = [];
   const left = door.left();
-  knocks.silent(`127.0.0.1:${door.port}`, () => shown.push('back'));
+  probes.silent(`127.0.0.1:${door.port}`, () => shown.push('back'));
   await left;
   await door.stop();
   // The peer is silent again, and the earlier callers aren't notified.
   const back = deferred<void>();
-  knocks.silent(`127.0.0.1:${door.port}`, () => back.resolve());
+  probes.silent(`127.0.0.1:${door.port}`, () => back.resolve());
   const later = await startDoor(door.port);
   await back.promise;
   expect(shown).toEqual([]);
@@ -85,9 +85,9 @@ test('says nothing of an address that answers the first knock: it was never sile
 test('takes a refusal for silence, and tells when the port is open again', async () => {
   const door = await startDoor();
   await door.stop();
-  using knocks = new ReachabilityProbes();
+  using probes = new ReachabilityProbes();
   const back = deferred<void>();
-  knocks.silent(`127.0.0.1:${door.port}`, () => back.resolve());
+  probes.silent(`127.0.0.1:${door.port}`, () => back.resolve());
   const again = await startDoor(door.port);
   await expect(back.promise).resolves.toBeUndefined();
   await again.stop();
@@ -108,13 +108,13 @@ test('stops knocking some time after the last report', async () => {
       return { cancel: () => (due = undefined) };
     },
   };
-  using knocks = new ReachabilityProbes({ clock, lookup: network.lookup });
-  knocks.silent('peer.test:1', () => undefined);
+  using probes = new ReachabilityProbes({ clock, lookup: network.lookup });
+  probes.silent('peer.test:1', () => undefined);
   for (let turns = 0; due !== undefined && turns < 1_000; turns++) due();
   expect(due).toBeUndefined();
   const first = network.asked.length;
   expect(first).toBeLessThan(100);
   // It starts again when the peer is reported as silent again.
-  knocks.silent('peer.test:1', () => undefined);
+  probes.silent('peer.test:1', () => undefined);
   expect(network.asked).toHaveLength(first + 1);
 });

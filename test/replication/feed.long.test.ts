@@ -342,10 +342,10 @@ describe('a read replica', () => {
     commitTo(leader, ['a', '1']);
     const clock = new ClockByHand();
     const reports: OnBack[] = [];
-    const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
+    const probes = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
     await using replica = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, {
       clock,
-      probes: knocks,
+      probes,
       idleMs: 1_000,
     });
     await expect.poll(() => front.sockets.length, poll).toBe(1);
@@ -366,8 +366,8 @@ describe('a read replica', () => {
     await using front = await startSilentFront(leader.server.port, 2);
     const clock = new ClockByHand();
     const reports: OnBack[] = [];
-    const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
-    const special = { clock, probes: knocks, idleMs: 1_000 };
+    const probes = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
+    const special = { clock, probes, idleMs: 1_000 };
     await using _ = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, special);
     await expect.poll(() => front.sockets.length, poll).toBe(1);
     clock.advance(500);

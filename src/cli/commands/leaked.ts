@@ -88,7 +88,8 @@ async function leaked(cli: Cli, what?: string, ...data: string[]): Promise<numbe
   }
   if (cli.format === 'table') cli.io.err(`${done}.\n`);
   const seen = await followed(remedy.cli ?? cli, remedy.read, beganMs).catch((error: unknown) => {
-    // A missing right is ignored here, because the secret has been changed and nobody should repeat that.
+    // The secret has already been changed. Without the right to follow its consumers, only the check is reported as
+    // failed, so that nobody changes the secret again.
     if (hasCode(error, 'auth.permission-denied')) return undefined;
     throw error;
   });

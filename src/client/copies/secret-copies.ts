@@ -176,7 +176,7 @@ export class SecretCopies implements AsyncDisposable {
     if (this.#closing.signal.aborted || this.#client.isClosed)
       throw new StrongroomError(
         'client.unreachable',
-        'Cannot give the secret: these copies were closed',
+        'Cannot return the secret: these copies were closed',
       );
   }
 

@@ -12,7 +12,7 @@ import {
   isRefusal,
   requireAnswer,
   type VaultHttp,
-  type VaultQuestion,
+  type VaultHttpRequest,
 } from '../../vault-http/index.ts';
 import type { LoginMethod, Proof } from './login-method.ts';
 import { isSameToken } from './same-token.ts';
@@ -261,7 +261,7 @@ async function sendLogin(
   );
 }
 
-type RequestLimits = Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'>;
+type RequestLimits = Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'>;
 
 async function renewed(
   http: VaultHttp,

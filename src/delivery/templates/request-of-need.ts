@@ -1,4 +1,4 @@
-import type { VaultQuestion } from '../../vault-http/index.ts';
+import type { VaultHttpRequest } from '../../vault-http/index.ts';
 import type { Need } from './need.ts';
 
 export interface MountOfPath {
@@ -8,7 +8,7 @@ export interface MountOfPath {
 }
 
 /** Asks for the mount of a path, because people leave out the `data/` of KV 2. */
-export function mountRequest({ path }: Need): VaultQuestion {
+export function mountRequest({ path }: Need): VaultHttpRequest {
   return { method: 'GET', path: `sys/internal/ui/mounts/${partsOf(path).path}` };
 }
 
@@ -25,7 +25,7 @@ export function mountIn(body: unknown): MountOfPath {
 export function requestOf(
   need: Exclude<Need, { kind: 'file' }>,
   mount: MountOfPath,
-): VaultQuestion {
+): VaultHttpRequest {
   if (need.kind === 'list')
     return { method: 'LIST', path: withPart(need.path, mount, 'metadata', ['metadata']) };
   if (need.kind === 'certificate')

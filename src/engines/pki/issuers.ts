@@ -118,7 +118,7 @@ export async function putIssuer(
   );
   if (known !== undefined) return { id: known.id, isNew: false };
   if (authorityIn(certificate.extensions) === undefined)
-    throw refused('Cannot take the certificate as an issuer: it is not one of an authority');
+    throw refused('Cannot use the certificate as an issuer: it is not a CA certificate');
   requireFreeName(at, 'issuer', name, id);
   const key = await keyFor(at, certificate.publicKey);
   const record: IssuerRecord = {

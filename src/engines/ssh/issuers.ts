@@ -164,10 +164,10 @@ export function deleteAllIssuers(c: WritesMount): void {
 function requireFreeName(c: ReadsMount, name: string): void {
   if (name === '') return;
   if (name.toLowerCase() === 'default')
-    throw invalidRequest('Cannot take the name: "default" means the default issuer');
+    throw invalidRequest('Invalid name: "default" means the default issuer');
   if (!/^\w[\w.-]{0,127}$/.test(name) || /^[0-9a-f]{8}-[0-9a-f-]{27}$/.test(name))
     throw invalidRequest(
-      'Cannot take the name: it has letters, digits, "_", "." and "-", and is not like an id',
+      'Invalid name: it has letters, digits, "_", "." and "-", and is not like an id',
     );
   if (issuerIdOf(c, name) !== undefined) throw invalidRequest('Another issuer has this name');
 }

@@ -61,5 +61,5 @@ function certificateRole(role: Role): Role {
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the role: ${why}`);
+  return invalidRequest(`Invalid role: ${why}`);
 }

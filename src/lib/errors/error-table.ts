@@ -135,7 +135,6 @@ export const errorTable = {
   'account.server-unreachable': { grpc: 'UNAVAILABLE', http: 500, retry: 'same-node' },
   'account.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
 
-  // Namespaces and the mounts inside them.
   'namespace.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'namespace.exists': { grpc: 'ALREADY_EXISTS', http: 400, retry: 'never' },
   'namespace.not-empty': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

@@ -81,7 +81,7 @@ async function startFollower(
     credentials: options.credentials,
     clock,
     random,
-    probes: options.knocks,
+    probes: options.probes,
     log: log.child({ part: 'rebuild' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,

@@ -37,7 +37,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     credentials: options.credentials,
     clock,
     random,
-    probes: options.knocks,
+    probes: options.probes,
     log: log.child({ part: 'replica' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,

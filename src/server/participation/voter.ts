@@ -39,7 +39,7 @@ export interface ParticipationOptions {
   readonly addressOf: (node: number) => string | undefined;
   readonly members: Members;
   readonly keys: Pick<KeyProof, 'of' | 'onChange'>;
-  readonly knocks: ReachabilityProbes;
+  readonly probes: ReachabilityProbes;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -64,7 +64,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     takesPart: (node, role) => takesPart(options.members.get(node), role),
     clock,
     random,
-    probes: options.knocks,
+    probes: options.probes,
     log: log.child({ part: 'transport' }),
     metrics,
   });

@@ -45,7 +45,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
     keys: foundation.keys,
     addressOf: (node) => foundation.members.peerAddressOf(node),
     clock,
-    knocks: foundation.knocks,
+    probes: foundation.probes,
     log: log.child({ part: 'forwarding' }),
   });
   const { tracing } = foundation;

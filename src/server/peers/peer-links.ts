@@ -22,7 +22,7 @@ export interface PeerLinksOptions {
   /** The "host:port" of a node's peer port; undefined if the node is not known. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Reports when a node that did not answer does so again. */
-  readonly knocks?: Pick<ReachabilityProbes, 'silent'>;
+  readonly probes?: Pick<ReachabilityProbes, 'silent'>;
   /** How long an attempt to connect may take. */
   readonly connectTimeoutMs?: number;
 }
@@ -105,7 +105,7 @@ export class PeerLinks implements AsyncDisposable {
 
   #linkTo(node: NodeId): PeerLink {
     const peer = this.#peer(node);
-    const { clock, knocks } = this.#options;
+    const { clock, probes } = this.#options;
     const credentials = this.#options.credentials(node);
     if (peer.backgroundLink?.accepted === true && peer.link?.accepted !== true) {
       peer.link?.close();
@@ -135,7 +135,7 @@ export class PeerLinks implements AsyncDisposable {
     peer.linkedAtMs = clock.monotonicMs();
     clock.after(this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
       if (link.accepted || peer.link !== link) return;
-      knocks?.silent(address, peer.onBack);
+      probes?.silent(address, peer.onBack);
       link.close();
       this.#connectInBackground(peer, node, address);
     });

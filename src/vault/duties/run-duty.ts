@@ -62,7 +62,7 @@ export async function runDuty(
     // A record that replaced it has its own deadline.
     return isStill(stored(storage, area, path), value) ? 'again' : 'done';
   } catch (error) {
-    // If the namespace was deleted in the meantime, its records are removed with it.
+    // No retry if this node stops or has lost its leadership, or if the namespace was deleted with its records.
     if (stopping.aborted || hasCode(error, ...HANDOVER_CODES, 'barrier.no-namespace-key'))
       return 'done';
     log.warn({ error: String(error), kind: name }, 'Could not end a record yet');

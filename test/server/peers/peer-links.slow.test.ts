@@ -325,8 +325,8 @@ describe('the ways to other nodes', () => {
         return { cancel: () => undefined };
       },
     };
-    const knocks = { silent: (_: string, onBack: OnBack) => void reports.push(onBack) };
-    const links = linksTo(`127.0.0.1:${front.port}`, { clock, knocks });
+    const probes = { silent: (_: string, onBack: OnBack) => void reports.push(onBack) };
+    const links = linksTo(`127.0.0.1:${front.port}`, { clock, probes });
     const lost = failureOf(ask(links, 'lost'));
     await expect.poll(() => front.sockets.length).toBe(1);
     late.shift()?.();

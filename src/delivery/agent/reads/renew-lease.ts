@@ -1,5 +1,5 @@
 import type { Life } from '../../../lib/index.ts';
-import { requireAnswer, type VaultHttp, type VaultQuestion } from '../../../vault-http/index.ts';
+import { requireAnswer, type VaultHttp, type VaultHttpRequest } from '../../../vault-http/index.ts';
 import type { Lease } from './found.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { Lease } from './found.ts';
 export async function isLeaseAlive(
   http: VaultHttp,
   { id, token }: Lease,
-  limits: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'>,
+  limits: Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'>,
 ): Promise<boolean> {
   const body = { lease_id: id };
   const lookup = { ...limits, method: 'PUT', path: 'sys/leases/lookup', body, token } as const;
@@ -25,7 +25,7 @@ export async function isLeaseAlive(
 export async function renewLease(
   http: VaultHttp,
   { id, ttlMs, token }: Lease,
-  limits: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'> = {},
+  limits: Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'> = {},
 ): Promise<Life> {
   const answer = await http.ask({
     ...limits,

@@ -4,7 +4,7 @@ import {
   requireAnswer,
   type VaultAnswer,
   type VaultHttp,
-  type VaultQuestion,
+  type VaultHttpRequest,
 } from '../../../vault-http/index.ts';
 import { type Need, requestOf } from '../../templates/index.ts';
 import { certificateIn } from './certificate.ts';
@@ -67,7 +67,7 @@ export class SecretReader {
   }
 }
 
-function verbOf({ method }: VaultQuestion): string {
+function verbOf({ method }: VaultHttpRequest): string {
   return method === 'GET' ? 'read' : method === 'LIST' ? 'list' : 'write to';
 }
 
@@ -120,7 +120,7 @@ function goodForMs({ data, lease_duration: seconds = 0 }: VaultSecret): number |
 
 /** Returns where a secret's changes are reported. A fixed version is not watched, because it never changes. */
 function followedBy(
-  { method, path, query }: VaultQuestion,
+  { method, path, query }: VaultHttpRequest,
   mount: Mount,
   answer: VaultAnswer,
 ): Answer['followed'] {

@@ -22,8 +22,8 @@ const SHORT_BYTES = 16 * 1024;
 const FEW = 32;
 
 /**
- * Rebuilds a short revocation list at once, so that a revocation is visible right after the request. A long list is
- * left to the background job, and so is one whose issuer does not answer.
+ * Rebuilds a short revocation list at once, so that a revocation is visible right after the request. The background job
+ * does it instead if `autoRebuild` is on, the list is long, many revocations are pending, or the issuer does not answer.
  */
 export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<void> {
   const crl = asDuty(c, c.mount);

@@ -30,7 +30,7 @@ export function askOperation(parts: ApprovalParts): Operation {
         const person = participantOf(TYPE, caller, nowMs);
         const operation = parts.operations().get(request.operation);
         if (operation === undefined || operation.streams !== undefined)
-          throw invalidRequest('Cannot ask for it: no such operation');
+          throw invalidRequest('Cannot request approval: no such operation');
         const payload = checkMessage(
           operation.request,
           messageOfJson(operation.request, jsonOf(request.request)),
@@ -83,6 +83,6 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw invalidRequest('Cannot ask for it: "request" is not JSON');
+    throw invalidRequest('Cannot request approval: "request" is not JSON');
   }
 }

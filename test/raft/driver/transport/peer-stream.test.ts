@@ -68,9 +68,9 @@ async function startPeer(
   return { port, stop: () => server.forceShutdown() };
 }
 
-const streamTo = (port: number, clock: Clock, knocks?: Pick<ReachabilityProbes, 'silent'>) =>
+const streamTo = (port: number, clock: Clock, probes?: Pick<ReachabilityProbes, 'silent'>) =>
   new PeerStream({
-    ...(knocks === undefined ? {} : { probes: knocks }),
+    ...(probes === undefined ? {} : { probes: probes }),
     peer: 2 as NodeId,
     addressOf: () => `127.0.0.1:${port}`,
     open: (address, listener) =>
