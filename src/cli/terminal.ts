@@ -106,10 +106,12 @@ export class Terminal {
               typed += '\n';
               continue;
             }
+            done(() => resolve(typed));
             // Remaining input is put back for the next question, except a Ctrl-D that people type out of habit after
-            // the line.
-            if (rest !== '' && !(isText && rest === END)) stdin.unshift(Buffer.from(rest));
-            return done(() => resolve(typed));
+            // the line. Only now, because a stream that still flows would hand it to this question again.
+            const next = char === '\r' ? rest.replace(/^\n/, '') : rest;
+            if (next !== '' && !(isText && next === END)) stdin.unshift(Buffer.from(next));
+            return;
           }
           const signal = signals[char];
           if (signal !== undefined) return void process.kill(process.pid, signal);

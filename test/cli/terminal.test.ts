@@ -85,3 +85,18 @@ it.skipIf(!hasScript)(
     });
   },
 );
+
+it.skipIf(!hasScript).each(['\r', '\n', '\r\n'])(
+  'passphrases that are pasted together answer one question each, with the line end %j',
+  async (end) => {
+    const asking = `
+      import { processIo } from './src/cli/process-io.ts';
+      const { askHidden } = processIo(new AbortController().signal);
+      const answers = [];
+      for (const question of ['First: ', 'Second: ', 'Third: ']) answers.push(await askHidden(question));
+      console.log(JSON.stringify(answers));
+    `;
+    const seen = await onTerminal(asking, [['First: ', `one${end}two${end}three${end}`]]);
+    expect(seen).toContain('["one","two","three"]');
+  },
+);
