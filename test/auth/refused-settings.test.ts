@@ -48,8 +48,8 @@ const rules: Readonly<Record<string, Rules>> = {
     valid: {},
     accepted: [{ sts_endpoint: ADDRESS, sts_region: 'own-1' }, { sts_region: 'eu-west-1' }],
     refused: [
-      [{ sts_region: 'own' }, 'no region of AWS'],
-      [{ sts_endpoint: ADDRESS, sts_region: 'a/b' }, 'no region of AWS'],
+      [{ sts_region: 'own' }, 'not an AWS region'],
+      [{ sts_endpoint: ADDRESS, sts_region: 'a/b' }, 'not an AWS region'],
       [{ node_identity: 'other' }, '"environment" or "instance"'],
     ],
   },
@@ -94,7 +94,7 @@ const rules: Readonly<Record<string, Rules>> = {
     valid: { type: 'iam', bound_service_accounts: many(100), max_jwt_exp: 60 * MINUTE },
     refused: [
       [{ bound_service_accounts: many(101) }, '100 of each at most'],
-      [{ bound_service_accounts: '*,web', bound_projects: 'shop' }, 'stands alone'],
+      [{ bound_service_accounts: '*,web', bound_projects: 'shop' }, 'must be the only entry'],
       [{ max_jwt_exp: 60 * MINUTE + 1 }, 'more than 60 minutes'],
     ],
   },

@@ -26,7 +26,7 @@ function commandsOf(page: string): readonly string[] {
       ? []
       : [
           command
-            .replace(/\s(?:>|<<).*$/, '')
+            .replace(/\s(?:>|<<|-->).*$/, '')
             .replace(/\s+/g, ' ')
             .trim(),
         ];

@@ -541,7 +541,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('POST /v1/ldap/rotate-root')).status).toBe(204);
     expect([await letsIn(ldap.manager, PASSWORD), await login()]).toEqual([false, 200]);
     const again = await http.ask('POST /v1/auth/ldap/config', lookUp);
-    expect(warningOf(again)).toContain('does not hold any more');
+    expect(warningOf(again)).toContain('is outdated');
     expect(await login()).toBe(200);
     // The directory has accepted the next password, but the leader is lost before it could record that.
     const { vault } = http;

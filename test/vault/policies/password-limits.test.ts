@@ -19,12 +19,12 @@ it.each([
   ['largest charset', policy(8, rule(characters(1000))), policy(8, rule(characters(1001)))],
 ])('a password policy has a limit on its %s', (_, within, beyond) => {
   expect(() => parsePasswordPolicy(within)).not.toThrow();
-  expect(() => parsePasswordPolicy(beyond)).toThrow('Cannot take the password policy');
+  expect(() => parsePasswordPolicy(beyond)).toThrow('Invalid password policy');
 });
 
 it.each([
   [policy(8, rule('a\tb')), 'printable characters'],
-  [policy(8, rule('ab', 1.5)), 'no whole number'],
+  [policy(8, rule('ab', 1.5)), 'not a whole number'],
   ['{"length":8,"rule":null}', 'has no settings'],
   ['{"length":8,"rule":"charset"}', 'has no settings'],
   ['{"length":8,"rule":{"charset":null}}', 'has no settings'],

@@ -37,7 +37,7 @@ it('tests in the comments of a policy fail with their line and the reason', () =
   expect(failedTests([...tests.map((test) => `# test: ${test}`), READER].join('\n'))).toEqual([
     'the test in line 3 fails: deny read on a/b: the rule for "a/*" decides',
     'the test in line 4 fails: allow read on b: no rule matches',
-    expect.stringMatching(/line 5 .* "fly" is no capability/),
+    expect.stringMatching(/line 5 .* "fly" is not a capability/),
     expect.stringMatching(/line 6 .* write "allow" or "deny"/),
   ]);
 });

@@ -126,7 +126,7 @@ it('a login is given up after four proofs, if its account changes during each', 
 
 it('no auth method can issue a root token, or skip a second factor by naming no person', async () => {
   await v.call('oracle.set', { mount: 'delphi', name: 'boss', policies: ['Root'] });
-  await expect(login('boss')).rejects.toThrow('no login gives a root token');
+  await expect(login('boss')).rejects.toThrow('a login cannot issue a root token');
   const { id } = await v.call('mfa.putMethod', { name: 'app', issuer: 'Shop' });
   await v.call('mfa.putRule', { name: 'all', methodIds: [id], types: ['oracle'] });
   expect(await codeOf('ana')).toBe('auth.wrong-credentials');

@@ -15,12 +15,12 @@ it.each([
   ['depth of a namespace', namespaceSegments, deep(8), deep(9)],
 ])('the %s has an exact limit', (_, split, within, beyond) => {
   expect(split(within).join('/')).toBe(within);
-  expect(() => split(beyond)).toThrow('Cannot take');
+  expect(() => split(beyond)).toThrow('Invalid request');
 });
 
 it.each(['/a', 'a//b', 'a/./b', 'a/..', 'a\nb', 'a\u0085b'])('%j is no path', (path) => {
-  expect(() => asPath(path)).toThrow('Cannot take');
-  expect(() => checkPolicyPath(path)).toThrow('Cannot take');
+  expect(() => asPath(path)).toThrow('Invalid request');
+  expect(() => checkPolicyPath(path)).toThrow('Invalid request');
 });
 
 it('"." and ".." are no names', () => {
