@@ -79,7 +79,7 @@ const forTests = [
   // People write the Kubernetes objects for their pods' secrets with it.
   { package: 'kubernetes-client', has: () => hasKubectl() },
   // Simulated network faults have rules of their own, in namespaces that the test creates.
-  { package: 'iptables', has: () => runs('iptables') },
+  { package: 'iptables', has: () => runs('iptables') || existsSync('/usr/sbin/iptables') },
   // Reports are tested in a browser, where people read them.
   { package: 'chromium', has: () => hasBrowser() || isUbuntu() },
 ];

@@ -35,7 +35,9 @@ describe('free ports', () => {
   });
 
   test('are passed over when somebody else listens on them', async () => {
-    const [first = 0] = await freePorts(1);
+    let [first = 0] = await freePorts(1);
+    // Below the last port of a block is the one that reserves it.
+    if (first % 50 === 1) [first = 0] = await freePorts(1);
     // The next port of the block is now in use.
     const server = createServer();
     server.listen(first - 1, '127.0.0.1');

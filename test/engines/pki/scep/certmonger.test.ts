@@ -37,7 +37,7 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
       CERTMONGER_CONFIG_DIR: file('tmp'),
       no_proxy: '*',
     };
-    await run('certmonger', options, { env, timeout: 60_000 });
+    await run('/usr/sbin/certmonger', options, { env, timeout: 60_000 });
   }
 
   it('does what the manual shows', async () => {
