@@ -35,6 +35,7 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
       CERTMONGER_CAS_DIR: file('cas'),
       CERTMONGER_TMPDIR: file('tmp'),
       CERTMONGER_CONFIG_DIR: file('tmp'),
+      CERTMONGER_SYSTEM_LOCK_FILE: file('lock'),
       no_proxy: '*',
     };
     await run('/usr/sbin/certmonger', options, { env, timeout: 60_000 });
