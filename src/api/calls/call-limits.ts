@@ -1,7 +1,7 @@
 import { addressGroupOfPeer, addressShare, type Clock, StrongroomError } from '../../lib/index.ts';
 import type { ApiBounds } from './bounds.ts';
 
-/** Maximum number of connections whose call rate is tracked. One that was idle for a second needs no entry. */
+/** Maximum number of connections whose call rate is tracked. A connection that was idle for a second needs no entry. */
 const REMEMBERED_CONNECTIONS_MAX = 16_384;
 /** Responses below this size are never refused for overload, because they confirm writes. */
 const SMALL_BYTES = 16 * 1024;

@@ -72,7 +72,7 @@ export interface IssuerRecord {
   /** The id of the issuer's revocation list. Issuers with the same name and key look alike, so they share one. */
   readonly crlId: string;
   readonly usages: readonly IssuerUsage[];
-  /** What happens to a certificate that would outlive the issuer: it is rejected, shortened or permitted. */
+  /** Whether a certificate that would outlive the issuer is rejected, shortened or permitted. */
   readonly leafNotAfter: 'err' | 'truncate' | 'permit';
   /** Ids of the issuers in its certificate chain, beginning with itself. */
   readonly chain: readonly string[];

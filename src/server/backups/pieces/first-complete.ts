@@ -44,7 +44,7 @@ async function damagedPacks(
   return packs;
 }
 
-/** Parses the note next to a damaged backup. One that cannot be parsed names no pack. */
+/** Parses the note next to a damaged backup. An unreadable note counts as a note without packs. */
 function parseNote(text: string): z.infer<typeof noteSchema> {
   try {
     return noteSchema.parse(JSON.parse(text));
