@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { savedText } from '../../src/lib/index.ts';
+import { endProcesses } from './end-processes.ts';
 import { endEngine, removeRun, runLabel } from './engine-leftovers.ts';
 import { strongroomProgram } from './program-files.ts';
 
@@ -61,8 +62,7 @@ const STRONGROOM_MS = 120_000;
 export async function runStep(step: HealStep): Promise<string | undefined> {
   switch (step.kind) {
     case 'end-processes':
-      endProcesses(step.folder);
-      return undefined;
+      return await endProcesses(step.folder);
     case 'remove-folder':
       rmSync(step.folder, { recursive: true, force: true });
       return undefined;
@@ -129,9 +129,15 @@ export function shellOf(step: HealStep): string {
     case 'end-processes':
       // Processes are identified by their arguments, because a process id may have been reused.
       return [
+        "killed=''",
         'for process in /proc/[0-9]*; do',
         `  tr '\\0' '\\n' < "$process/cmdline" 2>/dev/null | grep -q ${quote(`^${patternOf(`${step.folder}/`)}`)} || continue`,
-        '  [ "$process" = "/proc/$$" ] || kill -9 "${process#/proc/}" 2>/dev/null',
+        '  [ "$process" != "/proc/$$" ] && kill -9 "${process#/proc/}" 2>/dev/null && killed="$killed $process/status"',
+        'done',
+        // They may write into their folder until they have exited.
+        'for try in $(seq 300); do',
+        `  grep -qs '^State:[[:space:]]*[^Z[:space:]]' /dev/null $killed || break`,
+        '  sleep 0.1',
         'done',
       ].join('\n');
     case 'remove-folder':
@@ -156,18 +162,6 @@ export function shellOf(step: HealStep): string {
       const { args, tokenFile } = step;
       const token = tokenFile === undefined ? '' : `STRONGROOM_TOKEN="$(cat ${quote(tokenFile)})" `;
       return `${token}${[process.execPath, strongroomProgram, ...args].map(quote).join(' ')} || true`;
-    }
-  }
-}
-
-function endProcesses(folder: string): void {
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-    if (Number(pid) === process.pid) continue;
-    try {
-      const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      if (args.some((arg) => arg.startsWith(`${folder}/`))) process.kill(Number(pid), 'SIGKILL');
-    } catch {
-      // The process has exited or belongs to another user, so there is nothing to kill.
     }
   }
 }

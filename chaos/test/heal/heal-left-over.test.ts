@@ -6,6 +6,8 @@ import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { healLeftOver } from '../../heal/heal-left-over.ts';
 import { HealPlan, healScriptFile, healStateFile } from '../../heal/heal-plan.ts';
+import { runStep } from '../../heal/heal-step.ts';
+import { isRunning, processIdentity } from '../../heal/process-identity.ts';
 
 /** Creates a run folder whose plan ends a process and removes its data, and starts that process. */
 async function leftOver() {
@@ -39,6 +41,15 @@ test('what a dead runner left is undone from the last step to the first', async 
   expect(existsSync(data)).toBe(false);
   expect(existsSync(join(run, healScriptFile))).toBe(false);
   await expect(healLeftOver(run)).rejects.toThrow('Nothing to heal');
+});
+
+test('healing returns only when the processes have exited', async () => {
+  const { data, node } = await leftOver();
+  const identity = processIdentity(node.pid ?? 0);
+  expect(
+    await runStep({ id: 'a', what: 'end', kind: 'end-processes', folder: data }),
+  ).toBeUndefined();
+  expect(isRunning(identity)).toBe(false);
 });
 
 test('a run whose runner lives is left to it', async () => {
