@@ -20,9 +20,18 @@ function microsecondsIn(path: string): number {
   return (ticks / CLOCK_TICKS_PER_SECOND) * 1e6;
 }
 
-/** The process and all its descendants, because a node's HSM agents count as part of it. */
+/** The process and all its descendants, because a node's workers and HSM agents count as part of it. */
 export function cpuMicrosecondsOfTree(pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + cpuMicroseconds(pid), 0);
+  return pids.reduce(
+    (sum, pid) => sum + cpuMicroseconds(pid) + cpuMicrosecondsOfTree(childrenOf(pid)),
+    0,
+  );
+}
+
+/** The processes that the main thread has started. */
+export function childrenOf(pid: number): readonly number[] {
+  const list = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+  return list.split(' ').filter(Boolean).map(Number);
 }
 
 export function quantiles(values: readonly number[]): {
