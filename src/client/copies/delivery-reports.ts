@@ -2,6 +2,7 @@ import {
   type Clock,
   faultOfConsumer,
   invalidRequest,
+  RecentCache,
   systemClock,
   type Timer,
 } from '../../lib/index.ts';
@@ -51,7 +52,9 @@ export class DeliveryReports implements AsyncDisposable {
   readonly #client: ReportClient;
   readonly #options: DeliveryReportsOptions;
   readonly #clock: Clock;
-  readonly #reported = new Map<string, { readonly version: number; readonly atMs: number }>();
+  readonly #reported = new RecentCache<string, { readonly version: number; readonly atMs: number }>(
+    { sizeMax: 2 * KNOWN_MAX },
+  );
   readonly #waiting = new Map<string, PassedOn>();
   #timer: Timer | undefined;
   #reporting: Promise<void> | undefined;
@@ -73,13 +76,7 @@ export class DeliveryReports implements AsyncDisposable {
     if (last?.version === one.version && nowMs - last.atMs < AGAIN_MS) return;
     // If the queue is full, the delivery is reported the next time the secret is passed on.
     if (this.#isClosed || (this.#waiting.size >= KNOWN_MAX && !this.#waiting.has(key))) return;
-    this.#reported.delete(key);
     this.#reported.set(key, { version: one.version, atMs: nowMs });
-    if (this.#reported.size > KNOWN_MAX)
-      for (const oldest of this.#reported.keys()) {
-        this.#reported.delete(oldest);
-        break;
-      }
     this.#waiting.set(key, one);
     this.#scheduleReport(GATHER_MS);
   }

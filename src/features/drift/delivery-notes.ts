@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { hex } from '../../lib/index.ts';
+import { hex, RecentCache } from '../../lib/index.ts';
 import { knownName } from '../../vault/index.ts';
 import type { DeliveredVersion, Recipient } from '../../vault/plugin/index.ts';
 
@@ -30,8 +30,8 @@ export function isUse({ version, consumer }: Delivery): boolean {
   return version === USE.version && consumer === USE.consumer;
 }
 
-/** Maximum number of reported deliveries to remember. When the oldest is dropped, it may be reported again. */
-const REPORTED_MAX = 65_536;
+/** Maximum number of reported deliveries to remember. One that is dropped may be reported again. */
+const REPORTED_MAX = 131_072;
 /** Limit for unreported deliveries. Further ones are dropped, and recorded at the program's next read. */
 const WAITING_MAX = 65_536;
 /** How often to report that a program still reads the same version. */
@@ -43,7 +43,9 @@ const AGAIN_MS = 6 * 3_600_000;
  */
 export class DeliveryNotes {
   readonly #ids = new WeakMap<Uuid, string>();
-  readonly #reported = new Map<string, { readonly version: number; readonly atMs: number }>();
+  readonly #reported = new RecentCache<string, Pick<Delivery, 'version' | 'atMs'>>({
+    sizeMax: REPORTED_MAX,
+  });
   readonly #waiting = new Map<string, Delivery>();
 
   note({ path, version }: DeliveredVersion, recipient: Recipient): void {
@@ -52,10 +54,10 @@ export class DeliveryNotes {
     const holder = knownName(caller);
     const { consumer = holder } = recipient;
     const key = `${mountId}${path}\n${consumer}\n${holder}`;
-    const shown = this.#reported.get(key);
-    if (shown !== undefined && shown.version === version && nowMs - shown.atMs < AGAIN_MS) return;
+    const last = this.#reported.get(key);
+    if (last?.version === version && nowMs - last.atMs < AGAIN_MS) return;
     if (!this.#waiting.has(key) && this.#waiting.size >= WAITING_MAX) return;
-    this.#remember(key, version, nowMs);
+    this.#reported.set(key, { version, atMs: nowMs });
     this.#waiting.set(key, {
       namespace: this.#idOf(namespace.uuid),
       mountId,
@@ -101,15 +103,5 @@ export class DeliveryNotes {
       this.#ids.set(uuid, id);
     }
     return id;
-  }
-
-  #remember(key: string, version: number, atMs: number): void {
-    this.#reported.delete(key);
-    this.#reported.set(key, { version, atMs });
-    if (this.#reported.size <= REPORTED_MAX) return;
-    for (const oldest of this.#reported.keys()) {
-      this.#reported.delete(oldest);
-      break;
-    }
   }
 }
