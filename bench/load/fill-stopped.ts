@@ -5,14 +5,19 @@ import type { LocalCluster } from '../../chaos/index.ts';
 import { createBarrier, loadSodium, openKeyring, systemKey } from '../../src/barrier/index.ts';
 import { SystemRandom, systemClock } from '../../src/lib/index.ts';
 import type { SlotConfig } from '../../src/seal/index.ts';
+import { tuneHeapGrowth } from '../../src/server/heap-growth.ts';
 import { contextOf } from '../../src/server/keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../src/server/keys/open-root.ts';
+import { LevelDisk, tableOptions } from '../../src/store/disk/level-disk.ts';
 import { StateDirectory } from '../../src/store/disk/state-directory.ts';
 import { openStore } from '../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
 import { KEYRING_RECORD, storedFolders } from '../../src/vault/index.ts';
 import { type Filled, fillingFlush } from './lease-records.ts';
 import { StoreBackend } from './store-backend.ts';
+
+/** The largest that LevelDB accepts, so that it rewrites the records as rarely as possible. */
+const WRITE_BUFFER_BYTES = 1024 ** 3;
 
 /**
  * Fills the state of a cluster whose nodes are all stopped. The first node's state is filled, and copied to
@@ -25,6 +30,7 @@ export async function fillStopped(
   fill: (node: Filled) => Promise<void>,
 ): Promise<void> {
   await loadSodium();
+  tuneHeapGrowth();
   const [first, ...others] = nodes.map(({ dataDir }) => join(dataDir, 'state'));
   if (first === undefined) throw new Error('The cluster has no node');
   const random = new SystemRandom();
@@ -35,6 +41,7 @@ export async function fillStopped(
       directory: first,
       folders: storedFolders,
       flush: fillingFlush,
+      openDisk: (location) => LevelDisk.open(location, { writeBufferBytes: WRITE_BUFFER_BYTES }),
     });
     const read = (name: string) => {
       using view = store.view();
@@ -68,9 +75,7 @@ export async function fillStopped(
 
 /** Sorts the data as if it had been written over time. Otherwise each node would be busy with that for a minute. */
 async function sortAll(location: string): Promise<void> {
-  // The same options as in the store.
-  const options = { keyEncoding: 'buffer', compression: false, blockSize: 32 * 1024 } as const;
-  const db = new ClassicLevel<Buffer, Buffer>(location, options);
+  const db = new ClassicLevel<Buffer, Buffer>(location, { keyEncoding: 'buffer', ...tableOptions });
   await db.open();
   await db.compactRange(Buffer.of(0), Buffer.of(0xff));
   await db.close();

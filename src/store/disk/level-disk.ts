@@ -36,6 +36,17 @@ const AFTER_ALL = Buffer.of(0xff);
 const CACHE_BYTES = 32 * 1024 * 1024;
 /** LevelDB's block size, eight times the default: it writes each block separately, but can read a part. */
 const BLOCK_BYTES = 32 * 1024;
+/**
+ * The size of LevelDB's tables, eight times the default. It keeps a thousand of them open and mapped, so a larger state
+ * has to open a file and read its index for many reads.
+ */
+const TABLE_BYTES = 16 * 1024 * 1024;
+/** The layout of the tables, for tools that open a state themselves. */
+export const tableOptions = {
+  compression: false,
+  blockSize: BLOCK_BYTES,
+  maxFileSize: TABLE_BYTES,
+} as const;
 /** How many batch numbers the journal stores, to detect a lost batch. Stored states depend on this value. */
 const JOURNAL_SLOTS = 65_536;
 /**
@@ -109,7 +120,7 @@ export class LevelDisk {
    */
   static async open(
     location: string,
-    { fileBatchesMax = FILE_BATCHES_MAX } = {},
+    { fileBatchesMax = FILE_BATCHES_MAX, writeBufferBytes = WRITE_BUFFER_BYTES } = {},
   ): Promise<{
     readonly disk: LevelDisk;
     readonly meta: MetaRecord | undefined;
@@ -120,10 +131,9 @@ export class LevelDisk {
       createIfMissing: !exists,
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
-      compression: false,
-      writeBufferSize: Math.round(WRITE_BUFFER_BYTES * randomPart(0.75)),
+      writeBufferSize: Math.round(writeBufferBytes * randomPart(0.75)),
       cacheSize: CACHE_BYTES,
-      blockSize: BLOCK_BYTES,
+      ...tableOptions,
     }) as Db;
     try {
       await db.open();
