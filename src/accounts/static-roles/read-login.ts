@@ -8,6 +8,7 @@ import {
   type ReadContext,
   revision,
 } from '../../vault/index.ts';
+import { serverUnreachable } from '../account-server.ts';
 import { accountFor } from '../canary/password-trials.ts';
 import { planFields } from '../rotation-plan.ts';
 import { rotationId, rotationWithTrial } from './managed-account.ts';
@@ -39,8 +40,13 @@ export function readLogin<Settings extends StaticRoleSettings, Role extends Sett
   }
 
   function response(name: string, { role, account }: ReturnType<typeof read>, nowMs: number) {
+    if (account.login.password === '' && account.next !== undefined)
+      throw serverUnreachable(
+        `Cannot return the password of ${JSON.stringify(name)}`,
+        'its first change has not ended yet',
+      );
     return {
-      ...engine.shownLogin(name, role, account, nowMs),
+      ...engine.loginResponse(role, account, nowMs),
       ttlMs: Math.max(0, account.dueAtMs - nowMs),
       lastRotationAtMs: account.rotatedAtMs,
       rotationPeriodMs: role.rotationPeriodMs,

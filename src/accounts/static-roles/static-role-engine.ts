@@ -42,12 +42,7 @@ export interface StaticRoleEngine<
   readonly unknownRole: Readonly<Record<'read' | 'rotate', (name: string) => string>>;
   readonly skipImportRotation: FieldSpec & { readonly type: 'bool' };
   readonly loginFields: LoginFields;
-  shownLogin(
-    name: string,
-    role: Role,
-    account: RotatingAccount,
-    nowMs: number,
-  ): MessageOf<LoginFields>;
+  loginResponse(role: Role, account: RotatingAccount, nowMs: number): MessageOf<LoginFields>;
   /** Whether two accounts take turns, so that the one that readers have is untouched by a rotation. */
   hasTwoAccounts?(role: Role): boolean;
   /** Returns undefined for an account that the vault no longer manages. @throws StrongroomError `request.invalid` */

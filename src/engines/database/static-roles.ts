@@ -1,4 +1,4 @@
-import { hasCanary, serverUnreachable, staticRoleSupport } from '../../accounts/index.ts';
+import { hasCanary, staticRoleSupport } from '../../accounts/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import type { MountRef, ReadsMount } from '../../vault/index.ts';
 import { checkCredential } from './credential.ts';
@@ -41,13 +41,7 @@ export function databaseStaticRoles(parts: StaticParts) {
       username: { type: 'string', about: 'The account' },
       password: { type: 'string', sensitive: true, about: 'Its password' },
     } as const,
-    shownLogin(name, _, { login, next }) {
-      if (login.password !== '' || next === undefined) return login;
-      throw serverUnreachable(
-        `Cannot return the password of ${JSON.stringify(name)}`,
-        'its first change has not ended yet',
-      );
-    },
+    loginResponse: (_, { login }) => login,
     hasTwoAccounts: (role) => role.otherUsername !== '',
     account: (at, name) => managedAccount(parts, at, name),
     check: (_, { settings, before }, isScheduled): StaticRole =>

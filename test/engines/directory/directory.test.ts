@@ -355,6 +355,20 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await letsIn(dnOf('late'), password)).toBe(true);
   });
 
+  it('returns an error instead of an empty password while its first rotation is unconfirmed', async () => {
+    await person('unsure');
+    await put('unsure', { username: 'unsure', skip_import_rotation: true });
+    const unreachable = { url: `ldaps://127.0.0.1:${await freePort()}`, verify_connection: false };
+    await http.ask('POST /v1/ldap/config', unreachable);
+    await http.ask('POST /v1/ldap/rotate-role/unsure');
+    const { json } = await http.ask('GET /v1/ldap/static-cred/unsure');
+    await http.ask('POST /v1/ldap/config', config());
+    expect(json.errors).toEqual([expect.stringContaining('its first change has not ended yet')]);
+
+    await http.ask('POST /v1/ldap/rotate-role/unsure');
+    expect(await letsIn(dnOf('unsure'), (await login('unsure')).password)).toBe(true);
+  });
+
   it('leaves a password as it is where that was asked for, also after a restart', async () => {
     await person('kept', 'its own');
     await put('kept', { username: 'kept', skip_import_rotation: true, password: 'its own' });

@@ -42,7 +42,7 @@ export function directoryStaticRoles(parts: Parts) {
         about: 'The old password, as long as the directory accepts both',
       },
     } as const,
-    shownLogin: (_, role, { login, former }, nowMs) => ({
+    loginResponse: (role, { login, former }, nowMs) => ({
       ...login,
       dn: entryOf(role).dn,
       lastPassword: former !== undefined && former.untilMs > nowMs ? former.password : '',
