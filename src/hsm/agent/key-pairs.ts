@@ -9,11 +9,12 @@ import type {
   NamedKeyPair,
   SigningMechanism,
 } from '../token.ts';
-import { type Cryptoki, CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
+import { CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
 import { describePair, privateKeys } from './describe-pair.ts';
 import { mayBeDataError } from './failure.ts';
 import { CKM_EDDSA, generateKeyPair } from './generate-key.ts';
 import { attributesOfKey } from './inventory.ts';
+import type { OpenToken } from './open-token.ts';
 import { probeKey } from './probe.ts';
 import { returnValue } from './return-values.ts';
 import { oaepWith, pssWith } from './rsa-mechanisms.ts';
@@ -22,30 +23,22 @@ import { oaepWith, pssWith } from './rsa-mechanisms.ts';
 const SESSIONS_MAX = 8;
 const CANARY = new Uint8Array(32).fill(0x5a);
 
-interface LoggedIn {
-  readonly cryptoki: Cryptoki;
-  readonly slot: Handle;
-  readonly label: string;
-  /** Runs a task in a session. It fails if the login has ended, or private keys would seem to be missing. */
-  readonly session: <T>(writable: boolean, task: (session: Handle) => T) => T;
-}
-
 /** The key pairs of a token, inside its agent. Several sessions work in parallel and stay open. */
 export class KeyPairs {
-  readonly #at: LoggedIn;
+  readonly #token: OpenToken;
   /** Cached object handles, which are valid in all sessions of a process. */
   readonly #handles = new Map<string, Handle>();
   readonly #idle: Handle[] = [];
   readonly #waiting: (() => void)[] = [];
   #open = 0;
 
-  constructor(at: LoggedIn) {
-    this.#at = at;
+  constructor(token: OpenToken) {
+    this.#token = token;
   }
 
   generate(label: string, type: KeyPairType, use: KeyPairUse): KeyPair {
-    const { cryptoki, session: inSession } = this.#at;
-    return inSession(true, (session) => {
+    const { cryptoki } = this.#token;
+    return this.#token.session(true, (session) => {
       if (privateKeys(cryptoki, session, { label }).length > 0) {
         throw this.#failure(
           'hsm.key-exists',
@@ -67,8 +60,8 @@ export class KeyPairs {
   }
 
   find(named: NamedKeyPair): KeyPair | undefined {
-    const { cryptoki, session: inSession } = this.#at;
-    return inSession(false, (session) => {
+    const { cryptoki } = this.#token;
+    return this.#token.session(false, (session) => {
       const found = privateKeys(cryptoki, session, named);
       const [only] = found;
       if (found.length > 1) {
@@ -83,13 +76,13 @@ export class KeyPairs {
 
   /** Reads the attributes of a signing key pair, and tries to extract its private key. */
   examine(pair: KeyPair): KeyPairFindings {
-    const { cryptoki, slot, session: inSession } = this.#at;
+    const { cryptoki, slot } = this.#token;
     const key = this.#handleOf(pair);
     const isRsa = pair.type.startsWith('rsa-');
     const onCurve = pair.type === 'ed25519' ? 'eddsa' : 'ecdsa';
     const mechanism = inPkcs11({ kind: isRsa ? 'rsa-pkcs1v15' : onCurve });
     return {
-      attributes: inSession(false, (session) => attributesOfKey(cryptoki, session, key)),
+      attributes: this.#token.session(false, (session) => attributesOfKey(cryptoki, session, key)),
       probe: probeKey({
         cryptoki,
         slot,
@@ -101,14 +94,14 @@ export class KeyPairs {
   }
 
   sign(pair: KeyPair, mechanism: SigningMechanism, data: Uint8Array): Promise<Uint8Array> {
-    const { cryptoki } = this.#at;
+    const { cryptoki } = this.#token;
     const one = (signed: Uint8Array) =>
       this.#work(pair, (session, key) => cryptoki.sign(session, inPkcs11(mechanism), key, signed));
     return this.#judged(pair, one(data), () => one(CANARY));
   }
 
   decrypt(pair: KeyPair, hash: HashName, ciphertext: Uint8Array): Promise<Uint8Array> {
-    const { cryptoki } = this.#at;
+    const { cryptoki } = this.#token;
     const one = (sealed: Uint8Array) =>
       this.#work(pair, (session, key) =>
         cryptoki.decryptMeanwhile(session, oaepWith(hash), key, sealed),
@@ -157,12 +150,12 @@ export class KeyPairs {
   }
 
   #handleOf(pair: KeyPair): Handle {
-    const { cryptoki, session: inSession } = this.#at;
+    const { cryptoki } = this.#token;
     const name = Buffer.from(pair.publicKey).toString('latin1');
     const known = this.#handles.get(name);
     if (known !== undefined) return known;
     const named = pair.id.length === 0 ? { label: pair.label } : { id: pair.id };
-    const handle = inSession(false, (session) => {
+    const handle = this.#token.session(false, (session) => {
       const found = privateKeys(cryptoki, session, named);
       const match = found.find((key) =>
         equalBytes(describePair(cryptoki, session, key).publicKey, pair.publicKey),
@@ -181,7 +174,7 @@ export class KeyPairs {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const idle = this.#idle.pop();
     if (idle !== undefined) return idle;
-    const { cryptoki, slot } = this.#at;
+    const { cryptoki, slot } = this.#token;
     const session = cryptoki.openSession(slot, false);
     this.#open += 1;
     return session;
@@ -195,7 +188,7 @@ export class KeyPairs {
   #discard(session: Handle): void {
     this.#open -= 1;
     try {
-      this.#at.cryptoki.call('C_CloseSession', (m) => m.C_CloseSession(session));
+      this.#token.cryptoki.call('C_CloseSession', (m) => m.C_CloseSession(session));
     } catch {
       // An error on closing is ignored, because the session was closed already.
     }
@@ -212,7 +205,7 @@ export class KeyPairs {
       | 'hsm.policy-violation',
     what: string,
   ): StrongroomError {
-    const { label: token } = this.#at;
+    const { label: token } = this.#token;
     return new StrongroomError(code, `Token "${token}" ${what}`, { details: { token } });
   }
 }
