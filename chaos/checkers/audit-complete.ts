@@ -185,15 +185,15 @@ export function judgePairs(
   return undefined;
 }
 
-interface ShownRecord {
+interface ParsedRecord {
   readonly type?: unknown;
   readonly correlationId?: string;
   readonly error?: unknown;
 }
 
-function parseRecord(line: string): ShownRecord {
+function parseRecord(line: string): ParsedRecord {
   try {
-    return JSON.parse(line) as ShownRecord;
+    return JSON.parse(line) as ParsedRecord;
   } catch {
     // Unreadable lines are skipped here, because the check of the hash chain reports them.
     return {};

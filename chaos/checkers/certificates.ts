@@ -72,26 +72,32 @@ export const reportedRevocations: Checker = checkerOfEach<CertificateInput, Cert
       const { serial } = entry.input;
       revocations.set(serial, [...(revocations.get(serial) ?? []), entry]);
     }
-    const shown = { asked: 0, listed: 0 };
+    const counts = { byOcsp: 0, listed: 0 };
     for (const read of entries.filter(isAnswered)) {
       const found =
-        revocationMissedByOcsp(read, revocations, shown) ??
-        notListed(read, revocations, listedMsOf(history), shown);
+        revocationMissedByOcsp(read, revocations, counts) ??
+        notListed(read, revocations, listedMsOf(history), counts);
       if (found !== undefined) return found;
     }
-    return about(shown);
+    return about(counts);
   },
 });
 
 const listedMsOf = ({ parameters }: JudgedHistory): number =>
   (parameters as { readonly listed: number }).listed;
 
-function about({ asked, listed }: { readonly asked: number; readonly listed: number }): Judgement {
-  if (asked === 0 || listed === 0)
+function about({
+  byOcsp,
+  listed,
+}: {
+  readonly byOcsp: number;
+  readonly listed: number;
+}): Judgement {
+  if (byOcsp === 0 || listed === 0)
     return { kind: 'undecided', because: 'no node was asked for a certificate that was revoked' };
   return {
     kind: 'ok',
-    about: `revocations were reported ${asked} times by OCSP, and appeared in ${listed} lists`,
+    about: `revocations were reported ${byOcsp} times by OCSP, and appeared in ${listed} lists`,
   };
 }
 
@@ -100,7 +106,7 @@ type Revocations = ReadonlyMap<string, readonly CertificateEntry[]>;
 function revocationMissedByOcsp(
   read: CertificateEntry,
   revocations: Revocations,
-  shown: { asked: number },
+  counts: { byOcsp: number },
 ): Violation | undefined {
   if (read.input.kind !== 'ask' || read.output?.kind !== 'status') return undefined;
   const { serial, node } = read.input;
@@ -112,7 +118,7 @@ function revocationMissedByOcsp(
   if (status === 'revoked' && !tries.some((revocation) => mayPrecede(revocation, read)))
     return violation(`nobody had revoked ${serial}, and ${node} says so by OCSP`, read);
   if (status === 'unknown') return violation(`${node} does not know ${serial} by OCSP`, read);
-  if (revoked !== undefined) shown.asked++;
+  if (revoked !== undefined) counts.byOcsp++;
   return undefined;
 }
 
@@ -120,7 +126,7 @@ function notListed(
   read: CertificateEntry,
   revocations: Revocations,
   listedMs: number,
-  shown: { listed: number },
+  counts: { listed: number },
 ): Violation | undefined {
   if (read.input.kind !== 'list' || read.output?.kind !== 'serials') return undefined;
   const { node } = read.input;
@@ -142,6 +148,6 @@ function notListed(
         read,
       );
   }
-  if (due > 0) shown.listed++;
+  if (due > 0) counts.listed++;
   return undefined;
 }

@@ -11,13 +11,13 @@ import { Graph } from './shortest-cycle.ts';
 export function findListCycle(orders: readonly KeyOrder[]): Violation | undefined {
   const graph = new Graph();
   const nodes = new Map<ListEntry, number>();
-  const shown: (ListEntry | undefined)[] = [];
+  const nodeEntries: (ListEntry | undefined)[] = [];
   const nodeOf = (entry: ListEntry): number => {
     let node = nodes.get(entry);
     if (node === undefined) {
       node = graph.addNode();
       nodes.set(entry, node);
-      shown[node] = entry;
+      nodeEntries[node] = entry;
     }
     return node;
   };
@@ -29,7 +29,7 @@ export function findListCycle(orders: readonly KeyOrder[]): Violation | undefine
   if (cycle === undefined) return undefined;
   return violation(
     'each of these operations must have come before the next, in a circle',
-    ...cycle.map((node) => shown[node]),
+    ...cycle.map((node) => nodeEntries[node]),
   );
 }
 

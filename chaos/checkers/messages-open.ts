@@ -45,14 +45,15 @@ export const messagesOpen: Checker = checkerOfEach<MessageInput, MessageOutput>(
 
 function about(entries: readonly MessageEntry[]): Judgement {
   const made = entries.filter(({ output }) => output?.kind === 'made');
-  const shown = entries.filter(({ output }) => output?.kind === 'told');
+  const answered = entries.filter(({ output }) => output?.kind === 'told');
   const versions = new Set(
     made.map(({ input, output }) => `${input.key} ${output?.kind === 'made' ? output.version : 0}`),
   );
-  if (shown.length === 0) return { kind: 'undecided', because: 'nothing was opened or verified' };
+  if (answered.length === 0)
+    return { kind: 'undecided', because: 'nothing was opened or verified' };
   return {
     kind: 'ok',
-    about: `${made.length} messages under ${versions.size} versions of keys, opened and verified ${shown.length} times`,
+    about: `${made.length} messages under ${versions.size} versions of keys, opened and verified ${answered.length} times`,
   };
 }
 

@@ -3,7 +3,7 @@ import type { Checker, Judgement } from './checker.ts';
 import { checkerOfEach, isAnswered, mayPrecede, type Violation, violation } from './entries.ts';
 import { revisionsOutOfOrder, type Stamp } from './revision-order.ts';
 
-export interface ShownChange {
+export interface ReportedChange {
   readonly kind: string;
   readonly path: string;
   readonly version: number;
@@ -23,7 +23,7 @@ export type WatchInput =
 export type WatchOutput =
   | { readonly kind: 'changed'; readonly version: number; readonly revision: number }
   | { readonly kind: 'listed' | 'newest'; readonly revision: number }
-  | { readonly kind: 'told'; readonly events: readonly ShownChange[]; readonly revision: number }
+  | { readonly kind: 'told'; readonly events: readonly ReportedChange[]; readonly revision: number }
   | { readonly kind: 'compacted'; readonly floor: number };
 
 type WatchEntry = Entry<WatchInput, WatchOutput>;
@@ -37,7 +37,7 @@ interface EventRun {
 }
 
 interface Expected {
-  readonly change: ShownChange;
+  readonly change: ReportedChange;
   /** The acknowledged change, or the batch that reported it if its outcome is unknown. */
   readonly because: WatchEntry;
 }
@@ -165,7 +165,7 @@ function expectations(
   }
   let found: Violation | undefined;
   for (const batch of stretches.flatMap((stretch) => stretch.batches))
-    for (const change of shownIn(batch)) {
+    for (const change of changesIn(batch)) {
       const known = byRevision.get(change.revision);
       if (known !== undefined && !isSame(known.change, change))
         found ??= violation(
@@ -186,9 +186,9 @@ function expectations(
   return { expected, found };
 }
 
-const shownIn = (batch: WatchEntry) => (batch.output?.kind === 'told' ? batch.output.events : []);
+const changesIn = (batch: WatchEntry) => (batch.output?.kind === 'told' ? batch.output.events : []);
 
-const isSame = (a: ShownChange, b: ShownChange) =>
+const isSame = (a: ReportedChange, b: ReportedChange) =>
   a.kind === b.kind && a.path === b.path && a.version === b.version;
 
 /** Each stretch must contain every expected change in its range. */
@@ -197,12 +197,12 @@ function judgeEventRuns(
   expected: readonly Expected[],
 ): Violation | undefined {
   for (const { watcher, from, to, batches } of stretches) {
-    const shown = new Set(
-      batches.flatMap((batch) => shownIn(batch).map((event) => event.revision)),
+    const reported = new Set(
+      batches.flatMap((batch) => changesIn(batch).map((event) => event.revision)),
     );
     for (const { change, because } of expected) {
       const { revision, kind, path } = change;
-      if (revision <= from || revision > to || shown.has(revision)) continue;
+      if (revision <= from || revision > to || reported.has(revision)) continue;
       const past = batches.find(
         ({ output }) => output?.kind === 'told' && output.revision >= revision,
       );

@@ -84,9 +84,9 @@ async function showFailure(
   });
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const folder = resolve(`${runs}/${scenario.name}-${stamp}-${seed}`);
-  const shown = shrunk?.scenario ?? scenario;
+  const smallest = shrunk?.scenario ?? scenario;
   // Repeats the failed run to store its record in a permanent folder. The same seed gives the same run.
-  const record = await runScenario(shown, environment, optionsOf(seed, folder, console));
+  const record = await runScenario(smallest, environment, optionsOf(seed, folder, console));
   await writeFile(join(folder, 'original.yaml'), scenario.text);
   const page = join(folder, PAGE);
   await writeReport(page, record, folder);

@@ -110,10 +110,10 @@ function historyTable(
   const culprit = impossible === undefined ? undefined : history[impossible];
   const words = new OperationWords(history);
   const ordered = history.toSorted((a, b) => a.calledAt - b.calledAt);
-  const shown = ordered.slice(-OPERATIONS_MAX);
+  const latest = ordered.slice(-OPERATIONS_MAX);
   const table = renderFittedTable(
     ['', 'Client', 'From, ms', 'To, ms', 'Operation', 'Answer'],
-    shown.map((one) => [
+    latest.map((one) => [
       one === culprit ? '✗' : '',
       String(one.client),
       one.calledAt.toFixed(1),
@@ -127,9 +127,9 @@ function historyTable(
   const remarks = [
     ...(common === '' ? [] : [`All are about ${common}.`]),
     ...(culprit === undefined ? [] : ['✗ is the answer that no order explains.']),
-    ...(shown.length === history.length
+    ...(latest.length === history.length
       ? []
-      : [`${history.length - shown.length} earlier ones are in run.json.`]),
+      : [`${history.length - latest.length} earlier ones are in run.json.`]),
   ];
   const above = remarks.length === 0 ? '' : `${remarks.join(' ')}\n`;
   return renderSection(`The fewest operations that show it: ${check.name}`, `${above}${table}`);

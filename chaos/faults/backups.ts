@@ -40,8 +40,8 @@ export const backupsDamaged = defineFault({
     const store = control(injection.cluster, 'backups');
     injection.undo('let backups be as they were written', () => store.spare());
     await store.corrupt();
-    const shown = await waitForOutcome(injection);
-    injection.note(`${shown}; a restore would take ${await store.inspect()}`);
+    const outcome = await waitForOutcome(injection);
+    injection.note(`${outcome}; a restore would take ${await store.inspect()}`);
   },
 });
 

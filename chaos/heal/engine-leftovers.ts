@@ -15,10 +15,10 @@ export async function removeRun(socket: string, run: string): Promise<number> {
   const filters = encodeURIComponent(JSON.stringify({ label: [`${runLabel}=${run}`] }));
   const containers = await list(socket, `/containers/json?all=true&filters=${filters}`);
   await Promise.all(
-    containers.map((id) => ask(socket, 'DELETE', `/containers/${id}?force=true&v=true`)),
+    containers.map((id) => callEngine(socket, 'DELETE', `/containers/${id}?force=true&v=true`)),
   );
   const networks = await list(socket, `/networks?filters=${filters}`);
-  await Promise.all(networks.map((id) => ask(socket, 'DELETE', `/networks/${id}`)));
+  await Promise.all(networks.map((id) => callEngine(socket, 'DELETE', `/networks/${id}`)));
   return containers.length + networks.length;
 }
 
@@ -44,7 +44,7 @@ function nameOf(pid: number): string {
 }
 
 async function list(socket: string, path: string): Promise<readonly string[]> {
-  const answer = await ask(socket, 'GET', path);
+  const answer = await callEngine(socket, 'GET', path);
   if (answer === undefined) return [];
   return (JSON.parse(answer) as { readonly Id: string }[]).map((one) => one.Id);
 }
@@ -53,7 +53,7 @@ async function list(socket: string, path: string): Promise<readonly string[]> {
  * Returns the body of the response, or undefined if there is none or the request was refused, for example because the
  * object is already gone.
  */
-function ask(socket: string, method: string, path: string): Promise<string | undefined> {
+function callEngine(socket: string, method: string, path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const input = request({ socketPath: socket, method, path, timeout: TIMEOUT_MS }, (answer) => {
       const chunks: Buffer[] = [];

@@ -82,13 +82,13 @@ function scenarioSection(runs: readonly RunResult[]): Section {
   };
 }
 
-function scenarioCells(row: ScenarioRow, tellsSeeds = true): readonly string[] {
+function scenarioCells(row: ScenarioRow, withSeeds = true): readonly string[] {
   const { met, judged } = row.objectives;
   const checks = Object.entries(row.checks).map(([kind, count]) => `${count} ${kind}`);
   return [
     row.scenario,
     String(row.runs),
-    tellsSeeds ? formatSeeds(row.seeds) : '',
+    withSeeds ? formatSeeds(row.seeds) : '',
     String(row.passed),
     String(row.failed),
     (row.durationMs / MINUTE_MS).toFixed(1),

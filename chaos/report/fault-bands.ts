@@ -58,24 +58,24 @@ export function bandDefinitions(timeline: Timeline, faults: readonly NumberedFau
 export function faultPanel(timeline: Timeline, faults: readonly NumberedFault[]): Markup {
   const rows: Markup[] = [];
   let y = 0;
-  const shown = faults.slice(0, FAULTS_SHOWN_MAX);
-  for (const kind of new Set(shown.map((one) => one.fault))) {
-    const some = shown.filter((one) => one.fault === kind);
+  const drawn = faults.slice(0, FAULTS_SHOWN_MAX);
+  for (const kind of new Set(drawn.map((one) => one.fault))) {
+    const some = drawn.filter((one) => one.fault === kind);
     rows.push(html`<text class="row" x="4" y="${y + 11}">${shortened(kind, 40)}</text>`);
     y += LABEL_HEIGHT;
     const lanes = lanesOf(timeline, some);
     for (const { fault, lane } of lanes) {
       // The recovery after the next fault is attributed to that fault.
-      const next = shown.find((one) => one.injectedAt > fault.injectedAt)?.injectedAt;
+      const next = drawn.find((one) => one.injectedAt > fault.injectedAt)?.injectedAt;
       rows.push(bar(timeline, fault, next ?? timeline.toMs, y + lane * LANE_HEIGHT));
     }
     y += (Math.max(0, ...lanes.map((one) => one.lane)) + 1) * LANE_HEIGHT + 2;
   }
-  const left = faults.length - shown.length;
+  const left = faults.length - drawn.length;
   return panel({
     timeline,
     title: 'Faults',
-    about: `${plural(faults.length, 'fault')}: ${[...new Set(shown.map((one) => one.fault))].join(', ')}`,
+    about: `${plural(faults.length, 'fault')}: ${[...new Set(drawn.map((one) => one.fault))].join(', ')}`,
     height: Math.max(24, y),
     key: html`<span class="key"><svg width="26" height="10" aria-hidden="true"><line class="recovery" x1="1" x2="25" y1="5" y2="5"/></svg> until every client writes again</span>`,
     labels: undefined,

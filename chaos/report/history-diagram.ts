@@ -126,9 +126,9 @@ function barOf({ entry, lane, labels, from, to }: Bar, width: number, isCulprit:
 }
 
 function list(ordered: readonly Entry[], { culprit, numbers, words }: Context): Markup {
-  const shown = ordered.slice(-LISTED_MAX);
-  const left = ordered.length - shown.length;
-  const rows = shown.map((entry) => [
+  const latest = ordered.slice(-LISTED_MAX);
+  const left = ordered.length - latest.length;
+  const rows = latest.map((entry) => [
     `${entry === culprit ? '✗ ' : ''}${numbers.get(entry) ?? ''}`,
     String(entry.client),
     `${entry.calledAt.toFixed(1)} ms`,

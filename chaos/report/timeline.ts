@@ -20,13 +20,13 @@ export interface Timeline {
 }
 
 export function timelineOf({ phases, samples, faults }: RunRecord): Timeline {
-  const shown = phases.filter(({ phase }) => phase !== 'start' && phase !== 'check');
+  const drawn = phases.filter(({ phase }) => phase !== 'start' && phase !== 'check');
   const first = samples[0]?.at ?? 0;
-  const fromMs = Math.min(...shown.map((one) => one.from), first);
+  const fromMs = Math.min(...drawn.map((one) => one.from), first);
   const toMs = Math.max(
     fromMs + 1,
     samples.at(-1)?.at ?? 0,
-    ...shown.map((one) => one.to),
+    ...drawn.map((one) => one.to),
     ...faults.map((one) => one.healthyAt ?? one.effectiveAt),
   );
   const each = Math.max(1, Math.ceil(samples.length / BUCKETS_MAX));

@@ -30,12 +30,12 @@ export class Sampler {
   }
 
   /** Takes samples and reports each of them until the signal is aborted. */
-  async run(signal: AbortSignal, shown: (sample: Sample) => void): Promise<void> {
+  async run(signal: AbortSignal, onSample: (sample: Sample) => void): Promise<void> {
     while (!signal.aborted) {
       const began = this.#now();
       const sample = await this.#take();
       this.samples.push(sample);
-      shown(sample);
+      onSample(sample);
       await sleep(this.#cluster.clock, EVERY_MS - (this.#now() - began), signal);
     }
   }

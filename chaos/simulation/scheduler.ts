@@ -95,7 +95,7 @@ export class ProcessTime {
   readonly #scheduler: Scheduler;
   #rate: number;
   /** The clock's value at its last change of rate, and the simulated time of that change. */
-  #shownMs = 0;
+  #reportedMs = 0;
   #sinceMs = 0;
   #wallOffsetMs = 0;
   #pausedUntilMs = 0;
@@ -115,14 +115,14 @@ export class ProcessTime {
 
   /** Sets the clock's rate from now on. Timers that are already running are unaffected. */
   runAt(rate: number, wallOffsetMs: number): void {
-    this.#shownMs = this.#monotonicMs();
+    this.#reportedMs = this.#monotonicMs();
     this.#sinceMs = this.#scheduler.nowMs;
     this.#rate = rate;
     this.#wallOffsetMs = wallOffsetMs;
   }
 
   #monotonicMs(): number {
-    return this.#shownMs + (this.#scheduler.nowMs - this.#sinceMs) * this.#rate;
+    return this.#reportedMs + (this.#scheduler.nowMs - this.#sinceMs) * this.#rate;
   }
 
   get rate(): number {

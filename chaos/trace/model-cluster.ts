@@ -215,9 +215,9 @@ export class ModelCluster {
     node.pending = [];
   }
 
-  #receive(node: ModelNode, shown: TraceMessage): void {
-    demand(shown.to === node.id, 'it was sent to another');
-    const message = this.#sent.get(keyOf(shown)) ?? this.#lessThanSent(shown);
+  #receive(node: ModelNode, traced: TraceMessage): void {
+    demand(traced.to === node.id, 'it was sent to another');
+    const message = this.#sent.get(keyOf(traced)) ?? this.#lessThanSent(traced);
     demand(message !== undefined, 'nobody had sent it');
     const sender = this.#nodes.get(message.from);
     const promises = message.type === 'MsgAppResp' || message.type === 'MsgVoteResp';
@@ -234,9 +234,9 @@ export class ModelCluster {
   }
 
   /** A node that may have lost part of its log acknowledges less of it than its core does. */
-  #lessThanSent(shown: TraceMessage): ModelMessage | undefined {
-    const { type, from, to, term, index } = shown;
-    if (type !== 'MsgAppResp' || shown.reject) return undefined;
+  #lessThanSent(traced: TraceMessage): ModelMessage | undefined {
+    const { type, from, to, term, index } = traced;
+    if (type !== 'MsgAppResp' || traced.reject) return undefined;
     for (const sent of this.#sent.values())
       if (sent.type === type && !sent.reject && sent.from === from && sent.to === to)
         if (sent.term === term && sent.index > index) return { ...sent, index };

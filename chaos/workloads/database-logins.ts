@@ -20,7 +20,7 @@ const parameters = z.strictObject({
 type Parameters = z.output<typeof parameters>;
 
 const mount = 'chaos-database';
-const KEPT = 5;
+const LOGINS_HELD_MAX = 5;
 /** Time for logins to end, because the database may have been unreachable. */
 const SETTLE_MS = 60_000;
 const LOOK_MS = 500;
@@ -100,7 +100,7 @@ export const databaseLogins = defineWorkload<Parameters>({
         return await use(actor, databaseOf(work.cluster), chain && actor.random.below(2) === 0);
       const [oldest] = own;
       if (oldest !== undefined && actor.random.below(4) === 0) return await renew(actor, oldest);
-      if (own.length > KEPT || (own.length > 0 && actor.random.below(2) === 0))
+      if (own.length > LOGINS_HELD_MAX || (own.length > 0 && actor.random.below(2) === 0))
         return await revoke(actor, own.shift() ?? '');
       const lease = await make(actor);
       if (lease !== undefined) own.push(lease);

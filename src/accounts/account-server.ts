@@ -48,8 +48,8 @@ export function serverUnreachable(what: string, why: string): StrongroomError {
  * @param code the server's error code. Never its error text, which may contain what was sent.
  */
 export function serverRefused(what: string, code: string, hint?: string): StrongroomError {
-  const shown = hint === undefined ? '' : `: ${hint}`;
-  return new StrongroomError('account.refused', `${what}, the server answers ${code}${shown}`, {
+  const suffix = hint === undefined ? '' : `: ${hint}`;
+  return new StrongroomError('account.refused', `${what}, the server answers ${code}${suffix}`, {
     details: { code },
   });
 }

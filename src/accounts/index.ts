@@ -36,10 +36,6 @@ export {
   wakeOfKey,
 } from './key-rotator.ts';
 export { type IssuedKey, retryUntilKnown, waitForKey } from './new-key.ts';
-export { followerWarnings } from './order/follower-warnings.ts';
-export { namedAfter, putAfter } from './order/named-rotations.ts';
-export type { OrderedRotations } from './order/ordered-rotations.ts';
-export { RotationOrder } from './order/rotation-order.ts';
 export {
   afterField,
   type RotationStatus,
@@ -47,7 +43,11 @@ export {
   requirePredecessorsRotated,
   rotationStatus,
   statusFields,
-} from './order/shown-order.ts';
+} from './order/describe-order.ts';
+export { followerWarnings } from './order/follower-warnings.ts';
+export { namedAfter, putAfter } from './order/named-rotations.ts';
+export type { OrderedRotations } from './order/ordered-rotations.ts';
+export { RotationOrder } from './order/rotation-order.ts';
 export { whyUnchanged } from './order/why-unchanged.ts';
 export { isSameLogin, ownLogin, sharedLogin, unlessOwnWorks, workingLogin } from './own-login.ts';
 export {

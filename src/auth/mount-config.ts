@@ -60,7 +60,7 @@ export function mountConfig<Stored extends object>(options: {
   /** Warnings about settings that are accepted but risky. They are returned to the caller and logged. */
   warnings?(stored: Stored, request: Payload): readonly string[];
   /** Returned fields that are not stored in that form. */
-  shown?(stored: Stored): object;
+  describe?(stored: Stored): object;
 }): MountConfig<Stored> {
   const { auth, kind, fields, usual, http, path = 'config', what = '' } = options;
   const pathTemplate = `auth/{mount}/${path}`;
@@ -73,7 +73,7 @@ export function mountConfig<Stored extends object>(options: {
   const request = { ...changeOf(fields), ...options.requestOnly };
   const own = Object.fromEntries(Object.entries(request).filter(([name]) => name in usual));
   const open = Object.entries(fields).filter(([, { sensitive }]) => sensitive !== true);
-  const shown: MessageSpec = { ...Object.fromEntries(open), ...options.responseOnly };
+  const readable: MessageSpec = { ...Object.fromEntries(open), ...options.responseOnly };
   return {
     read,
     write,
@@ -109,14 +109,14 @@ export function mountConfig<Stored extends object>(options: {
         auth,
         http,
         request: { mount: mountField },
-        response: { revision, ...shown },
+        response: { revision, ...readable },
         run: {
           kind: 'read',
           handle({ storage, mount }) {
             const found = read(storage, mount) ?? (options.showsDefaults ? usual : undefined);
             if (found === undefined) return {};
-            const stored = Object.entries(found).filter(([name]) => name in shown);
-            return { ...Object.fromEntries(stored), ...options.shown?.(found) };
+            const stored = Object.entries(found).filter(([name]) => name in readable);
+            return { ...Object.fromEntries(stored), ...options.describe?.(found) };
           },
         },
       }),

@@ -34,7 +34,7 @@ export function policiesOf(value: Uint8Array): readonly string[] {
 const TYPES = ['', 'default', 'service', 'batch', 'default-service', 'default-batch'];
 
 /** The token settings of a role or user, as responses show them. */
-export const shownTokenSettings = {
+export const readableTokenSettings = {
   tokenPolicies: { type: { list: 'string' }, about: 'Policies of its tokens' },
   tokenTtlMs: { type: 'uint64', about: 'Lifetime of tokens; 0: the default' },
   tokenMaxTtlMs: { type: 'uint64', about: 'Maximum lifetime including renewals; 0: the default' },
@@ -52,7 +52,7 @@ export const shownTokenSettings = {
   tokenType: { type: 'string', max: 32, about: '"service", "batch" or "default" (of the mount)' },
 } as const satisfies MessageSpec;
 
-const changeFields = changeOf(shownTokenSettings);
+const changeFields = changeOf(readableTokenSettings);
 const { tokenPolicies, ...others } = changeFields;
 const olderName = <Name extends keyof typeof changeFields>(name: Name) => ({
   ...changeFields[name],
@@ -81,7 +81,7 @@ export function settingsFrom(
 ): TokenSettings {
   const { tokenPolicies: policies } = request;
   const wanted = { ...request, tokenPolicies: policies && { items: assignable(policies.items) } };
-  const settings = changedFields(shownTokenSettings, wanted, before, { tokenType: 'default' });
+  const settings = changedFields(readableTokenSettings, wanted, before, { tokenType: 'default' });
   if (!TYPES.includes(settings.tokenType)) {
     throw invalidRequest(`invalid 'token_type' value: it is one of ${TYPES.slice(1).join(', ')}`);
   }

@@ -28,10 +28,10 @@ export async function faultsOfLive(
 ): Promise<readonly string[]> {
   const { initialized } = await call('seal.status', {});
   if (!initialized) return ['The cluster has no keys yet'];
-  const shown = await publicRecords(call);
-  const facts = sealFactsOf(shown);
+  const published = await publicRecords(call);
+  const facts = sealFactsOf(published);
   if (facts === undefined) return ['The cluster does not report which keys it has'];
-  const bytes = shown.read(CEREMONIES_RECORD);
+  const bytes = published.read(CEREMONIES_RECORD);
   const recorded = bytes === undefined ? [] : (JSON.parse(utf8Text(bytes)) as readonly Recorded[]);
   const at = recorded.findIndex(({ ceremony }) => ceremony === records[0]?.ceremony);
   const faults: string[] = [];

@@ -39,8 +39,12 @@ export function sharesIn(
     const own = boxes.filter((box) => box.slot === slot && box.set === shares?.id);
     if (shares === undefined || own.length === 0) return [];
     const { id: set, threshold } = shares;
-    const shown = own.map(({ name, index, sealed }) => ({ name, index, box: digestOfBox(sealed) }));
-    return [{ slot, set, threshold, boxes: shown }];
+    const summaries = own.map(({ name, index, sealed }) => ({
+      name,
+      index,
+      box: digestOfBox(sealed),
+    }));
+    return [{ slot, set, threshold, boxes: summaries }];
   });
 }
 

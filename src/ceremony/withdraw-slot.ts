@@ -32,7 +32,7 @@ export async function withdrawExchanged(
     script.kind === 'found-cluster'
       ? 'The vault is empty: found it again, with empty data folders'
       : 'Anyone with that HSM may know the root key, so make a new one now: strongroom operator rotate root --compromise';
-  const shown = (outcome: string) =>
+  const failure = (outcome: string) =>
     new StrongroomError(
       'hsm.token-exchanged',
       `${error.message}. This ceremony had sealed the root key for it. ${outcome} ${advice}`,
@@ -42,11 +42,11 @@ export async function withdrawExchanged(
     await environment.call('seal.removeSlot', { name: slot }, await firstToken());
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    return shown(`Slot "${slot}" still unseals the vault (${why}): take it out.`);
+    return failure(`Slot "${slot}" still unseals the vault (${why}): take it out.`);
   }
   const reason = `slot "${slot}" was taken out, because its HSM was exchanged`;
   writer.write({ kind: 'exception', step, what: WITHDRAWN, reason });
-  return shown(`Slot "${slot}" was taken out and no longer unseals the vault.`);
+  return failure(`Slot "${slot}" was taken out and no longer unseals the vault.`);
 }
 
 /** Returns why this ceremony cannot continue. Undefined if it can. */

@@ -1,5 +1,5 @@
-import { request as askPlain } from 'node:http';
-import { request as askSecure } from 'node:https';
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { StrongroomError } from '../lib/index.ts';
 import { proxyFor } from './proxy-for.ts';
@@ -18,7 +18,7 @@ export async function connectThroughProxy(
   if (proxy === undefined) return undefined;
   const authority = `${url.hostname}:${url.port || 443}`;
   const user = [proxy.username, proxy.password].map(decodeURIComponent).join(':');
-  const send = proxy.protocol === 'https:' ? askSecure : askPlain;
+  const send = proxy.protocol === 'https:' ? httpsRequest : httpRequest;
   return await new Promise((resolve, reject) => {
     const request = send({
       host: proxy.hostname.replace(/^\[(.*)\]$/, '$1'),

@@ -35,13 +35,13 @@ export const lookUpOutside = lookUpOnly(isOutsideAddress);
 
 /** Builds a DNS lookup that returns only the addresses that a rule accepts. */
 export function lookUpOnly(
-  mayAsk: (address: string) => boolean,
+  isAllowed: (address: string) => boolean,
   source: LookupFunction = lookup as LookupFunction,
 ): LookupFunction {
   return (host, options, done) => {
     source(host, { ...options, all: true }, (error, answer) => {
       const found = Array.isArray(answer) ? answer : [];
-      const [first, ...others] = found.filter(({ address }) => mayAsk(address));
+      const [first, ...others] = found.filter(({ address }) => isAllowed(address));
       if (error !== null || first === undefined) done(error ?? notAllowed(), '');
       else if (options.all === true) done(null, [first, ...others]);
       else done(null, first.address, first.family);

@@ -1,5 +1,5 @@
-import { request as askPlain, type IncomingHttpHeaders } from 'node:http';
-import { request as askSecure } from 'node:https';
+import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import type { Reach } from '../lib/index.ts';
 import { egressAgent } from './egress-agent.ts';
@@ -43,7 +43,7 @@ export async function sendOutside(url: URL, query: OutsideRequest): Promise<Http
   const { answerBytesMax = ANSWER_BYTES_MAX, mayUseProxy = query.lookup === undefined } = query;
   const host = url.hostname.replace(/^\[|\]$/g, '');
   reach?.require(host);
-  const send = url.protocol === 'https:' ? askSecure : askPlain;
+  const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   const agent = (mayUseProxy ? await egressAgent(url) : undefined) ?? false;
   return await new Promise((resolve, reject) => {
     const request = send(

@@ -7,7 +7,7 @@ type Options<Role extends object> = ConstructorParameters<typeof NamedRecords<Ro
 export function engineRoles<Role extends object>(
   engine: string,
   kind: number,
-  options: Partial<Options<Role>> & Pick<Options<Role>, 'shownFields'>,
+  options: Partial<Options<Role>> & Pick<Options<Role>, 'readableFields'>,
 ): NamedRecords<Role> {
   return new NamedRecords<Role>({
     type: engine,

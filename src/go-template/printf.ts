@@ -118,8 +118,8 @@ function formOfText(value: string, form: Form, original: Value = value): string 
     case 'x':
     case 'X': {
       const bytes = bytesOfText(value);
-      const shown = precision < 0 ? bytes : bytes.subarray(0, precision);
-      const pairs = Array.from(shown, (byte) => byte.toString(16).padStart(2, '0'));
+      const cut = precision < 0 ? bytes : bytes.subarray(0, precision);
+      const pairs = Array.from(cut, (byte) => byte.toString(16).padStart(2, '0'));
       const prefix = flags.includes('#') && pairs.length > 0 ? '0x' : '';
       const text = flags.includes(' ')
         ? pairs.map((one) => prefix + one).join(' ')
@@ -178,8 +178,8 @@ function formOfFloat(value: number, form: Form): string {
   const sign = isNegative(value) ? '-' : flags.includes('+') ? '+' : flags.includes(' ') ? ' ' : '';
   if (!Number.isFinite(value)) {
     const text = notFinite(value).replace(/^[-+]/, '');
-    const shown = Number.isNaN(value) && !flags.includes('+') ? text : (sign || '+') + text;
-    return padded(shown, { ...form, flags: flags.replaceAll('0', '') });
+    const signed = Number.isNaN(value) && !flags.includes('+') ? text : (sign || '+') + text;
+    return padded(signed, { ...form, flags: flags.replaceAll('0', '') });
   }
   const usual = kind === 'g' ? -1 : 6;
   const digits = formattedFloat(Math.abs(value), kind, precision < 0 ? usual : precision);

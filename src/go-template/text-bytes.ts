@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 
 /** Code points for single bytes from 0x80 to 0xff that are not valid UTF-8. Normal text never has them alone. */
 const FIRST = 0xdc00;
-const KEPT = /([\u{dc80}-\u{dcff}])/u;
+const ESCAPED_BYTE = /([\u{dc80}-\u{dcff}])/u;
 
 /**
  * Converts bytes to text. Text in Go can have any bytes, so invalid UTF-8 is preserved and a binary file in Base64
@@ -27,15 +27,15 @@ export function textOfBytes(bytes: Uint8Array): string {
 }
 
 export function bytesOfText(text: string): Buffer {
-  if (!KEPT.test(text)) return Buffer.from(text);
-  const pieces = text.split(KEPT).map((piece, at) => {
+  if (!ESCAPED_BYTE.test(text)) return Buffer.from(text);
+  const pieces = text.split(ESCAPED_BYTE).map((piece, at) => {
     return at % 2 === 0 ? Buffer.from(piece) : Buffer.from([piece.charCodeAt(0) - FIRST]);
   });
   return Buffer.concat(pieces);
 }
 
 export function byteLength(text: string): number {
-  return KEPT.test(text) ? bytesOfText(text).length : Buffer.byteLength(text);
+  return ESCAPED_BYTE.test(text) ? bytesOfText(text).length : Buffer.byteLength(text);
 }
 
 /** Returns the length of the character at this position, or 0 if there is no valid one. */

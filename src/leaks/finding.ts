@@ -38,6 +38,6 @@ const SHOWN_FROM = 20;
 /** Shows as much of a secret as people need to recognize it. */
 export function maskedSecret(secret: string): string {
   if (secret === '') return 'the file';
-  const shown = secret.length < SHOWN_FROM ? '' : secret.trimStart().slice(0, SHOWN);
-  return `${shown.replace(/\s/g, '')}… (${secret.length} characters)`;
+  const prefix = secret.length < SHOWN_FROM ? '' : secret.trimStart().slice(0, SHOWN);
+  return `${prefix.replace(/\s/g, '')}… (${secret.length} characters)`;
 }

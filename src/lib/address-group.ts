@@ -29,8 +29,8 @@ export function addressGroup(address: string): string {
  * without proof counts as that node, because the node could invent any number of addresses.
  */
 export function addressGroupOfPeer(peer: string): string {
-  const shown = peer.indexOf(REPORTED_SEPARATOR);
-  if (shown >= 0) return peer.slice(0, shown);
+  const separatorAt = peer.indexOf(REPORTED_SEPARATOR);
+  if (separatorAt >= 0) return peer.slice(0, separatorAt);
   const colon = peer.lastIndexOf(':');
   return addressGroup(colon < 0 ? peer : peer.slice(0, colon));
 }

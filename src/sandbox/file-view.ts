@@ -126,6 +126,6 @@ function note(about: string, top: string, files: readonly string[]): readonly st
     (file) => (isBelow(file, top) ? file.slice(top.length + 1) : file) || basename(file),
   );
   const more = names.length - NAMES_SHOWN_MAX;
-  const shown = names.slice(0, NAMES_SHOWN_MAX).join(', ');
-  return [`${about}: ${shown}${more > 0 ? ` and ${more} more` : ''}`];
+  const listed = names.slice(0, NAMES_SHOWN_MAX).join(', ');
+  return [`${about}: ${listed}${more > 0 ? ` and ${more} more` : ''}`];
 }

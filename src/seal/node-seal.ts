@@ -389,8 +389,8 @@ class NodeSeal implements Seal {
     const changed = layout !== undefined && !sameBytes(layout, this.#seen);
     this.#seen = layout;
     if (!changed) return;
-    const shown = readableLayout(layout);
-    if (shown !== undefined) this.#shareEvents.observe(shown);
+    const readable = readableLayout(layout);
+    if (readable !== undefined) this.#shareEvents.observe(readable);
     this.#unsealLoop.kick();
   }
 

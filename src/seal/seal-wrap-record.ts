@@ -34,14 +34,14 @@ export function encodeSealWrap(entries: readonly Omit<SealWrapEntry, 'id'>[]): U
 
 /** Parses the record of the seal-wrap keys. @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
 export function decodeSealWrap(bytes: Uint8Array): readonly SealWrapEntry[] {
-  let shown: unknown;
+  let parsed: unknown;
   try {
-    shown = JSON.parse(utf8Text(bytes));
+    parsed = JSON.parse(utf8Text(bytes));
   } catch (cause) {
     throw corrupt(NAME, 'its record is damaged', cause);
   }
-  if (!isStoredKeys(shown)) throw corrupt(NAME, 'its record is malformed');
-  return shown.keys.map(({ fromEpoch, envelopes }) => {
+  if (!isStoredKeys(parsed)) throw corrupt(NAME, 'its record is malformed');
+  return parsed.keys.map(({ fromEpoch, envelopes }) => {
     const decoded = envelopes.map((text) =>
       decodeEnvelope(new Uint8Array(Buffer.from(text, 'base64')), NAME),
     );

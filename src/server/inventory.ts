@@ -79,7 +79,7 @@ export async function inventoryRun(
     const unsent = await inventory.unsent(name, theirs);
     for (let at = 0; at < unsent.length; at += ENDINGS_IN_MESSAGE) {
       const some = unsent.slice(at, at + ENDINGS_IN_MESSAGE);
-      const endings = some.map(shownOf);
+      const endings = some.map(describeEnding);
       const message = utf8Bytes(JSON.stringify({ webhook: name, event: 'ending', endings }));
       await sendByPost(address, 'application/json', message);
       posts.add(1, { outcome: 'taken' });
@@ -89,7 +89,7 @@ export async function inventoryRun(
 }
 
 /** The fields that a receiver gets. */
-function shownOf({ kind, namespace, path, name, owner, endsAtMs, within }: EndingSoon) {
+function describeEnding({ kind, namespace, path, name, owner, endsAtMs, within }: EndingSoon) {
   return { kind, namespace, path, name, owner, endsAtMs, within };
 }
 

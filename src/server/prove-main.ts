@@ -23,7 +23,7 @@ process.on('SIGUSR1', () => {});
 process.on('disconnect', () => process.exit(0));
 process.once('message', (order) => {
   Object.assign(process.env, (order as ProofOrder).environment);
-  void answer(order as ProofOrder).then((shown) => process.send?.(shown));
+  void answer(order as ProofOrder).then((result) => process.send?.(result));
 });
 
 async function answer(order: ProofOrder): Promise<ProofAnswer> {

@@ -63,7 +63,7 @@ export class Tracing implements Disposable {
 
   /** Records in the trace that the current request goes to another node. */
   forwardsTo(node: number): void {
-    this.#tracer.asks(node);
+    this.#tracer.noteForwarded(node);
   }
 
   /** Sets how other nodes are asked to store their parts of a trace. */

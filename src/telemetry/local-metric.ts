@@ -137,12 +137,12 @@ export function localBuckets(
     make: () => ({ sum: 0, counts: new Float64Array(buckets.length + 1) }),
     exportSeries({ sum, counts }, labels) {
       let count = 0;
-      const shown: ExportedValue[] = [...buckets, '+Inf'].map((le, at) => {
+      const values: ExportedValue[] = [...buckets, '+Inf'].map((le, at) => {
         count += counts[at] ?? 0;
         return { metricName: `${name}_bucket`, labels: { le, ...labels }, value: count };
       });
       return [
-        ...shown,
+        ...values,
         { metricName: `${name}_sum`, labels, value: sum },
         { metricName: `${name}_count`, labels, value: count },
       ];

@@ -1,6 +1,6 @@
 import { type Metric, Registry } from 'prom-client';
 
-interface Shown {
+interface ExportedMetric {
   readonly name: string;
   readonly help: string;
   readonly type: string;
@@ -31,10 +31,12 @@ export async function withOthers(
   others: readonly (readonly object[])[],
 ): Promise<Registry> {
   const sum = new Registry();
-  const shown = others.map((one) => new Map((one as readonly Shown[]).map((at) => [at.name, at])));
-  for (const metric of (await own.getMetricsAsJSON()) as unknown as readonly Shown[]) {
+  const byName = others.map(
+    (one) => new Map((one as readonly ExportedMetric[]).map((at) => [at.name, at])),
+  );
+  for (const metric of (await own.getMetricsAsJSON()) as unknown as readonly ExportedMetric[]) {
     const isSummed = SUMMED.has(metric.type) || PARTS.has(metric.name);
-    const added = isSummed ? shown.flatMap((one) => one.get(metric.name)?.values ?? []) : [];
+    const added = isSummed ? byName.flatMap((one) => one.get(metric.name)?.values ?? []) : [];
     const values = added.length === 0 ? metric.values : summed([...metric.values, ...added]);
     const get = () => Promise.resolve({ ...metric, values });
     sum.registerMetric({ ...metric, get } as unknown as Metric);
@@ -44,8 +46,8 @@ export async function withOthers(
 
 /** The counters and histograms of two processes that have ended, added up. */
 export function grownTogether(one: readonly object[], other: readonly object[]): readonly object[] {
-  const sums = new Map<string, Shown>();
-  for (const metric of [...one, ...other] as readonly Shown[]) {
+  const sums = new Map<string, ExportedMetric>();
+  for (const metric of [...one, ...other] as readonly ExportedMetric[]) {
     if (!SUMMED.has(metric.type)) continue;
     const values = [...(sums.get(metric.name)?.values ?? []), ...metric.values];
     sums.set(metric.name, { ...metric, values: summed(values) });

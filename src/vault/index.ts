@@ -100,11 +100,11 @@ export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
 export {
   type ApprovableRequest,
+  describeProgress,
   type Participant,
   participantFields,
   participantOf,
   type RequestState,
-  shownProgress,
   stateOfRequest,
 } from './system/approvals/approvable-request.ts';
 export { approvalSteps } from './system/approvals/approval-steps.ts';

@@ -32,7 +32,7 @@ const statusOf = async (shown: Issued, at = tls) =>
 
 beforeAll(async () => {
   tls = await startTlsVault([cert(certificateReader)]);
-  near = await startTlsVault([cert(certificateReader, { mayAskHere: true })]);
+  near = await startTlsVault([cert(certificateReader, { allowsLoopback: true })]);
   for (const one of [tls, near]) {
     // The responder uses the machine's clock.
     one.vault.clock.nowMs = Date.now();

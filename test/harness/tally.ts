@@ -20,7 +20,7 @@ const counts = new NamedRecords<{ readonly count: number }>({
   path: '{mount}/count/{name}',
   request,
   store: eachAlone(({ mount }) => mount.area(COUNT)),
-  shownFields: fields,
+  readableFields: fields,
 });
 
 export function tally(): Plugin {

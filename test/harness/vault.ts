@@ -275,7 +275,7 @@ export async function startVault(
       ...(options.searchAudit === undefined ? {} : { search: options.searchAudit }),
     },
     recovery: {
-      rootAttempt: { status: done, start: done, cancel: done, give: done },
+      rootAttempt: { status: done, start: done, cancel: done, submitShare: done },
       begin: () => Promise.resolve({}),
       generateRoot: () => Promise.resolve({}),
       giveShare: () => Promise.resolve({}),
@@ -422,7 +422,7 @@ const sealPort: SealControls = {
     status: done,
     start: done,
     cancel: done,
-    give: done,
+    submitShare: done,
     proof: done,
     prove: done,
     restartProof: done,

@@ -111,7 +111,7 @@ describe('freshness', () => {
       freshness,
       clock: time.clock,
       stalenessMaxMs: 10_000,
-      asksWhenStale: true,
+      queriesLeaderWhenStale: true,
     });
     const anyAge = [{ kind: 'eventual' }, { kind: 'at-least', revision: 0 }] as const;
     for (const one of anyAge) await gate.ready(one, never);

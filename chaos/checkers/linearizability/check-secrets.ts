@@ -104,16 +104,16 @@ function firstReads(answered: readonly Step[]) {
 
 /** The versions that appear in no answer. One version after the last known one represents all later ones. */
 function missingVersions(answered: readonly Step[]): (version: number) => boolean {
-  const shown = new Set<number>();
+  const seenVersions = new Set<number>();
   let last = 0;
   for (const { input, output } of answered) {
     const version = output !== undefined && 'version' in output ? output.version : undefined;
-    if (version !== undefined) shown.add(version);
+    if (version !== undefined) seenVersions.add(version);
     // A refused compare-and-set only shows that the secret had another version.
     const refused = output?.kind === 'cas-mismatch' && input.kind === 'put' ? input.cas : undefined;
     last = Math.max(last, version ?? 0, refused ?? 0);
   }
-  return (version) => version <= last + 1 && !shown.has(version);
+  return (version) => version <= last + 1 && !seenVersions.has(version);
 }
 
 function sparesOf(unseen: readonly Step[]): readonly ReducedStep[] {

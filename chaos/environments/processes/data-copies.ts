@@ -54,9 +54,9 @@ export class DataCopies {
       await file.write(byte, 0, 1, at);
     }
     await file.sync();
-    const shown = positions.slice(0, POSITIONS_LISTED_MAX).sort((a, b) => a - b);
-    const more = positions.length > shown.length ? ' and more' : '';
-    return `${bits} bits of ${this.#nameOf(node, path)}, at bytes ${shown.join(', ')}${more} of ${size}`;
+    const listed = positions.slice(0, POSITIONS_LISTED_MAX).sort((a, b) => a - b);
+    const more = positions.length > listed.length ? ' and more' : '';
+    return `${bits} bits of ${this.#nameOf(node, path)}, at bytes ${listed.join(', ')}${more} of ${size}`;
   }
 
   async cutTail(node: string, part: DataPart, bytes: number): Promise<string> {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type ShownChange,
+  type ReportedChange,
   type WatchInput,
   type WatchOutput,
   watchComplete,
@@ -10,7 +10,7 @@ import { Scribe, verdict } from './evidence.ts';
 
 /** One writer (0) and several watchers (10 and up). Each watcher receives the changes after its position. */
 class Story extends Scribe<WatchInput, WatchOutput> {
-  readonly changes: ShownChange[] = [];
+  readonly changes: ReportedChange[] = [];
   revision = 0;
   readonly positions = new Map<number, number>();
 
@@ -34,7 +34,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
   /** A batch with all changes since the last one. Tests can alter it. */
   hears(
     watcher: number,
-    change: (events: readonly ShownChange[]) => readonly ShownChange[] = (all) => all,
+    change: (events: readonly ReportedChange[]) => readonly ReportedChange[] = (all) => all,
   ): this {
     const after = this.positions.get(watcher) ?? 0;
     const events = change(this.changes.filter((one) => one.revision > after));
@@ -48,7 +48,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
     return this.ok(watcher, 'told', { kind: 'watch', after }, { kind: 'compacted', floor });
   }
 
-  #make(path: string): ShownChange {
+  #make(path: string): ReportedChange {
     const version = this.changes.filter((one) => one.path === path).length + 1;
     const change = { kind: 'put', path, version, revision: ++this.revision };
     this.changes.push(change);
@@ -71,7 +71,7 @@ describe('the checker of watches', () => {
       .puts('a')
       .puts('b')
       .puts('c')
-      .hears(10, ([a, , c]) => [a, c] as ShownChange[]);
+      .hears(10, ([a, , c]) => [a, c] as ReportedChange[]);
     expect(await judged(shown)).toBe(
       'tried: watcher 10 did not receive the put of b at revision 2 (2)',
     );
@@ -117,7 +117,7 @@ describe('the checker of watches', () => {
     const changed = story()
       .lists(10)
       .puts('a')
-      .hears(10, ([a]) => [{ ...(a as ShownChange), version: 9 }]);
+      .hears(10, ([a]) => [{ ...(a as ReportedChange), version: 9 }]);
     expect(await judged(changed)).toContain('two watchers report revision 1 differently');
   });
 
@@ -125,7 +125,7 @@ describe('the checker of watches', () => {
     const shown = story()
       .lists(10)
       .makes('a')
-      .hears(10, ([a]) => [a as ShownChange]);
+      .hears(10, ([a]) => [a as ReportedChange]);
     shown.revision = 2;
     shown.hears(10, () => [{ kind: 'put', path: 'a', version: 2, revision: 2 }]);
     expect(await judged(shown)).toContain('but never written');
@@ -159,10 +159,13 @@ describe('the checker of watches', () => {
         expect(await judged(honest)).toBe('ok');
         const at = pick % 3;
         const corruptions = [
-          (events: readonly ShownChange[]) => events.filter((_, index) => index !== at),
-          (events: readonly ShownChange[]) =>
+          (events: readonly ReportedChange[]) => events.filter((_, index) => index !== at),
+          (events: readonly ReportedChange[]) =>
             events.flatMap((one, index) => (index === at ? [one, one] : [one])),
-          (events: readonly ShownChange[]) => [...events.slice(at + 1), ...events.slice(0, at + 1)],
+          (events: readonly ReportedChange[]) => [
+            ...events.slice(at + 1),
+            ...events.slice(0, at + 1),
+          ],
         ];
         for (const corrupt of corruptions) {
           const bad = play(plan)

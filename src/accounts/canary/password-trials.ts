@@ -143,9 +143,9 @@ export async function goBack(
 ): Promise<void> {
   const { account } = of;
   await rotator.alone(account.id, async () => {
-    const { trial, kept: stored } = await c.transact((storage) => ({
+    const { trial, stored } = await c.transact((storage) => ({
       trial: of.readTrial(storage),
-      kept: account.read(storage),
+      stored: account.read(storage),
     }));
     if (trial?.why === undefined || stored === undefined) return;
     const { former } = trial;

@@ -18,9 +18,9 @@ export async function followerWarnings(
   const rights = new CallerRights(c);
   const all = await Promise.all(followers.map((one) => named(order, c.storage, of, one)));
   const names = all.filter(({ ref }) => maySee(order, rights, ref)).map(({ name }) => name);
-  const shown = names.slice(0, NAMED_MAX);
-  const others = all.length - shown.length;
-  const who = [...shown, ...(others === 0 ? [] : [`${others} more`])].join(', ');
+  const listed = names.slice(0, NAMED_MAX);
+  const others = all.length - listed.length;
+  const who = [...listed, ...(others === 0 ? [] : [`${others} more`])].join(', ');
   const isAnyUnplanned = followers.some(
     (one) => order.stateOf(c.storage, one)?.isPlanned === false,
   );

@@ -1,7 +1,7 @@
 import { CallerRights, type Inventoried } from '../../vault/index.ts';
+import { rotationStatus } from './describe-order.ts';
 import { maySee } from './named-rotations.ts';
 import type { RotationOrder } from './rotation-order.ts';
-import { rotationStatus } from './shown-order.ts';
 
 /**
  * Explains in the inventory why a rotation has not changed its value, to callers who may read its state.

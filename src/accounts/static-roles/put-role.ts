@@ -12,8 +12,8 @@ import {
 } from '../../vault/index.ts';
 import { isUnchangedAfter, rotationContinues } from '../account-server.ts';
 import { checkCanary } from '../canary/canary-fields.ts';
+import { afterField, requesterIn } from '../order/describe-order.ts';
 import { putAfter } from '../order/named-rotations.ts';
-import { afterField, requesterIn } from '../order/shown-order.ts';
 import { firstAccount, wakeOf } from '../rotating-account.ts';
 import { beforeNewPlan, checkPlan, isPlanned, nextRotationMs, planOf } from '../rotation-plan.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';

@@ -8,7 +8,7 @@ import {
   revision,
 } from '../../vault/index.ts';
 import { endTrial, goBack, stopTrial } from '../canary/password-trials.ts';
-import { requesterIn, requirePredecessorsRotated } from '../order/shown-order.ts';
+import { requesterIn, requirePredecessorsRotated } from '../order/describe-order.ts';
 import { rotationWithTrial, trialOf } from './managed-account.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';

@@ -1,6 +1,6 @@
 import type { MessageSpec } from '../../vault/index.ts';
+import { describeOrder } from '../order/describe-order.ts';
 import { followerWarnings } from '../order/follower-warnings.ts';
-import { shownOrder } from '../order/shown-order.ts';
 import { backgroundJobs } from './background-jobs.ts';
 import { inventoryOf, passwordsInForce } from './inventory.ts';
 import { deleteDependents, putRole } from './put-role.ts';
@@ -18,12 +18,12 @@ export function staticRoleSupport<
   const { roles, order } = engine;
   const readAndDelete = roles.others({
     delete: engine.help.delete,
-    shown: async (role, c, name) => ({
+    describe: async (role, c, name) => ({
       ...Object.fromEntries(
         Object.entries(role).filter(([field]) => field in roles.options.fields),
       ),
       lastRotationAtMs: roles.find(c, name)?.account.rotatedAtMs ?? 0,
-      ...(await shownOrder(order, c, { mount: c.mount, name })),
+      ...(await describeOrder(order, c, { mount: c.mount, name })),
     }),
     deleteWarnings: async (c, name) => [
       ...(await followerWarnings(order, c, { mount: c.mount, name })),

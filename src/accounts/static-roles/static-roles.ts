@@ -11,8 +11,8 @@ import {
 } from '../../vault/index.ts';
 import type { CanarySettings } from '../canary/canary-fields.ts';
 import type { PasswordTrial } from '../canary/password-trials.ts';
+import { orderFields } from '../order/describe-order.ts';
 import type { OrderedRotations } from '../order/ordered-rotations.ts';
-import { orderFields } from '../order/shown-order.ts';
 import type { RotatingAccount } from '../rotating-account.ts';
 import { isPlanned, type planFields } from '../rotation-plan.ts';
 
@@ -54,7 +54,7 @@ export class StaticRoles<Role extends StaticRoleSettings> extends NamedRecords<R
       request,
       names,
       store: storeOf(kinds.staticRole),
-      shownFields: { ...fields, lastRotationAtMs, ...orderFields },
+      readableFields: { ...fields, lastRotationAtMs, ...orderFields },
     });
     this.options = options;
     this.accounts = new MountRecords(kinds.account);

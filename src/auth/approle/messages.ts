@@ -7,7 +7,7 @@ import {
   revision,
 } from '../../vault/index.ts';
 import { mountField, nameField } from '../names.ts';
-import { shownTokenSettings, tokenSettings } from '../token-settings.ts';
+import { readableTokenSettings, tokenSettings } from '../token-settings.ts';
 
 const role = { ...nameField, about: 'The role; upper and lower case make no difference' } as const;
 const roleId = {
@@ -60,7 +60,10 @@ export const roleChange = {
   roleId: { ...roleId, optional: true },
   localSecretIds,
 } as const satisfies MessageSpec;
-export const shownRole = { ...roleFields, ...shownTokenSettings } as const satisfies MessageSpec;
+export const readableRole = {
+  ...roleFields,
+  ...readableTokenSettings,
+} as const satisfies MessageSpec;
 
 const field = { type: 'string', max: 64, about: 'Such as "secret-id-ttl"' } as const;
 export const roleFieldRequest = { ...inRole, field } as const satisfies MessageSpec;
@@ -77,12 +80,12 @@ export const roleFieldResponse = {
   secretIdNumUses: { ...uses, optional: true },
   secretIdTtlMs: { ...roleFields.secretIdTtlMs, optional: true },
   secretIdBoundCidrs: networks,
-  tokenPolicies: shownTokenSettings.tokenPolicies,
-  tokenTtlMs: { ...shownTokenSettings.tokenTtlMs, optional: true },
-  tokenMaxTtlMs: { ...shownTokenSettings.tokenMaxTtlMs, optional: true },
-  tokenPeriodMs: { ...shownTokenSettings.tokenPeriodMs, optional: true },
-  tokenNumUses: { ...shownTokenSettings.tokenNumUses, optional: true },
-  tokenBoundCidrs: shownTokenSettings.tokenBoundCidrs,
+  tokenPolicies: readableTokenSettings.tokenPolicies,
+  tokenTtlMs: { ...readableTokenSettings.tokenTtlMs, optional: true },
+  tokenMaxTtlMs: { ...readableTokenSettings.tokenMaxTtlMs, optional: true },
+  tokenPeriodMs: { ...readableTokenSettings.tokenPeriodMs, optional: true },
+  tokenNumUses: { ...readableTokenSettings.tokenNumUses, optional: true },
+  tokenBoundCidrs: readableTokenSettings.tokenBoundCidrs,
   localSecretIds: localSecretIds,
 } as const satisfies MessageSpec;
 

@@ -11,7 +11,7 @@ import {
 } from '../../vault/index.ts';
 import { roleNames } from '../names.ts';
 import type { TokenSettings } from '../token-settings.ts';
-import { type roleFields, roleRequest, shownRole } from './messages.ts';
+import { readableRole, type roleFields, roleRequest } from './messages.ts';
 
 /** Kinds of records. On disk: never renumber. */
 export const kinds = {
@@ -62,7 +62,7 @@ export const roles = new NamedRecords<Role>({
   request: roleRequest,
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: shownRole,
+  readableFields: readableRole,
 });
 
 export function readSecretId(

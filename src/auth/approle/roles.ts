@@ -27,7 +27,7 @@ export function roleOperations(): readonly Operation[] {
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
-      shown(role) {
+      describe(role) {
         const { roleId: _, localSecretIds = false, ...rest } = role;
         return { ...rest, localSecretIds };
       },

@@ -199,7 +199,7 @@ function lookups(): readonly Operation[] {
       run: {
         kind: 'read',
         handle: ({ storage, mount, nowMs }, request) =>
-          shown(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
+          describeSecretId(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
       },
     }),
     defineOperation({
@@ -214,7 +214,7 @@ function lookups(): readonly Operation[] {
       run: {
         kind: 'read',
         handle: ({ storage, mount, nowMs }, request) =>
-          shown(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
+          describeSecretId(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
       },
     }),
   ];
@@ -301,7 +301,7 @@ function found(
   return stored;
 }
 
-function shown(stored: SecretId) {
+function describeSecretId(stored: SecretId) {
   return {
     secretIdAccessor: stored.accessor,
     secretIdTtlMs: stored.ttlMs,

@@ -44,7 +44,7 @@ export const accountRoles = new NamedRecords<AccountRole>({
   },
   names: namesLike(/^\d{12}$/, 'the 12 digits of an AWS account'),
   store: eachAlone(({ mount }) => mount.area(kinds.account)),
-  shownFields: fields,
+  readableFields: fields,
 });
 
 export function accountRoleOperations(): readonly Operation[] {

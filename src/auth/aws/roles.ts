@@ -15,8 +15,8 @@ import {
 import { warnings } from '../mount-config.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -43,7 +43,7 @@ const responseFields = {
   ...fields,
   boundIamPrincipalId: { type: { list: 'string' }, about: 'The unique ids that it is bound to' },
   roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
-  ...shownTokenSettings,
+  ...readableTokenSettings,
 } as const satisfies MessageSpec;
 
 export interface AwsRole extends TokenSettings, MessageOf<typeof fields> {
@@ -83,17 +83,17 @@ export const roles = new NamedRecords<AwsRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: responseFields,
+  readableFields: responseFields,
   listAlsoAt: 'auth/{mount}/roles',
   http: { fixed },
 });
 
 export function roleOperations(): readonly Operation[] {
-  const shown = ({ uniqueIds, ...role }: AwsRole) => ({
+  const describe = ({ uniqueIds, ...role }: AwsRole) => ({
     ...role,
     boundIamPrincipalId: Object.values(uniqueIds),
   });
-  return [putRole(), ...roles.others({ shown })];
+  return [putRole(), ...roles.others({ describe })];
 }
 
 export function boundOf({ boundIamPrincipalArn: patterns, uniqueIds: ids }: AwsRole): Bound {

@@ -10,8 +10,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -39,7 +39,7 @@ export const roles = new NamedRecords<AzureRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: { ...fields, ...shownTokenSettings },
+  readableFields: { ...fields, ...readableTokenSettings },
 });
 
 export function roleOperations(): readonly Operation[] {

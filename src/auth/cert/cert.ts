@@ -33,11 +33,11 @@ interface CertConfig {
 
 /**
  * Logs clients in with their TLS certificate.
- * @param mayAskHere whether certificates may name OCSP responders on this machine, which real ones never do.
+ * @param allowsLoopback whether certificates may name OCSP responders on this machine, which real ones never do.
  */
 export function cert(
   reader: CertificateReader,
-  { mayAskHere = false, allowAddresses = new Networks([]) } = {},
+  { allowsLoopback = false, allowAddresses = new Networks([]) } = {},
 ): Plugin {
   const outside = outsideReach(allowAddresses);
   const revoked = new RevokedCertificates(reader, outside);
@@ -46,7 +46,7 @@ export function cert(
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
     operations: [
-      login(new CertificateChecker(reader, revoked, { mayAskHere, outside })),
+      login(new CertificateChecker(reader, revoked, { allowsLoopback, outside })),
       ...roleOperations(reader),
       ...revoked.operations(),
       ...config.operations,
@@ -86,7 +86,7 @@ class CertificateChecker {
    * The client's certificate, then the others that it sent.
    * @throws StrongroomError if there is none, or one is unreadable.
    */
-  async shown({
+  async presented({
     clientCertificates,
     remoteAddress,
   }: ProofContext): Promise<readonly [Certificate, ...Certificate[]]> {
@@ -145,7 +145,7 @@ function login(checker: CertificateChecker): Operation {
       kind: 'login',
       onAnyNode: true,
       async prove(c, request) {
-        const shown = await checker.shown(c);
+        const presented = await checker.presented(c);
         const questions = checker.questions(c);
         const area = c.mount.area(kinds.role);
         const names =
@@ -155,11 +155,11 @@ function login(checker: CertificateChecker): Operation {
         const faults = new Set<string>();
         for (const name of names) {
           const role = roles.read(c, name);
-          const fault = role && (await checker.faultFor(c, role, shown, questions));
+          const fault = role && (await checker.faultFor(c, role, presented, questions));
           if (fault !== undefined) faults.add(fault);
           if (role === undefined || fault !== undefined) continue;
-          const [{ commonName, der }] = shown;
-          const certificateMetadata = metadataOf(role, shown[0]);
+          const [{ commonName, der }] = presented;
+          const certificateMetadata = metadataOf(role, presented[0]);
           const { enableIdentityAliasMetadata = false } = config.read(c.storage, c.mount) ?? {};
           const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
           const grant: TokenGrant = {
@@ -174,12 +174,12 @@ function login(checker: CertificateChecker): Operation {
         throw wrongCredentials([...faults].join('. ') || 'There is no such role');
       },
       async renew(c, { meta, policies, subject }) {
-        const shown = await checker.shown(c);
+        const presented = await checker.presented(c);
         const role = roles.read(c, meta['cert_name'] ?? '');
         if (role === undefined) throw wrongCredentials('The role was deleted');
-        const fault = await checker.faultFor(c, role, shown, checker.questions(c));
+        const fault = await checker.faultFor(c, role, presented, checker.questions(c));
         if (fault !== undefined) throw wrongCredentials(fault);
-        const isSame = fingerprint(shown[0].der) === subject;
+        const isSame = fingerprint(presented[0].der) === subject;
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
           throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);

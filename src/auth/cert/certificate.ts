@@ -51,7 +51,7 @@ export interface RequestedStatus {
   readonly authority: Certificate;
 }
 
-export interface ShownStatus {
+export interface CertificateStatus {
   readonly status: 'good' | 'revoked' | 'unknown';
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | undefined;
@@ -72,7 +72,7 @@ export interface CertificateReader {
   status(
     answer: Uint8Array,
     request: RequestedStatus & { readonly others: readonly Certificate[]; readonly nowMs: number },
-  ): Promise<ShownStatus>;
+  ): Promise<CertificateStatus>;
 }
 
 const BUNDLE_MAX = 32;

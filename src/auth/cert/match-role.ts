@@ -38,12 +38,12 @@ function hasExtension({ extensions }: Certificate, required: string): boolean {
 
 /** Metadata about the client's certificate for its token, under Vault's names. */
 export function metadataOf(role: CertRole, client: Certificate): Record<string, string> {
-  const shown = role.allowedMetadataExtensions.flatMap((id) => {
+  const allowed = role.allowedMetadataExtensions.flatMap((id) => {
     const text = client.extensions.get(id)?.text ?? '';
     return text === '' ? [] : [[id.replaceAll('.', '-'), text]];
   });
   return {
-    ...Object.fromEntries(shown),
+    ...Object.fromEntries(allowed),
     common_name: client.commonName,
     serial_number: BigInt(`0x${client.node.serialNumber}`).toString(),
     subject_key_id: inPairs(client.keyId),

@@ -62,7 +62,7 @@ const lists = new NamedRecords<StoredList>({
   request: named,
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.crl)),
-  shownFields: { crl, url },
+  readableFields: { crl, url },
 });
 
 /** Certificate revocation lists. Every login checks all of them. */

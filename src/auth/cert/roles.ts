@@ -10,8 +10,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -64,7 +64,7 @@ export const roles = new NamedRecords<CertRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: { ...fields, ...shownTokenSettings },
+  readableFields: { ...fields, ...readableTokenSettings },
 });
 
 /** Operations on roles, which define the accepted certificates and what their tokens can do. */

@@ -35,7 +35,7 @@ export interface OcspSettings {
 /** The addresses at which OCSP responders are accepted. */
 export interface ResponderRules {
   /** Whether certificates may name responders on this machine. */
-  readonly mayAskHere: boolean;
+  readonly allowsLoopback: boolean;
   /** The addresses that a tenant's role may name. */
   readonly outside: Reach;
 }
@@ -133,7 +133,7 @@ export class OcspQueries {
     const { signal, nowMs } = this.#c;
     const url = responderAt(address);
     if (url === undefined) throw new Error('It is not an HTTP address');
-    const isBound = !isChosen && !this.#rules.mayAskHere;
+    const isBound = !isChosen && !this.#rules.allowsLoopback;
     if (isBound && !isOutsideAddress(url.hostname))
       throw new Error('It is not a valid responder address');
     const query: OutsideRequest = {
@@ -150,13 +150,13 @@ export class OcspQueries {
     };
     const answer: HttpAnswer = await sendOutside(url, query);
     if (answer.status !== 200) throw new Error(`It answers with status ${answer.status}`);
-    const shown = await this.#reader.status(answer.bytes, { ...request, nowMs });
+    const status = await this.#reader.status(answer.bytes, { ...request, nowMs });
     const isTimely =
-      shown.thisUpdateMs <= nowMs + AHEAD_MS &&
-      (shown.nextUpdateMs ?? Number.POSITIVE_INFINITY) > nowMs &&
-      (ageMsMax === 0 || nowMs - shown.thisUpdateMs <= ageMsMax);
+      status.thisUpdateMs <= nowMs + AHEAD_MS &&
+      (status.nextUpdateMs ?? Number.POSITIVE_INFINITY) > nowMs &&
+      (ageMsMax === 0 || nowMs - status.thisUpdateMs <= ageMsMax);
     if (!isTimely) throw new Error('Its response is outdated or not valid yet');
-    return shown.status;
+    return status.status;
   }
 }
 

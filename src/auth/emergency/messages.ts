@@ -23,7 +23,7 @@ export const roleFields = {
 
 const participant = message('EmergencyPerson', participantFields);
 
-export const shownRequest = {
+export const requestFields = {
   id,
   role,
   state: { type: 'string', about: 'waiting, approved, refused, to-review or reviewed' },

@@ -3,6 +3,7 @@ import {
   activePerson,
   approvalSteps,
   defineOperation,
+  describeProgress,
   type MessageSpec,
   message,
   moreField,
@@ -13,11 +14,10 @@ import {
   pluginError,
   type ReadContext,
   revision,
-  shownProgress,
 } from '../../vault/index.ts';
 import { mountField } from '../names.ts';
 import { noteStep } from './emergency-events.ts';
-import { id, key, role, shownRequest } from './messages.ts';
+import { id, key, requestFields, role } from './messages.ts';
 import {
   type EmergencyRequest,
   hashOfKey,
@@ -67,18 +67,18 @@ function createOperation(): Operation {
         if (input.reason.trim() === '')
           throw invalidRequest('Cannot request the role: a reason is required');
         const requestId = newUuid(random);
-        const shown = Buffer.from(random.bytes(32)).toString('base64url');
+        const newKey = Buffer.from(random.bytes(32)).toString('base64url');
         const endsAtMs = nowMs + found.waitMs;
         const request: EmergencyRequest = {
           role: { ...found, name },
           reason: input.reason,
           asked: participantOf(auth, caller, nowMs),
-          keyHash: hashOfKey(shown),
+          keyHash: hashOfKey(newKey),
           approved: [],
         };
         writeRequest(storage, mount, requestId, request, endsAtMs);
         noteStep({ storage, mount }, 'requested', requestId, request, nowMs);
-        return { id: requestId, key: shown, approvals: found.approvals, endsAtMs };
+        return { id: requestId, key: newKey, approvals: found.approvals, endsAtMs };
       },
     },
   });
@@ -92,7 +92,7 @@ function steps(): readonly Operation[] {
     auth,
     paths: { approve: at('approve'), refuse: at('refuse'), review: at('review') },
     request: { mount: mountField, role, id },
-    response: { revision, ...shownRequest },
+    response: { revision, ...requestFields },
     find(c, input) {
       const { storage, mount, nowMs } = c;
       const requestId = String(input['id']);
@@ -128,7 +128,7 @@ function get(): Operation {
     capability: 'read',
     auth,
     request: { mount: mountField, id },
-    response: { revision, ...shownRequest },
+    response: { revision, ...requestFields },
     run: {
       kind: 'read',
       handle(c, request) {
@@ -141,7 +141,7 @@ function get(): Operation {
   });
 }
 
-const listed = message('EmergencyRequest', shownRequest);
+const listed = message('EmergencyRequest', requestFields);
 
 function list(): Operation {
   return defineOperation({
@@ -194,6 +194,6 @@ function toResponse(c: IdentityView, requestId: string, request: EmergencyReques
     reason: request.reason,
     approvals: request.role.approvals,
     policies: request.role.policies,
-    ...shownProgress(request),
+    ...describeProgress(request),
   };
 }

@@ -16,7 +16,7 @@ export const roles = new NamedRecords<Role>({
   request: { mount: mountField, role },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: roleFields,
+  readableFields: roleFields,
 });
 
 /** Operations on roles, which define what an emergency token can do. */

@@ -114,7 +114,7 @@ const config = mountConfig<GcpConfig>({
   usual: USUAL,
   showsDefaults: true,
   checked: validConfig,
-  shown({ credentials }) {
+  describe({ credentials }) {
     if (credentials === '') return {};
     const { email, keyId, projectId } = googleKeyIn(credentials);
     return { clientEmail: email, privateKeyId: keyId, projectId };

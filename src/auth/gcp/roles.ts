@@ -12,8 +12,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -74,10 +74,10 @@ export const roles = new NamedRecords<GcpRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: {
+  readableFields: {
     ...fields,
     roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
-    ...shownTokenSettings,
+    ...readableTokenSettings,
   },
   listAlsoAt: 'auth/{mount}/roles',
 });

@@ -205,7 +205,10 @@ async function redeem(
     throw wrongCredentials(
       'The ID token is not for this login: aud, azp, nonce, iat, at_hash or auth_time is wrong',
     );
-  return { ...(await shownOf(callOptions, issuer, config, accessToken, claims['sub'])), ...claims };
+  return {
+    ...(await userInfoOf(callOptions, issuer, config, accessToken, claims['sub'])),
+    ...claims,
+  };
 }
 
 async function tokensFor(
@@ -235,7 +238,7 @@ async function tokensFor(
 /**
  * Claims from the userinfo endpoint, because many issuers only list groups there. They must be about the same person.
  */
-async function shownOf(
+async function userInfoOf(
   { reach, signal }: IssuerContext,
   { userinfo_endpoint }: Issuer,
   { oidcDiscoveryCaPem: ca, oidcDiscoveryUrl }: JwtConfig,

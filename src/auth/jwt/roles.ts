@@ -13,8 +13,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -83,7 +83,7 @@ export class JwtRoles extends NamedRecords<JwtRole> {
       request: { mount: mountField, name: nameField },
       names: roleNames,
       store: eachAlone(({ mount }) => mount.area(kinds.role)),
-      shownFields: { ...fields, ...shownTokenSettings },
+      readableFields: { ...fields, ...readableTokenSettings },
       http: { fixed },
     });
     this.#isLenient = isLenient;

@@ -61,7 +61,7 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
   http: { fixed },
   usual: USUAL,
   checked: validConfig,
-  shown: ({ tokenReviewerJwt }) => ({ tokenReviewerJwtSet: tokenReviewerJwt !== '' }),
+  describe: ({ tokenReviewerJwt }) => ({ tokenReviewerJwtSet: tokenReviewerJwt !== '' }),
 });
 
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */

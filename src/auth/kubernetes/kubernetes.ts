@@ -18,8 +18,8 @@ import { mountField, nameField, roleNames } from '../names.ts';
 import {
   grantOf,
   policiesOf,
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -64,7 +64,7 @@ const roles = new NamedRecords<Role>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: { ...fields, ...shownTokenSettings },
+  readableFields: { ...fields, ...readableTokenSettings },
   http: { fixed },
 });
 

@@ -14,8 +14,8 @@ import { isSameSecret, type MessageSpec, type Operation } from '../../vault/inde
 import { mountConfig } from '../mount-config.ts';
 import {
   type RequestedSettings,
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -144,7 +144,7 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       },
       clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true, optional: true },
     },
-    responseOnly: shownTokenSettings,
+    responseOnly: readableTokenSettings,
     warnings: (config, request) => [
       ...warningsOf(config, request),
       ...reachWarnings(config, outside),

@@ -40,7 +40,7 @@ const rights = {
   groups: {
     type: { list: 'string' },
     // Go clients fail unless this is a single string.
-    toHttp: (shown: readonly string[]) => shown.join(),
+    toHttp: (names: readonly string[]) => names.join(),
     about: 'Additional groups besides those in the directory',
   },
 } as const satisfies MessageSpec;
@@ -57,7 +57,7 @@ const records = (what: 'User' | 'Group', folder: string, responseFields: Message
     isCreatedByEither: true,
     names: namesLike(/^[^/\p{Cc}]{1,128}$/u, '1 to 128 characters, and no "/" among them'),
     store: eachAlone(({ mount }) => mount.area(what === 'User' ? kinds.user : kinds.group)),
-    shownFields: responseFields,
+    readableFields: responseFields,
   });
 const users = records('User', 'users', rights);
 const groups = records('Group', 'groups', { policies: rights.policies });

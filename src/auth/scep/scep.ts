@@ -18,8 +18,8 @@ import { requireSamePolicies } from '../renewal.ts';
 import {
   grantOf,
   policiesOf,
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -57,7 +57,7 @@ const roles = new NamedRecords<Role>({
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(ROLE)),
   // Terraform's provider takes the name from the answer.
-  shownFields: { ...fields, name: nameField, ...shownTokenSettings },
+  readableFields: { ...fields, name: nameField, ...readableTokenSettings },
 });
 
 /** Logs devices in with a shared challenge password, which they send to the PKI engine by SCEP. */
@@ -69,7 +69,7 @@ export function scep(): Plugin {
     operations: [
       login,
       putRole,
-      ...roles.others({ shown: (role, _, name) => ({ ...role, name }) }),
+      ...roles.others({ describe: (role, _, name) => ({ ...role, name }) }),
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: { role: { number: ROLE, policiesOf } },

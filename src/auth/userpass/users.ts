@@ -9,8 +9,8 @@ import {
 import { assignable } from '../assignable-policies.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -42,7 +42,7 @@ export const users = new NamedRecords<User>({
   request: named,
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(USER)),
-  shownFields: shownTokenSettings,
+  readableFields: readableTokenSettings,
 });
 
 export function userOperations(passwords: Passwords): readonly Operation[] {
@@ -62,7 +62,7 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     ...users.others({
       get: 'Shows the settings of a user, but never the password',
       delete: 'Deletes a user; existing tokens stay valid',
-      shown(user) {
+      describe(user) {
         const { password: _, ...rest } = user;
         return rest;
       },

@@ -23,7 +23,7 @@ export class StreamMask {
   /** The masker's output so far for the held-back input. */
   #masked = NOTHING;
   /** Bytes of the last word that were passed on in pauses. */
-  #shown = 0;
+  #passedOn = 0;
 
   constructor(search: ValueSearch) {
     this.#search = search;
@@ -32,14 +32,14 @@ export class StreamMask {
 
   /** Whether `pause` would return something. */
   get waitsForPause(): boolean {
-    return this.#held.length > 0 && this.#shown + this.#held.length <= SHOWN_BYTES_MAX;
+    return this.#held.length > 0 && this.#passedOn + this.#held.length <= SHOWN_BYTES_MAX;
   }
 
   write(chunk: Buffer): Buffer {
     const input = joined(this.#held, chunk);
     const masked = joined(this.#masked, this.#masker.write(chunk));
     const from = this.#lastWordIn(input);
-    if (from > 0) this.#shown = 0;
+    if (from > 0) this.#passedOn = 0;
     this.#held = input.subarray(from);
     if (this.#held.length === 0) {
       this.#masked = NOTHING;
@@ -53,7 +53,7 @@ export class StreamMask {
   /** Returns what can be passed on because the service is silent. */
   pause(): Buffer {
     if (!this.waitsForPause) return NOTHING;
-    this.#shown += this.#held.length;
+    this.#passedOn += this.#held.length;
     return this.end();
   }
 

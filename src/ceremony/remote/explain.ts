@@ -73,9 +73,9 @@ function readByOwnMachine(
   const last = records.at(-1);
   const isBox = matter.purpose === 'holds';
   const over = isBox || last === undefined ? matter.over : digestOf(last);
-  const shown = matterOf(script, records, matter.purpose, over);
-  const isSame = (Object.keys(shown) as (keyof typeof shown)[]).every(
-    (name) => shown[name] === matter[name],
+  const expected = matterOf(script, records, matter.purpose, over);
+  const isSame = (Object.keys(expected) as (keyof typeof expected)[]).every(
+    (name) => expected[name] === matter[name],
   );
   if (!isSame) throw refused('the question is about something else than the transcript with it');
   if (share !== undefined && !boxesOf(records, who.name).includes(matter.over)) {

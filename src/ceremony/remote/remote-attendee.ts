@@ -36,7 +36,7 @@ const ANSWERS_MAX = 100;
 
 /** A participant of whom this machine has only the card. */
 export function remoteAttendee(card: Card, send: Send): Attendee {
-  const ask = async <T>(
+  const exchange = async <T>(
     { records, ...matter }: Matter,
     more: Omit<Question, 'matter'>,
     check: (answer: Uint8Array, question: Uint8Array) => Checked<T>,
@@ -56,7 +56,7 @@ export function remoteAttendee(card: Card, send: Send): Attendee {
     throw new StrongroomError('ceremony.stopped', fault ?? 'There was no answer');
   };
   const signature = (matter: Matter, more: Omit<Question, 'matter'>) =>
-    ask(matter, more, (answer, bytes) => {
+    exchange(matter, more, (answer, bytes) => {
       const question = { matter, ...more };
       return signatureFrom(answer, { question, bytes }, card, peopleOf(matter.records));
     });
@@ -70,7 +70,7 @@ export function remoteAttendee(card: Card, send: Send): Attendee {
       const pair = sodium.crypto_box_keypair();
       const secret = { what, sealed, to: hex(pair.publicKey) };
       try {
-        return await ask(matter, { secret }, (answer, bytes) => {
+        return await exchange(matter, { secret }, (answer, bytes) => {
           const back = lentFrom(answer, bytes);
           return 'fault' in back ? back : opened(back.answer, pair);
         });

@@ -59,7 +59,7 @@ export function foldersIn(
   const folders = [...text.matchAll(headings)].map(
     ([, heading, path = '']): FolderAccess => ({
       path,
-      may: accessLevels.find(([, shown]) => shown === heading)?.[0] ?? 'read',
+      may: accessLevels.find(([, label]) => label === heading)?.[0] ?? 'read',
     }),
   );
   const [, passwordAt] = /^path "(auth\/.+\/users\/[^"]+)\/password"/m.exec(text) ?? [];

@@ -49,9 +49,9 @@ export function FolderRows(props: {
                   onValue(folders.map((other) => (other === one ? { ...one, may } : other)));
                 }}
               >
-                {accessLevels.map(([level, shown]) => (
+                {accessLevels.map(([level, label]) => (
                   <option key={level} value={level}>
-                    {shown}
+                    {label}
                   </option>
                 ))}
               </select>

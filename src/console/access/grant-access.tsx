@@ -24,7 +24,7 @@ export function GrantAccess(props: {
 }) {
   const { path, onClose, onDone } = props;
   const [name, setName] = useState('');
-  const [shown, setShown] = useState('');
+  const [displayName, setDisplayName] = useState('');
   const [isTeam, setTeam] = useState(false);
   const [may, setMay] = useState<FolderAccess['may']>('read');
   const suggest = async (text: string) => {
@@ -37,7 +37,7 @@ export function GrantAccess(props: {
   return (
     <FormDialog
       title={`Give access to ${path}`}
-      button={name === '' ? 'Give access' : `Give ${shown} access`}
+      button={name === '' ? 'Give access' : `Give ${displayName} access`}
       isReady={name !== ''}
       onClose={onClose}
       onDone={onDone}
@@ -50,14 +50,14 @@ export function GrantAccess(props: {
           suggest={suggest}
           onPick={(value, { label = value, about }) => {
             setName(value);
-            setShown(label);
+            setDisplayName(label);
             setTeam(about === 'team');
           }}
           autofocus
         />
       ) : (
         <p class="chosen">
-          <strong>{shown}</strong>
+          <strong>{displayName}</strong>
           <button type="button" class="quiet" onClick={() => setName('')}>
             Somebody else
           </button>

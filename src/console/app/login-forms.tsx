@@ -154,13 +154,13 @@ export function CodeForm(props: {
  * @throws CallError
  */
 async function finish(operation: string, message: object): Promise<WaitingLogin | undefined> {
-  const shown = await post<Partial<WaitingLogin>>(
+  const answer = await post<Partial<WaitingLogin>>(
     `login/${operation}`,
     message,
     namespaceHeaders(),
   );
-  if (shown.mfaRequestId !== undefined)
-    return { mfaRequestId: shown.mfaRequestId, mfaConstraints: shown.mfaConstraints ?? [] };
+  if (answer.mfaRequestId !== undefined)
+    return { mfaRequestId: answer.mfaRequestId, mfaConstraints: answer.mfaConstraints ?? [] };
   await loadSession();
   return undefined;
 }

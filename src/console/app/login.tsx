@@ -11,7 +11,7 @@ import { CodeForm, type Method, PasswordForm, TokenForm } from './login-forms.ts
 import { LoginOptions } from './login-options.tsx';
 
 const TYPED: readonly string[] = ['userpass', 'ldap'];
-const ELSEWHERE: readonly string[] = ['oidc', 'jwt'];
+const EXTERNAL: readonly string[] = ['oidc', 'jwt'];
 /** The login methods to offer if the vault lists none. */
 const USUAL: readonly Method[] = [
   { path: 'userpass', type: 'userpass', description: 'Name and password' },
@@ -24,7 +24,7 @@ function methodsFor(query: URLSearchParams, listed: readonly Method[]): readonly
   const named = listed.filter((one) => one.path === path);
   if (named.length > 0) return named;
   if (path !== '' && type !== '') return [{ path, type, description: path }];
-  return listed.some((one) => [...TYPED, ...ELSEWHERE].includes(one.type)) ? listed : USUAL;
+  return listed.some((one) => [...TYPED, ...EXTERNAL].includes(one.type)) ? listed : USUAL;
 }
 
 /** All login methods, and the second factor if it is required. The requested page opens afterwards. */
@@ -55,9 +55,9 @@ function Methods(props: {
   const listed = loaded.kind === 'here' ? loaded.value.auth : [];
   const isNew = loaded.kind === 'here' && loaded.value.needsToken === true;
   if (isNew && namespace === '' && !query.has('method')) return <FirstLogin query={query} />;
-  const shown = methodsFor(query, listed);
-  const typed = shown.filter(({ type }) => TYPED.includes(type));
-  const external = shown.filter(({ type }) => ELSEWHERE.includes(type));
+  const offered = methodsFor(query, listed);
+  const typed = offered.filter(({ type }) => TYPED.includes(type));
+  const external = offered.filter(({ type }) => EXTERNAL.includes(type));
   const hasForm = isByToken || typed.length > 0;
   return (
     <div class="login">

@@ -19,13 +19,13 @@ export function Menu({ current, person }: { readonly current: string; readonly p
   const marked = pages.find(({ name }) => name === current)?.under ?? current;
   return groups.map((group) => {
     const found = pages.filter(({ menu }) => menu?.group === group);
-    const shown = found.filter((page) => isOffered(page, namespace, rights));
-    if (shown.length === 0) return null;
+    const offered = found.filter((page) => isOffered(page, namespace, rights));
+    if (offered.length === 0) return null;
     return (
       <section key={group}>
         <h2>{group}</h2>
         <ul>
-          {shown.map(({ name, title, menu }) => (
+          {offered.map(({ name, title, menu }) => (
             <li key={name}>
               <a
                 href={addressOf(name)}

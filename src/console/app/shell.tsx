@@ -115,8 +115,8 @@ function Loaded({ page, ...props }: PageProps & { readonly page: Page }) {
     );
   }, [state]);
   const isLost = useStore(lostNode) !== undefined;
-  const Shown = loaded.get(page.name);
-  if (Shown !== undefined) return <Shown {...props} />;
+  const LoadedPage = loaded.get(page.name);
+  if (LoadedPage !== undefined) return <LoadedPage {...props} />;
   if (state === 'loading' || isLost) return <p class="unseen">Loading</p>;
   return (
     <Notice kind="problem">

@@ -10,19 +10,23 @@ export function SameSettings(props: {
 }) {
   const { type, name, fields, settings } = props;
   const path = `sys/sync/destinations/${type}/${name}`;
-  const shown = Object.entries(settings).map(([field, value]) => {
+  const entries = Object.entries(settings).map(([field, value]) => {
     const as = fields.find((one) => one.name === field)?.as;
     const key = field === 'restoresCopies' ? 'restore_copies' : httpName(field);
     return { key, as, value: hasItems(value) ? value.items : value };
   });
   return (
     <SameAction
-      words={['write', path, ...shown.map(({ key, as, value }) => `${key}=${wordFor(as, value)}`)]}
+      words={[
+        'write',
+        path,
+        ...entries.map(({ key, as, value }) => `${key}=${wordFor(as, value)}`),
+      ]}
       api={{
         method: 'POST',
         path,
         body: Object.fromEntries(
-          shown.map(({ key, as, value }) => [key, isSecret(as) ? '...' : value]),
+          entries.map(({ key, as, value }) => [key, isSecret(as) ? '...' : value]),
         ),
       }}
     />

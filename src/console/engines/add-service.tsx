@@ -23,7 +23,7 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
   const [hosts, setHosts] = useState('');
   const [secret, setSecret] = useState('');
   const [mounts] = useAnswer(secretEngines, []);
-  const shown = name || template;
+  const serviceName = name || template;
   const isOther = template === OTHER;
   const known = mounts.kind === 'failed' ? [] : (mounts.value ?? []);
   const hostList = hosts.split(/[\s,]+/).filter((host) => host !== '');
@@ -33,10 +33,10 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
       button="Add"
       onClose={onClose}
       onDone={onDone}
-      isReady={shown !== '' && secret !== '' && (!isOther || hostList.length > 0)}
+      isReady={serviceName !== '' && secret !== '' && (!isOther || hostList.length > 0)}
       onSubmit={async () => {
-        await call('broker.putService', { name: shown, template, secret, hosts: hostList });
-        showToast(`Programs can use ${shown}`);
+        await call('broker.putService', { name: serviceName, template, secret, hosts: hostList });
+        showToast(`Programs can use ${serviceName}`);
       }}
     >
       <SelectField
@@ -89,14 +89,14 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
         words={[
           'broker',
           'add',
-          shown || 'shop',
+          serviceName || 'shop',
           secret || 'secret/team/github#token',
           ...(name !== '' && !isOther ? ['--like', template] : []),
           ...hostList.flatMap((host) => ['--host', host]),
         ]}
         api={{
           method: 'POST',
-          path: `sys/broker/services/${shown || 'shop'}`,
+          path: `sys/broker/services/${serviceName || 'shop'}`,
           body: { template, secret, hosts: hostList },
         }}
       />

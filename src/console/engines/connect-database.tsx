@@ -22,7 +22,7 @@ export function ConnectDatabase(props: {
   const [password, setPassword] = useState('');
   const [name, setName] = useState<string | undefined>(undefined);
   const [isShared, setShared] = useState(false);
-  const shown = name ?? nameIn(address);
+  const databaseName = name ?? nameIn(address);
   const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
     // People often paste an address with its password, which must not stay readable.
@@ -41,20 +41,20 @@ export function ConnectDatabase(props: {
       });
     if (props.mount === undefined) await mountEngine('database', 'Logins of databases');
     const { settings, username, roles } = read;
-    const allowedRoles = { items: [`${shown}-read`, `${shown}-write`] };
-    const connection = { mount, name: shown, username, password, allowedRoles, ...settings };
+    const allowedRoles = { items: [`${databaseName}-read`, `${databaseName}-write`] };
+    const connection = { mount, name: databaseName, username, password, allowedRoles, ...settings };
     await call('database.putConnection', connection);
     for (const kind of ['read', 'write'] as const)
       await call('database.putRole', {
         mount,
-        name: `${shown}-${kind}`,
-        dbName: shown,
+        name: `${databaseName}-${kind}`,
+        dbName: databaseName,
         creationStatements: { items: roles[kind] },
         defaultTtlMs: HOUR_MS,
         maxTtlMs: 24 * HOUR_MS,
       });
-    if (!isShared) await call('database.rotateRoot', { mount, name: shown });
-    showToast(`${shown} is connected`);
+    if (!isShared) await call('database.rotateRoot', { mount, name: databaseName });
+    showToast(`${databaseName} is connected`);
   };
   return (
     <FormDialog
@@ -63,7 +63,7 @@ export function ConnectDatabase(props: {
       onClose={onClose}
       onDone={onDone}
       onSubmit={connect}
-      isReady={address.trim() !== '' && password !== '' && shown !== ''}
+      isReady={address.trim() !== '' && password !== '' && databaseName !== ''}
     >
       <TextField
         label="Address"
@@ -83,7 +83,13 @@ export function ConnectDatabase(props: {
         onValue={setPassword}
         autocomplete="new-password"
       />
-      <TextField label="Name" name="name" value={shown} onValue={setName} autocapitalize="none" />
+      <TextField
+        label="Name"
+        name="name"
+        value={databaseName}
+        onValue={setName}
+        autocapitalize="none"
+      />
       <CheckField
         label="Others use this account, too. Keep its password"
         isChecked={isShared}
@@ -96,14 +102,14 @@ export function ConnectDatabase(props: {
         words={[
           'database',
           'connect',
-          shown || 'shop',
+          databaseName || 'shop',
           address.trim() || 'postgresql://...',
           ...(isShared ? ['--keep-password'] : []),
           ...atMount(mount, 'database'),
         ]}
         api={{
           method: 'POST',
-          path: `${mount}/config/${shown || 'shop'}`,
+          path: `${mount}/config/${databaseName || 'shop'}`,
           body: 'problem' in read ? {} : connectionBody(read),
         }}
       />

@@ -17,11 +17,11 @@ export interface IssuedValue {
 
 /** Shows newly issued credentials. They can't be read again, so the page doesn't move to another node meanwhile. */
 export function Issued({ values }: { readonly values: readonly IssuedValue[] }) {
-  const [shown, setShown] = useState<string | undefined>(undefined);
+  const [revealed, setRevealed] = useState<string | undefined>(undefined);
   return (
     <ul class="fields" data-once>
       {values.map(({ name, value, isSecret = false, isLong = false }) => {
-        const isHidden = isSecret && shown !== name;
+        const isHidden = isSecret && revealed !== name;
         return (
           <li key={name}>
             <span class="name">{name}</span>
@@ -34,7 +34,7 @@ export function Issued({ values }: { readonly values: readonly IssuedValue[] }) 
                   type="button"
                   class="quiet"
                   aria-label={`${isHidden ? 'Show' : 'Hide'} ${name}`}
-                  onClick={() => setShown(isHidden ? name : undefined)}
+                  onClick={() => setRevealed(isHidden ? name : undefined)}
                 >
                   {isHidden ? 'Show' : 'Hide'}
                 </button>

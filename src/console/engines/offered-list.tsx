@@ -18,7 +18,7 @@ export function OfferedList(props: {
   const found = offered.filter(({ mount, name }) =>
     `${mount}/${name}`.toLowerCase().includes(text.trim().toLowerCase()),
   );
-  const shown = isAll ? found : found.slice(0, SHOWN);
+  const visible = isAll ? found : found.slice(0, SHOWN);
   return (
     <section class="panel">
       <header class="section-head">
@@ -34,11 +34,11 @@ export function OfferedList(props: {
           />
         )}
       </header>
-      {shown.length === 0 ? (
+      {visible.length === 0 ? (
         <p class="empty">Nothing has this name.</p>
       ) : (
         <ul class="offers">
-          {shown.map((one) => (
+          {visible.map((one) => (
             <li key={`${one.mount}/${one.name}`}>
               <span class="path">
                 {isMixed && <span class="within">{one.mount}/</span>}
@@ -49,10 +49,10 @@ export function OfferedList(props: {
           ))}
         </ul>
       )}
-      {found.length > shown.length && (
+      {found.length > visible.length && (
         <p class="more-rows">
           <button type="button" onClick={() => setAll(true)}>
-            Show {found.length - shown.length} more
+            Show {found.length - visible.length} more
           </button>
         </p>
       )}

@@ -117,12 +117,12 @@ function Card(props: {
 }) {
   const { title, rows, all } = props;
   if (rows.length === 0) return null;
-  const shown = all === undefined ? rows : rows.slice(0, SHOWN);
+  const visible = all === undefined ? rows : rows.slice(0, SHOWN);
   return (
     <section>
       <h2>{title}</h2>
       <ul class="rows">
-        {shown.map(({ key, href, icon, text, about }) => (
+        {visible.map(({ key, href, icon, text, about }) => (
           <li key={key}>
             <a href={href}>
               <Icon name={icon} />
@@ -132,9 +132,9 @@ function Card(props: {
           </li>
         ))}
       </ul>
-      {all !== undefined && shown.length < rows.length && (
+      {all !== undefined && visible.length < rows.length && (
         <p class="hint">
-          <a href={all}>{rows.length - shown.length} more</a>
+          <a href={all}>{rows.length - visible.length} more</a>
         </p>
       )}
     </section>

@@ -104,7 +104,7 @@ const HASH = /hmac-(?:sha256|sealed):([0-9a-f]{8})[0-9a-f]+/g;
  * Returns the path to show for a record. The log hashes names, but a search for a secret only finds that secret.
  * @param wanted the path that was searched for
  */
-export function shownPath({ namespace, path }: AuditFound, wanted: string): string {
+export function displayPath({ namespace, path }: AuditFound, wanted: string): string {
   if (wanted !== '' && path.includes('hmac-')) return wanted;
   const above = namespace === '' ? '' : `${namespace}/`;
   return above + path.replace(HASH, '#$1');
@@ -116,7 +116,7 @@ export function asCsv(records: readonly AuditFound[], wanted: string): string {
     new Date(one.timeMs).toISOString(),
     one.name || one.displayName,
     actionOf(one.operation),
-    shownPath(one, wanted),
+    displayPath(one, wanted),
     one.remoteAddress,
     one.error || 'granted',
   ]);

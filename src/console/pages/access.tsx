@@ -107,17 +107,17 @@ function Rows({ rows }: { readonly rows: readonly Row[] }) {
   const [isAll, setAll] = useState(false);
   const kinds = Object.keys(KINDS).filter((kind) => kind !== 'token' || isAll);
   const tokens = rows.filter(({ holder }) => holder.kind === 'token').length;
-  const shown = kinds.filter((kind) => rows.some(({ holder }) => holder.kind === kind));
+  const presentKinds = kinds.filter((kind) => rows.some(({ holder }) => holder.kind === kind));
   return (
     <>
-      {shown.length === 0 && (
+      {presentKinds.length === 0 && (
         <p class="empty">
           {rows.every(({ because }) => because.includes('root'))
             ? 'Nobody but holders of a root token.'
             : 'No person, team or program, but some tokens have access.'}
         </p>
       )}
-      {shown.map((kind) => {
+      {presentKinds.map((kind) => {
         const [title = '', page = ''] = KINDS[kind] ?? [];
         return (
           <section key={kind}>
@@ -196,7 +196,7 @@ async function load(
   const rows = holders
     .filter(({ kind }) => kind !== 'policy')
     .map((holder) => ({
-      holder: shownAs(holder, methods),
+      holder: labelled(holder, methods),
       may: levelOf(keyOf(holder)),
       because: holder.policies.filter((name) => policies.has(name) || name === 'root'),
     }))
@@ -205,7 +205,7 @@ async function load(
 }
 
 /** Returns how a holder is labelled. The vault also calls password users and directory groups "roles". */
-function shownAs(holder: Holder, methods: readonly LoginMethod[]): Holder {
+function labelled(holder: Holder, methods: readonly LoginMethod[]): Holder {
   if (holder.kind !== 'role') return holder;
   const mount = holder.id.replace(/^auth\//, '');
   const isProgram = methods.some(({ path, type }) => path === mount && FOR_PROGRAMS.includes(type));

@@ -5,12 +5,12 @@ import {
   asCsv,
   asJson,
   daysIn,
+  displayPath,
   type Found,
   KINDS,
   searchAudit,
   searchFurther,
   searchToEnd,
-  shownPath,
   TIMES,
 } from '../operation/audit-search.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
@@ -55,8 +55,8 @@ function Search({ query }: Pick<PageProps, 'query'>) {
     const wanted = { ...next, path: next.path.trim(), who: next.who.trim() };
     setFilter(wanted);
     // People also paste tokens here to find their use, so the person stays out of the address.
-    const { who: _, ...shown } = wanted;
-    go(addressOf('audit', '', shown), 'instead');
+    const { who: _, ...others } = wanted;
+    go(addressOf('audit', '', others), 'instead');
   };
   const choose = (next: Partial<AuditFilter>) => {
     change(next);
@@ -156,7 +156,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
                 </span>
               ),
             },
-            { title: 'Where', show: (one) => shownPath(one, filter.path) },
+            { title: 'Where', show: (one) => displayPath(one, filter.path) },
             { title: 'When', show: ({ timeMs }) => <When ms={timeMs} /> },
             {
               title: 'From',

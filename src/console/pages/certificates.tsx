@@ -36,7 +36,7 @@ export function CertificatesPage() {
   const wanted = endings.filter(({ endsAtMs }) =>
     day === undefined ? endsAtMs >= month : dayOf(endsAtMs) === day,
   );
-  const shown = isAll ? wanted : wanted.slice(0, SHOWN);
+  const visible = isAll ? wanted : wanted.slice(0, SHOWN);
   return (
     <>
       <PageHead title="Certificates">
@@ -73,7 +73,7 @@ export function CertificatesPage() {
           />
           <Table
             caption="Certificates"
-            rows={shown}
+            rows={visible}
             keyOf={({ mount, serial }) => `${mount} ${serial}`}
             empty="No certificate ends within a year."
             columns={[
@@ -91,9 +91,9 @@ export function CertificatesPage() {
             ]}
           />
           <p class="more-rows">
-            {wanted.length > shown.length && (
+            {wanted.length > visible.length && (
               <button type="button" onClick={() => setAll(true)}>
-                Show {wanted.length - shown.length} more
+                Show {wanted.length - visible.length} more
               </button>
             )}
             {day !== undefined && (

@@ -21,7 +21,7 @@ import { useAction, useAnswer } from '../parts/use-answer.ts';
 type Alias = Entity['aliases'][number];
 type Entity = AnswerOf<'identity.getEntity'>;
 
-interface Shown {
+interface PersonDetails {
   readonly person: Entity;
   readonly groups: readonly Group[];
   readonly methods: readonly LoginMethod[];
@@ -39,19 +39,19 @@ interface Shown {
 export function PersonPage({ path: id }: PageProps) {
   const [loaded, again] = useAnswer(() => load(id), []);
   const [isLeaving, setLeaving] = useState(false);
-  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
-  const name = shown === undefined ? '' : nameOfHolder(shown.person);
+  const details = loaded.kind === 'failed' ? undefined : loaded.value;
+  const name = details === undefined ? '' : nameOfHolder(details.person);
   return (
     <>
       <PageHead title={name || 'Person'}>
-        {shown?.rights.remove === true && !shown.person.disabled && (
+        {details?.rights.remove === true && !details.person.disabled && (
           <button type="button" class="danger" onClick={() => setLeaving(true)}>
             Remove
           </button>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {shown !== undefined && <Opened {...shown} onChange={again} />}
+      {details !== undefined && <Opened {...details} onChange={again} />}
       {isLeaving && <Leaver id={id} name={name} onClose={() => setLeaving(false)} onDone={again} />}
     </>
   );
@@ -64,7 +64,7 @@ function Opened({
   methods,
   ofLogins,
   onChange,
-}: Shown & { readonly onChange: () => void }) {
+}: PersonDetails & { readonly onChange: () => void }) {
   const [link, setLink] = useState<string | undefined>(undefined);
   const { isDoing, error, run } = useAction();
   const name = nameOfHolder(person);
@@ -167,7 +167,7 @@ function Opened({
   );
 }
 
-async function load(id: string): Promise<Shown> {
+async function load(id: string): Promise<PersonDetails> {
   const person = await call('identity.getEntity', { id });
   const ids = [...new Set([...person.directGroupIds, ...person.inheritedGroupIds])];
   const passwords = person.aliases.map(passwordPath);

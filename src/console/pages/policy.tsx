@@ -21,7 +21,7 @@ path "secret/metadata/team/*" {
 # test: deny update on secret/data/team/db
 `;
 
-interface Shown {
+interface PolicyDetails {
   readonly text: string | undefined;
   readonly mayChange: boolean;
 }
@@ -38,7 +38,11 @@ export function PolicyPage({ path: name }: PageProps) {
   );
 }
 
-function Editing({ name: input, text: saved, mayChange }: Shown & { readonly name: string }) {
+function Editing({
+  name: input,
+  text: saved,
+  mayChange,
+}: PolicyDetails & { readonly name: string }) {
   const [name, setName] = useState(input);
   const [text, setText] = useState(saved ?? EXAMPLE);
   const change = (next: string) => {
@@ -85,7 +89,7 @@ function Editing({ name: input, text: saved, mayChange }: Shown & { readonly nam
   );
 }
 
-async function load(name: string): Promise<Shown> {
+async function load(name: string): Promise<PolicyDetails> {
   const path = `sys/policies/acl/${name || 'new'}`;
   const [text, rights] = await Promise.all([
     name === '' ? Promise.resolve(undefined) : policyText(name),

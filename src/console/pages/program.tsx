@@ -20,7 +20,7 @@ interface Role {
   readonly boundServiceAccountNamespaces?: readonly string[];
   readonly boundClaims?: string;
 }
-interface Shown {
+interface ProgramDetails {
   readonly method: LoginMethod;
   readonly name: string;
   readonly role: Role;
@@ -33,29 +33,29 @@ interface Shown {
 export function ProgramPage({ path }: PageProps) {
   const [loaded, again] = useAnswer(() => load(path), []);
   const [isRemoving, setRemoving] = useState(false);
-  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
+  const details = loaded.kind === 'failed' ? undefined : loaded.value;
   const name = path.slice(path.lastIndexOf('/') + 1);
   return (
     <>
       <PageHead title={name}>
-        {shown?.rights.remove === true && (
+        {details?.rights.remove === true && (
           <button type="button" class="danger" onClick={() => setRemoving(true)}>
             Remove
           </button>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {shown !== undefined && <Opened {...shown} onChange={again} />}
-      {isRemoving && shown !== undefined && (
+      {details !== undefined && <Opened {...details} onChange={again} />}
+      {isRemoving && details !== undefined && (
         <FormDialog
           title={`Remove ${name}?`}
           button={`Remove ${name}`}
           isDangerous
           onClose={() => setRemoving(false)}
           onSubmit={() =>
-            call(`${shown.method.type}.deleteRole`, {
-              mount: shown.method.path,
-              ...keyOf(shown.method, name),
+            call(`${details.method.type}.deleteRole`, {
+              mount: details.method.path,
+              ...keyOf(details.method, name),
             })
           }
           onDone={() => {
@@ -77,7 +77,7 @@ function Opened({
   roleId,
   rights,
   onChange,
-}: Shown & { readonly onChange: () => void }) {
+}: ProgramDetails & { readonly onChange: () => void }) {
   const { isDoing, error, run } = useAction();
   const { type, path: mount } = method;
   const own = {
@@ -172,7 +172,7 @@ function Opened({
   );
 }
 
-async function load(path: string): Promise<Shown> {
+async function load(path: string): Promise<ProgramDetails> {
   const at = path.lastIndexOf('/');
   const [mount, name] = [path.slice(0, at), path.slice(at + 1)];
   const method = (await loginMethods()).find((one) => one.path === mount);

@@ -68,7 +68,7 @@ function Opened(props: {
   useChanges(location, secret.revision, onChange);
   const isOld = version !== undefined && newest !== undefined && version.version !== newest;
   // The newest version is requested without its number, because the vault only then records who has it.
-  const readShown = async () => {
+  const readVersion = async () => {
     const content = await readSecret(location, isOld ? version.version : 0);
     if (isVersioned && !isOld && content.version !== version?.version) onChange();
     return content;
@@ -114,7 +114,7 @@ function Opened(props: {
           names={names}
           mayRead={rights.read}
           needs={dataPath(location)}
-          read={readShown}
+          read={readVersion}
         >
           <Share location={location} version={version?.version ?? 0} />
         </Values>

@@ -22,7 +22,7 @@ interface Named {
   /** The name that people know. */
   readonly label: string;
 }
-interface Shown {
+interface TeamDetails {
   readonly team: Group;
   readonly members: readonly Named[];
   readonly rights: { readonly change: boolean; readonly remove: boolean };
@@ -32,18 +32,18 @@ interface Shown {
 export function TeamPage({ path: name }: PageProps) {
   const [loaded, again] = useAnswer(() => load(name), []);
   const [isRemoving, setRemoving] = useState(false);
-  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
+  const details = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title={name}>
-        {shown?.rights.remove === true && (
+        {details?.rights.remove === true && (
           <button type="button" class="danger" onClick={() => setRemoving(true)}>
             Delete the team
           </button>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {shown !== undefined && <Opened {...shown} onChange={again} />}
+      {details !== undefined && <Opened {...details} onChange={again} />}
       {isRemoving && (
         <FormDialog
           title={`Delete the team ${name}?`}
@@ -63,7 +63,12 @@ export function TeamPage({ path: name }: PageProps) {
   );
 }
 
-function Opened({ team, members, rights, onChange }: Shown & { readonly onChange: () => void }) {
+function Opened({
+  team,
+  members,
+  rights,
+  onChange,
+}: TeamDetails & { readonly onChange: () => void }) {
   const { error, run } = useAction();
   const { id, name, memberEntityIds: ids } = team;
   const isExternal = team.type === 'external';
@@ -142,7 +147,7 @@ function Opened({ team, members, rights, onChange }: Shown & { readonly onChange
   );
 }
 
-async function load(name: string): Promise<Shown> {
+async function load(name: string): Promise<TeamDetails> {
   const team = await call('identity.getGroup', { name });
   const [group, policy] = [`identity/group/id/${team.id}`, 'sys/policies/acl/team'];
   const [members, found] = await Promise.all([

@@ -23,7 +23,7 @@ export const address = new Store<Address>(readAddress(location));
 /** Set while the user is asked whether to leave a page with unsaved changes. */
 export const leaving = new Store<Unsaved | undefined>(undefined);
 let isUnsaved = false;
-let shown = location.href;
+let currentHref = location.href;
 
 export function readAddress({ pathname, search }: Pick<Location, 'pathname' | 'search'>): Address {
   const [page = '', ...rest] = pathname.slice(TOP.length).split('/');
@@ -90,7 +90,7 @@ export function hasUnsaved(): boolean {
 }
 
 function arrive(): void {
-  shown = location.href;
+  currentHref = location.href;
   address.set(readAddress(location));
 }
 
@@ -100,7 +100,7 @@ export function followAddress(): void {
     if (!isUnsaved) return arrive();
     // The browser has already moved, so this moves it back until the user has answered.
     const target = location.href;
-    history.pushState(null, '', shown);
+    history.pushState(null, '', currentHref);
     leaving.set({
       leave: () => {
         history.replaceState(null, '', target);

@@ -57,7 +57,7 @@ export async function call(
     });
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    if (error.code === 'auth.approval-needed') error.asked = { operation, message };
+    if (error.code === 'auth.approval-needed') error.request = { operation, message };
     const { kind } = session.value;
     if (!error.isEnded || (kind !== 'open' && kind !== 'ended')) throw error;
     endSession();
@@ -80,8 +80,8 @@ async function isBackSoon(): Promise<boolean> {
 export async function capabilitiesAt(
   paths: readonly string[],
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-  const { paths: shown } = await call('token.capabilities', { paths });
-  return new Map(shown.map(({ path, capabilities }) => [path, new Set(capabilities)]));
+  const { paths: allowed } = await call('token.capabilities', { paths });
+  return new Map(allowed.map(({ path, capabilities }) => [path, new Set(capabilities)]));
 }
 
 /** Returns which of these operations the session may use in this namespace. */

@@ -112,7 +112,7 @@ export function useAutofocus<Element extends HTMLElement>(is: boolean | undefine
 export function SelectField(
   props: FieldProps & {
     readonly value: string;
-    readonly options: readonly (readonly [value: string, shown: string])[];
+    readonly options: readonly (readonly [value: string, label: string])[];
     readonly onValue: (value: string) => void;
   },
 ) {
@@ -127,9 +127,9 @@ export function SelectField(
         value={value}
         onChange={(event) => onValue(event.currentTarget.value)}
       >
-        {options.map(([one, shown]) => (
+        {options.map(([one, label]) => (
           <option key={one} value={one}>
-            {shown}
+            {label}
           </option>
         ))}
       </select>

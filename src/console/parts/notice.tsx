@@ -20,18 +20,18 @@ export function Notice(props: {
 }
 
 /** A request that the user wants others to approve. `app/approval-request.tsx` shows the form for it. */
-export const wantedApproval = new Store<CallError['asked']>(undefined);
+export const wantedApproval = new Store<CallError['request']>(undefined);
 
 /** Shows an error in the vault's own words. For a refusal, it also names who can grant access. */
 export function Problem({ error }: { readonly error: CallError | undefined }) {
   if (error === undefined) return null;
-  const { message, details, asked } = error;
+  const { message, details, request } = error;
   const { refusal, needsPath, needsCapabilities } = details;
-  if (asked !== undefined)
+  if (request !== undefined)
     return (
       <Notice kind="warning">
         Others have to approve this first.{' '}
-        <button type="button" onClick={() => wantedApproval.set(asked)}>
+        <button type="button" onClick={() => wantedApproval.set(request)}>
           Ask them
         </button>
       </Notice>

@@ -9,21 +9,21 @@ export class CallError extends Error {
   /** Whether a retry would have the same result. */
   readonly isFinal: boolean;
   /** The refused request, if others can approve it. */
-  asked: { readonly operation: string; readonly message: object } | undefined;
+  request: { readonly operation: string; readonly message: object } | undefined;
 
-  constructor(shown: {
+  constructor(failure: {
     readonly code: string;
     readonly message: string;
     readonly details?: CallError['details'];
     readonly isEnded?: boolean;
     readonly isFinal?: boolean;
   }) {
-    super(shown.message);
+    super(failure.message);
     this.name = 'CallError';
-    this.code = shown.code;
-    this.details = shown.details ?? {};
-    this.isEnded = shown.isEnded === true;
-    this.isFinal = shown.isFinal === true;
+    this.code = failure.code;
+    this.details = failure.details ?? {};
+    this.isEnded = failure.isEnded === true;
+    this.isFinal = failure.isFinal === true;
   }
 }
 
@@ -74,7 +74,7 @@ export async function send(
   if (response.status === UNAVAILABLE) void untilNodeAnswers();
   const { code, message, details, isEnded, isFinal, errors } = parsed(
     await textOf(response),
-  ) as Shown;
+  ) as ErrorBody;
   throw new CallError({
     code: code ?? response.headers.get('x-strongroom-error') ?? 'console.refused',
     message:
@@ -102,7 +102,7 @@ function unreachable(): CallError {
   });
 }
 
-interface Shown {
+interface ErrorBody {
   readonly code?: string;
   readonly message?: string;
   readonly details?: CallError['details'];

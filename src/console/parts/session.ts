@@ -29,7 +29,7 @@ export type Session =
 
 export const session = new Store<Session>({ kind: 'asking' });
 
-interface ShownSession {
+interface SessionBody {
   readonly session: Person | null;
   readonly by: 'login' | 'token' | null;
   readonly visit: Visit | null;
@@ -39,7 +39,7 @@ interface ShownSession {
 export async function loadSession(): Promise<void> {
   const previous = session.value;
   try {
-    const { session: person, by, visit } = await post<ShownSession>('session', {});
+    const { session: person, by, visit } = await post<SessionBody>('session', {});
     if (person === null) {
       // The user's input stays while they log in again.
       const isUsed = previous.kind === 'open' || previous.kind === 'ended';

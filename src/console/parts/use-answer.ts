@@ -26,7 +26,7 @@ export function useAnswer<Value>(
   load: () => Promise<Value>,
   of: readonly unknown[],
   everyMs?: number,
-): readonly [asked: Loaded<Value>, again: () => void] {
+): readonly [loaded: Loaded<Value>, again: () => void] {
   const [loaded, setLoaded] = useState<Loaded<Value>>({ kind: 'waiting' });
   const [times, setTimes] = useState(0);
   const latest = useRef(0);

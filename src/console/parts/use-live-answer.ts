@@ -16,19 +16,20 @@ const PAUSE_MS = 500;
 export function useLiveAnswer<Value = never>(
   operation: OperationFor<Value>,
   message?: object,
-): readonly [asked: Loaded<NoInfer<Value>>, again: () => void];
+): readonly [loaded: Loaded<NoInfer<Value>>, again: () => void];
 export function useLiveAnswer<Name extends string>(
   operation: Name & KnownName<Name>,
   message?: MessageOf<Name>,
-): readonly [asked: Loaded<AnswerOf<Name>>, again: () => void];
+): readonly [loaded: Loaded<AnswerOf<Name>>, again: () => void];
 export function useLiveAnswer(
   operation: string,
   message: object = {},
-): readonly [asked: Loaded<unknown>, again: () => void] {
-  type Shown = { readonly revision: number };
+): readonly [loaded: Loaded<unknown>, again: () => void] {
+  type WithRevision = { readonly revision: number };
   const afterRevision = useRef(0);
-  const load = () => call<Shown>(operation, message, { afterRevision: afterRevision.current });
-  const [loaded, again] = useAnswer<Shown>(load, [], PAUSE_MS);
+  const load = () =>
+    call<WithRevision>(operation, message, { afterRevision: afterRevision.current });
+  const [loaded, again] = useAnswer<WithRevision>(load, [], PAUSE_MS);
   // After a failure, or while a request is running, the next one must be answered at once.
   afterRevision.current = loaded.kind === 'here' ? loaded.value.revision : 0;
   return [loaded, again];

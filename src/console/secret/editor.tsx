@@ -231,11 +231,11 @@ function FieldRow(props: {
   };
   const onName = (typedName: string) =>
     onRow({ ...row, typedName, member: { ...member, name: typedName.trim() } });
-  const shown = member.name || 'new field';
+  const fieldName = member.name || 'new field';
   return (
     <div class="field-row">
       <label class="unseen" for={`${id}-name`}>
-        Name of {shown}
+        Name of {fieldName}
       </label>
       <input
         id={`${id}-name`}
@@ -248,7 +248,7 @@ function FieldRow(props: {
         onInput={(event) => onName(event.currentTarget.value)}
       />
       <label class="unseen" for={`${id}-value`}>
-        Value of {shown}
+        Value of {fieldName}
       </label>
       <textarea
         id={`${id}-value`}
@@ -267,14 +267,19 @@ function FieldRow(props: {
           <button
             type="button"
             class="icon-only"
-            aria-label={`Generate a value for ${shown}`}
+            aria-label={`Generate a value for ${fieldName}`}
             title="Generate a value"
             onClick={() => setGenerating(true)}
           >
             <Icon name="dice" />
           </button>
         )}
-        <button type="button" class="icon-only" aria-label={`Remove ${shown}`} onClick={onRemove}>
+        <button
+          type="button"
+          class="icon-only"
+          aria-label={`Remove ${fieldName}`}
+          onClick={onRemove}
+        >
           <Icon name="close" />
         </button>
       </span>

@@ -15,7 +15,7 @@ export function JsonField(props: {
   const [edited, setEdited] = useState<number | undefined>(undefined);
   const load = ({ currentTarget: field }: { readonly currentTarget: HTMLTextAreaElement }) =>
     setEdited(field.value.slice(0, field.selectionStart).split('\n').length);
-  const shown = jsonParts(json)
+  const parts = jsonParts(json)
     .map(({ text, isValue }) => (isValue ? hidden(text) : text))
     .join('')
     .split('\n');
@@ -24,7 +24,7 @@ export function JsonField(props: {
       <pre aria-hidden="true">
         {json.split('\n').map((line, at) => (
           <span key={at} class={fault?.line === at + 1 ? 'fault' : ''}>
-            {(isShown || edited === at + 1 ? line : shown[at]) || ' '}
+            {(isShown || edited === at + 1 ? line : parts[at]) || ' '}
           </span>
         ))}
       </pre>

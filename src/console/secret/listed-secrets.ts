@@ -12,12 +12,12 @@ const DAY_MS = 86_400_000;
 
 /** The filters of a list. They are part of the address, so that people can share them. */
 export const filters = {
-  '': { title: 'Everything', asked: {} },
-  unowned: { title: 'Without an owner', asked: { unowned: true } },
-  old: { title: 'Unchanged for 90 days', asked: { olderThanMs: 90 * DAY_MS } },
-  unread: { title: 'Unread for 90 days', asked: { unreadForMs: 90 * DAY_MS } },
-  ending: { title: 'Ending within 30 days', asked: { endsWithinMs: 30 * DAY_MS } },
-  deleted: { title: 'Deleted', asked: { deleted: true } },
+  '': { title: 'Everything', query: {} },
+  unowned: { title: 'Without an owner', query: { unowned: true } },
+  old: { title: 'Unchanged for 90 days', query: { olderThanMs: 90 * DAY_MS } },
+  unread: { title: 'Unread for 90 days', query: { unreadForMs: 90 * DAY_MS } },
+  ending: { title: 'Ending within 30 days', query: { endsWithinMs: 30 * DAY_MS } },
+  deleted: { title: 'Deleted', query: { deleted: true } },
 } as const;
 export type Filter = keyof typeof filters;
 
@@ -35,7 +35,7 @@ export function listSecrets(request: {
   readonly limit: number;
 }): Promise<ListedPage> {
   const { filter, ...rest } = request;
-  return call('inventory.list', { ...filters[filter].asked, ...rest });
+  return call('inventory.list', { ...filters[filter].query, ...rest });
 }
 
 /**

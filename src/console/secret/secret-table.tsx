@@ -155,7 +155,7 @@ const LOGIN = /\/static-creds?\//;
 
 function Name({ path, below }: { readonly path: string; readonly below: string }) {
   const [within, name] = splitPath(path.slice(below.length));
-  const shown = (
+  const visible = (
     <>
       <Icon name={path.endsWith('/') ? 'folder' : 'secret'} />
       <span class="path">
@@ -164,10 +164,10 @@ function Name({ path, below }: { readonly path: string; readonly below: string }
       </span>
     </>
   );
-  if (LOGIN.test(path)) return <span class="row-name">{shown}</span>;
+  if (LOGIN.test(path)) return <span class="row-name">{visible}</span>;
   return (
     <a class="row-name" href={pageOf(path)}>
-      {shown}
+      {visible}
     </a>
   );
 }

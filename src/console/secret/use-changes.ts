@@ -35,12 +35,12 @@ export function useChanges(
   useEffect(() => {
     // Engines without versions don't report changes.
     if (mount.type !== 'kv') return;
-    const shown = { mount: mount.path, path: inside, afterRevision };
+    const request = { mount: mount.path, path: inside, afterRevision };
     let watching: AbortController | undefined;
     const load = () => {
       watching?.abort();
       watching = new AbortController();
-      if (!document.hidden) void follow(shown, (some) => latest.current(some), watching.signal);
+      if (!document.hidden) void follow(request, (some) => latest.current(some), watching.signal);
     };
     load();
     document.addEventListener('visibilitychange', load);
@@ -53,7 +53,7 @@ export function useChanges(
 
 /** @param shown its revision is updated with each event. */
 async function follow(
-  shown: { readonly mount: string; readonly path: string; afterRevision: number },
+  request: { readonly mount: string; readonly path: string; afterRevision: number },
   onChange: (version: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -62,16 +62,16 @@ async function follow(
   while (!signal.aborted) {
     try {
       if (isLost) {
-        const { version, revision } = await openSecret(`${shown.mount}/${shown.path}`, 0);
+        const { version, revision } = await openSecret(`${request.mount}/${request.path}`, 0);
         if (signal.aborted) return;
-        shown.afterRevision = revision;
+        request.afterRevision = revision;
         isLost = false;
         onChange(version?.version ?? 0);
       }
-      for await (const line of lines(shown, signal)) {
+      for await (const line of lines(request, signal)) {
         if (signal.aborted) return;
         if (!('events' in line)) throw new CallError(line);
-        shown.afterRevision = line.revision;
+        request.afterRevision = line.revision;
         pauseMs = PAUSE_MS;
         if (line.events.length > 0) onChange(Math.max(...line.events.map((one) => one.version)));
       }
@@ -92,13 +92,13 @@ async function follow(
   }
 }
 
-async function* lines(shown: object, signal: AbortSignal): AsyncGenerator<Line> {
+async function* lines(request: object, signal: AbortSignal): AsyncGenerator<Line> {
   const call = new AbortController();
   const end = () => call.abort();
   signal.addEventListener('abort', end, { once: true });
   let silence = setTimeout(end, SILENCE_MS);
   try {
-    const { body } = await send('changes', shown, namespaceHeaders(), call.signal);
+    const { body } = await send('changes', request, namespaceHeaders(), call.signal);
     const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (;;) {

@@ -25,14 +25,14 @@ export function Values(props: {
   readonly children?: ComponentChildren;
 }) {
   const { names, mayRead, needs, read, children } = props;
-  const [shown, setShown] = useShown();
+  const [revealed, setRevealed] = useRevealed();
   const { error, run } = useAction();
-  const rows = names ?? shown?.map(({ name }) => name);
-  const isAllShown = rows?.every((name) => shown?.some((one) => one.name === name)) === true;
+  const rows = names ?? revealed?.map(({ name }) => name);
+  const isAllShown = rows?.every((name) => revealed?.some((one) => one.name === name)) === true;
   const show = (wanted: (name: string) => boolean) =>
     run(async () => {
       const { members } = await read();
-      setShown([...(shown ?? []), ...members.filter(({ name }) => wanted(name))]);
+      setRevealed([...(revealed ?? []), ...members.filter(({ name }) => wanted(name))]);
     });
   const copy = (label: string, pick: (members: readonly Member[]) => string) =>
     run(async () => {
@@ -52,7 +52,7 @@ export function Values(props: {
       {rows !== undefined && (
         <ul class="fields">
           {rows.map((name) => {
-            const member = shown?.find((one) => one.name === name);
+            const member = revealed?.find((one) => one.name === name);
             return (
               <li key={name}>
                 <span class="name">{name}</span>
@@ -73,7 +73,7 @@ export function Values(props: {
                       onClick={() =>
                         member === undefined
                           ? show((one) => one === name)
-                          : setShown(shown?.filter((one) => one !== member))
+                          : setRevealed(revealed?.filter((one) => one !== member))
                       }
                     >
                       {member === undefined ? 'Show' : 'Hide'}
@@ -100,7 +100,7 @@ export function Values(props: {
             <button
               type="button"
               class="quiet"
-              onClick={() => (isAllShown ? setShown(undefined) : show(() => true))}
+              onClick={() => (isAllShown ? setRevealed(undefined) : show(() => true))}
             >
               {isAllShown ? 'Hide all values' : 'Show all values'}
             </button>
@@ -126,11 +126,11 @@ export function Values(props: {
 }
 
 /** The currently shown values, which are deleted when the page is hidden. */
-function useShown() {
-  const [shown, setShown] = useState<readonly Member[] | undefined>(undefined);
+function useRevealed() {
+  const [revealed, setRevealed] = useState<readonly Member[] | undefined>(undefined);
   useEffect(() => {
-    if (shown === undefined) return;
-    const hide = () => setShown(undefined);
+    if (revealed === undefined) return;
+    const hide = () => setRevealed(undefined);
     const timer = setTimeout(hide, SHOWN_MS);
     // Browsers may keep the page in memory for the back button, but not with the values.
     addEventListener('pagehide', hide);
@@ -140,6 +140,6 @@ function useShown() {
       removeEventListener('pagehide', hide);
       document.removeEventListener('visibilitychange', hide);
     };
-  }, [shown]);
-  return [shown, setShown] as const;
+  }, [revealed]);
+  return [revealed, setRevealed] as const;
 }

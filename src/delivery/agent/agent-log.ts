@@ -12,11 +12,11 @@ export function agentLog(
   { level, isJson, file }: LogConfig,
   write: (line: string) => void,
 ): Logger {
-  const shown = file === undefined ? write : (line: string) => appendFileSync(file, line);
+  const output = file === undefined ? write : (line: string) => appendFileSync(file, line);
   const lineOf = isJson ? jsonLine : plainLine;
   const logger = (own: LogFields): Logger => {
     const at = (rank: Level) => (fields: LogFields, message: string) => {
-      if (RANKS[rank] >= RANKS[level]) shown(lineOf(rank, { ...own, ...fields }, message));
+      if (RANKS[rank] >= RANKS[level]) output(lineOf(rank, { ...own, ...fields }, message));
     };
     return {
       debug: at('debug'),

@@ -171,7 +171,7 @@ async function supply(
   const wasSignalled = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
   const ending = how ?? (await program.stop(wasSignalled));
   // The token is only revoked if no other program uses it, because its leases end with it.
-  const isOwn = config.login?.method.isGiven !== true;
+  const isOwn = config.login?.method.isProvided !== true;
   const isAlone = ending !== undefined && isOwn && sinks.length === 0 && cache === undefined;
   if (isAlone || revokes) await revoke(shared, session.current?.token);
   return ending ?? WELL;

@@ -17,7 +17,7 @@ export type Proof =
 export interface LoginMethod {
   readonly type: string;
   /** The token comes from another program's login, and does not end with this program. */
-  readonly isGiven?: true;
+  readonly isProvided?: true;
   /**
    * Identifies the account and its mount. A previous token can be reused if they are the same.
    * @throws StrongroomError

@@ -318,8 +318,8 @@ export function wrappedText(info: Readonly<Record<string, unknown>>): string {
     creation_path = '',
     wrapped_accessor = '',
   } = info;
-  const shown = { token, accessor, ttl, creation_time, creation_path, wrapped_accessor };
-  return `${JSON.stringify(shown)}\n`;
+  const wrapInfo = { token, accessor, ttl, creation_time, creation_path, wrapped_accessor };
+  return `${JSON.stringify(wrapInfo)}\n`;
 }
 
 function secondsOf(ms: number | undefined): number | 'unlimited' {

@@ -157,7 +157,7 @@ export function tokenFile(file: CredentialFile): LoginMethod {
   let last: string | undefined;
   return {
     type: 'token_file',
-    isGiven: true,
+    isProvided: true,
     account: async () => [file.path],
     async prove() {
       last = await file.read();

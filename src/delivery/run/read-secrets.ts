@@ -72,9 +72,9 @@ function combineFailures(
   if (!(first?.error instanceof StrongroomError)) return first?.error;
   const { code, details, traits } = first.error;
   if (hasCode(first.error, 'client.unreachable')) return first.error;
-  const shown = failures.map(({ location, error }) => {
+  const lines = failures.map(({ location, error }) => {
     const why = error instanceof Error ? error.message : String(error);
     return `Cannot read ${location === undefined ? '' : locationText(location)}: ${why}`;
   });
-  return new StrongroomError(code, shown.join('; '), { details, traits, cause: first.error });
+  return new StrongroomError(code, lines.join('; '), { details, traits, cause: first.error });
 }

@@ -38,10 +38,10 @@ const MORE_FIELDS = ['warnings', 'auth', 'wrap_info'];
 
 /** The response to a read or a write, as templates see it. */
 export function secretOf(label: string, answer: unknown): GoStruct {
-  const shown = bodyOf(answer);
+  const payload = bodyOf(answer);
   // Some responses, such as that of sys/health, are only data.
-  const isWhole = [...FIELDS, ...MORE_FIELDS].some((name) => Boolean(shown[name]));
-  const body = isWhole ? shown : { data: shown };
+  const isWhole = [...FIELDS, ...MORE_FIELDS].some((name) => Boolean(payload[name]));
+  const body = isWhole ? payload : { data: payload };
   const seconds = Number(body['lease_duration'] ?? 0);
   return new GoStruct(label, {
     RequestID: textIn(body, 'request_id'),

@@ -43,7 +43,7 @@ export type AwsRole = MessageOf<typeof fields>;
 const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
   isCreatedByEither: true,
   names: roleNames,
-  shownFields: fields,
+  readableFields: fields,
 });
 
 export function roleOperations(): readonly Operation[] {

@@ -34,7 +34,7 @@ const staticRoles = new NamedRecords<MessageOf<typeof fields>>({
   request: { mount: mountField, name: roleField },
   names: roleNames,
   store: storeOf(kinds.staticRole),
-  shownFields: fields,
+  readableFields: fields,
 });
 
 /** The operations for AWS static roles: existing IAM users whose access keys the vault rotates. */

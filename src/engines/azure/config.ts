@@ -43,7 +43,7 @@ const SERVERS = ['authority', 'management', 'graph'] as const;
 const OWN_SECRET_MS = 15_724_800_000;
 
 const text = (about: string) => ({ type: 'string', max: 1024, about }) as const;
-const shownFields = {
+const readableFields = {
   subscriptionId: text('The subscription'),
   tenantId: text('The tenant (directory)'),
   clientId: text('The application as which the vault asks Azure, or its managed identity'),
@@ -64,7 +64,7 @@ const shownFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-export type AzureConfig = MessageOf<typeof shownFields>;
+export type AzureConfig = MessageOf<typeof readableFields>;
 
 const ONLY = 'config';
 const configs = new MountRecords<AzureConfig>(kinds.config);
@@ -136,7 +136,7 @@ export function configOperations(): readonly Operation[] {
       addsData: true,
       request: {
         mount: mountField,
-        ...changeOf(shownFields),
+        ...changeOf(readableFields),
         clientSecret: {
           ...text('The secret of the application; "": the one that the vault has'),
           sensitive: true,
@@ -148,7 +148,7 @@ export function configOperations(): readonly Operation[] {
         kind: 'write',
         async handle(c, { clientSecret, ...request }) {
           const before = configs.read(c, ONLY);
-          const config = changedFields(shownFields, request, before, {
+          const config = changedFields(readableFields, request, before, {
             rootPasswordTtlMs: OWN_SECRET_MS,
           });
           const isSame = clientSecret === '' && before?.clientId === config.clientId;
@@ -178,7 +178,7 @@ export function configOperations(): readonly Operation[] {
       summary: 'Shows the configuration, but never the secret',
       capability: 'read',
       request: { mount: mountField },
-      response: { revision, ...shownFields },
+      response: { revision, ...readableFields },
       run: { kind: 'read', handle: (c) => configs.read(c, ONLY) ?? {} },
     }),
     defineOperation({

@@ -60,7 +60,7 @@ const fixed = {
 
 export const roles = engineRoles<AzureRole>('azurecredentials', kinds.role, {
   isCreatedByEither: true,
-  shownFields: fields,
+  readableFields: fields,
   http: { fixed },
 });
 
@@ -92,7 +92,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
     }),
     ...roles.others({
       // Roles that older releases stored have neither `azureRoles` nor `azureGroups`.
-      shown: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
+      describe: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
         ...role,
         azureRoles,
         azureGroups,

@@ -45,7 +45,7 @@ export const connections = new NamedRecords<Connection>({
   request: { mount: mountField, name: connectionField },
   names: recordNames,
   store: storeOf(kinds.connection),
-  shownFields: {
+  readableFields: {
     pluginName: text('Type of the database'),
     pluginVersion: text('No effect'),
     connectionDetails: {
@@ -74,13 +74,13 @@ export const connections = new NamedRecords<Connection>({
 });
 
 /** The connection as the API returns it, without the login's password. */
-export function shownConnection(connection: Connection, c: ReadContext): object {
+export function describeConnection(connection: Connection, c: ReadContext): object {
   const { details, plugin, rotation, ...rest } = connection;
   const root = roots.read(c, connection.id);
   return {
     ...rest,
     pluginName: plugin,
-    connectionDetails: JSON.stringify(shownDetails(details, root?.login.username ?? '')),
+    connectionDetails: JSON.stringify(describeDetails(details, root?.login.username ?? '')),
     rotationPeriodMs: rotation.periodMs,
     rotationSchedule: rotation.schedule,
     rotationWindowMs: rotation.windowMs,
@@ -90,17 +90,17 @@ export function shownConnection(connection: Connection, c: ReadContext): object 
 }
 
 /** The details that are set, by their names in Vault's API. */
-function shownDetails(details: Details, username: string): object {
-  const shown: Record<string, unknown> = {};
+function describeDetails(details: Details, username: string): object {
+  const visible: Record<string, unknown> = {};
   for (const field of Object.keys(detailFields) as (keyof typeof detailFields)[]) {
     const value = details[field];
     if (value === '' || value === 0 || value === false) continue;
     const isTime = field.endsWith('Ms');
     const name = field.replace(/Ms$/, '').replace(/[A-Z]/g, (one) => `_${one.toLowerCase()}`);
-    if (value === NO_IDLE) shown[name] = -1;
-    else shown[name] = isTime ? `${Number(value) / 1000}s` : value;
+    if (value === NO_IDLE) visible[name] = -1;
+    else visible[name] = isTime ? `${Number(value) / 1000}s` : value;
   }
-  return username === '' ? shown : { ...shown, username };
+  return username === '' ? visible : { ...visible, username };
 }
 
 /** @throws StrongroomError `request.invalid` */

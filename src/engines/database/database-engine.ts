@@ -4,7 +4,7 @@ import { Networks, SystemRandom } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { recordKinds } from '../record-kinds.ts';
-import { connections, retireConnection, shownConnection } from './connections.ts';
+import { connections, describeConnection, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
 import { watchedLogins } from './delivered-logins.ts';
@@ -57,7 +57,7 @@ export function databaseEngine({
     operations: [
       putConnection(databases),
       ...connections.others({
-        shown: shownConnection,
+        describe: describeConnection,
         delete: 'Deletes a connection; its existing logins end with their leases',
         dropped: async (c, name, connection) => {
           await retireConnection(c, name, connection);

@@ -32,13 +32,13 @@ export const watchedLogins: NonNullable<Plugin['watching']> = {
   pathTemplate: '{mount}/static-creds/{path}',
   policyPath: (mount, folder) => `${mount.path}/${LOGINS}${folder}`,
   events({ path, value, revision }) {
-    const shown = { path: path.join('/'), revision };
-    if (value === undefined) return [{ ...shown, kind: 'purge', version: 0 }];
+    const event = { path: path.join('/'), revision };
+    if (value === undefined) return [{ ...event, kind: 'purge', version: 0 }];
     const { next, failures, rotatedAtMs } = decodeRecord<RotatingAccount>(value);
     // Watchers are only notified once the new password has worked, because readers get the previous one until then.
     const isPublished = next === undefined && failures === undefined && rotatedAtMs > 0;
     // The version is the rotation's time in seconds, because passwords have no version numbers and milliseconds don't
     // fit the field.
-    return isPublished ? [{ ...shown, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
+    return isPublished ? [{ ...event, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
   },
 };

@@ -215,11 +215,11 @@ function changedDetails(
 ): Details {
   for (const field of Object.keys(details) as (keyof Details)[])
     if (Boolean(request[field]) && !kind.takes.includes(field))
-      throw invalidRequest(`${plugin} has no ${shown(field)}`);
+      throw invalidRequest(`${plugin} has no ${httpNameOf(field)}`);
   return changedFields(details, request, before?.plugin === plugin ? before.details : undefined);
 }
 
-function shown(field: string): string {
+function httpNameOf(field: string): string {
   return field.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 

@@ -37,7 +37,7 @@ export interface Role extends MessageOf<typeof fields>, CredentialFields {
 
 export const roles = engineRoles<Role>('database', kinds.role, {
   names: recordNames,
-  shownFields: fields,
+  readableFields: fields,
 });
 
 /** The operations for database roles. A write keeps the values of settings that it leaves out. */

@@ -23,7 +23,7 @@ export const kinds = {
   token: 3,
 } as const;
 
-const shownFields = {
+const readableFields = {
   appId: { type: 'string', max: 64, about: 'The id of the GitHub App, or its client id' },
   installationId: {
     type: 'uint64',
@@ -37,7 +37,7 @@ const shownFields = {
 } as const satisfies MessageSpec;
 
 const fields = {
-  ...shownFields,
+  ...readableFields,
   privateKey: { type: 'string', max: 16_384, sensitive: true, about: 'Its private key in PEM' },
 } as const satisfies MessageSpec;
 
@@ -85,7 +85,7 @@ export function configOperations(): readonly Operation[] {
       summary: 'Shows the configuration, but never the private key',
       capability: 'read',
       request: { mount: mountField },
-      response: { revision, ...shownFields },
+      response: { revision, ...readableFields },
       run: {
         kind: 'read',
         handle(c) {

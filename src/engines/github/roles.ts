@@ -31,7 +31,7 @@ export type GithubRole = MessageOf<typeof fields>;
 
 export const roles = engineRoles<GithubRole>('github', kinds.role, {
   isCreatedByEither: true,
-  shownFields: fields,
+  readableFields: fields,
 });
 
 export function roleOperations(): readonly Operation[] {

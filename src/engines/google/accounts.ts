@@ -43,7 +43,7 @@ export const impersonated = new NamedRecords<MessageOf<typeof impersonatedFields
   listAlsoAt: '{mount}/impersonated-accounts',
   request,
   store: storeOf(kinds.impersonated),
-  shownFields: impersonatedFields,
+  readableFields: impersonatedFields,
 });
 
 const why =
@@ -56,7 +56,7 @@ export const staticAccounts = new NamedRecords<MessageOf<typeof staticFields>>({
   listAlsoAt: '{mount}/static-accounts',
   request,
   store: storeOf(kinds.staticAccount),
-  shownFields: staticFields,
+  readableFields: staticFields,
   http: { fixed: { bindings: { is: {}, or: ['', null], why } } },
 });
 

@@ -51,7 +51,7 @@ export const kinds = {
 /** The names of Google's servers whose addresses `custom_endpoint` can replace. */
 const SERVERS = [...Object.keys(SERVICES), 'iamcredentials'];
 
-const shownFields = {
+const readableFields = {
   ttlMs: { type: 'uint64', about: 'Lifetime of keys without renewal; 0: as set for the mount' },
   maxTtlMs: { type: 'uint64', about: 'Their maximum lifetime; 0: as set for the mount' },
   useInstanceIdentity: {
@@ -66,7 +66,7 @@ const shownFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-export type GoogleConfig = MessageOf<typeof shownFields>;
+export type GoogleConfig = MessageOf<typeof readableFields>;
 
 const ONLY = 'config';
 const configs = new MountRecords<GoogleConfig>(kinds.config);
@@ -114,7 +114,7 @@ export function configOperations(): readonly Operation[] {
       addsData: true,
       request: {
         mount: mountField,
-        ...changeOf(shownFields),
+        ...changeOf(readableFields),
         credentials: {
           type: 'string',
           max: 16_384,
@@ -126,7 +126,7 @@ export function configOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         async handle(c, { credentials, ...request }) {
-          const config = changedFields(shownFields, request, configs.read(c, ONLY));
+          const config = changedFields(readableFields, request, configs.read(c, ONLY));
           const stored = ownKeyAt(c);
           const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
           check(config, key, c.caller.namespace.path !== '');
@@ -149,7 +149,7 @@ export function configOperations(): readonly Operation[] {
       summary: 'Shows the configuration, but never the key',
       capability: 'read',
       request: { mount: mountField },
-      response: { revision, ...shownFields },
+      response: { revision, ...readableFields },
       run: { kind: 'read', handle: (c) => configs.read(c, ONLY) ?? {} },
     }),
   ];

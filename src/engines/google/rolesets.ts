@@ -53,7 +53,7 @@ const fields = {
   },
 } as const satisfies MessageSpec;
 
-const shownFields = {
+const readableFields = {
   ...fields,
   bindings: { type: 'string', isJson: true, about: 'The roles by the names of resources' },
   serviceAccountEmail: { type: 'string', about: 'The service account that the vault has created' },
@@ -85,7 +85,7 @@ const rolesets = new NamedRecords<Roleset>({
   listAlsoAt: '{mount}/rolesets',
   request: { mount: mountField, name: nameField },
   store: storeOf(kinds.roleset),
-  shownFields,
+  readableFields,
 });
 
 /** The leases of service accounts, also of those that are being created. */

@@ -10,9 +10,9 @@ export const deliveredSecrets: Delivering<
 > = {
   engine: 'kv',
   operation: 'kv.get',
-  delivered({ path, version }, { data, version: shown }) {
-    if (version !== 0 || data === undefined || shown?.version === undefined) return undefined;
-    return { path, version: shown.version };
+  delivered({ path, version }, { data, version: returned }) {
+    if (version !== 0 || data === undefined || returned?.version === undefined) return undefined;
+    return { path, version: returned.version };
   },
   current(storage, mount, path) {
     const record = new Secret(storage, mount, path).record();

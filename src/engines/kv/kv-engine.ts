@@ -126,10 +126,10 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       policyPath: (mount, folder) => `${mount.path}/metadata/${folder}`,
       valuePath: (mount, path) => `${mount.path}/data/${path}`,
       events({ path, value, revision }) {
-        const shown = { path: path.join('/'), revision };
-        if (value === undefined) return [{ ...shown, kind: 'purge', version: 0 }];
+        const event = { path: path.join('/'), revision };
+        if (value === undefined) return [{ ...event, kind: 'purge', version: 0 }];
         const { change, changedVersions } = decodeSecret(value);
-        return changedVersions.map((version) => ({ ...shown, kind: change, version }));
+        return changedVersions.map((version) => ({ ...event, kind: change, version }));
       },
     },
   };

@@ -39,9 +39,9 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
     throw invalidRequest(
       'The role wants a common name: send common_name, or a signing request that has one',
     );
-  if (/\p{Cc}/u.test(commonName)) throw refused(`common name ${shown(commonName)}`);
+  if (/\p{Cc}/u.test(commonName)) throw refused(`common name ${quotedName(commonName)}`);
   if (commonName !== '' && !isCommonNameAllowed(role, commonName, domains))
-    throw refused(`common name ${shown(commonName)}`);
+    throw refused(`common name ${quotedName(commonName)}`);
   const inSans = wanted.isCommonNameAlt ? [commonName] : [];
   const isAddress = (name: string) => isIP(name) !== 0;
   const isEmail = (name: string) => name.includes('@');
@@ -51,12 +51,12 @@ export function allowNames(role: Role, wanted: WantedNames, requester: Requester
     .map((name) => {
       const host = hostOf(name);
       if (host !== undefined && domains.allow(host)) return host;
-      throw refused(`host name ${shown(name)}`);
+      throw refused(`host name ${quotedName(name)}`);
     });
   const emails = [...inSans.filter(isEmail), ...altNames.emails].map((name) => {
     const address = emailOf(name);
     if (address !== undefined && domains.allow(address)) return address;
-    throw refused(`email address ${shown(name)}`);
+    throw refused(`email address ${quotedName(name)}`);
   });
   // Some programs would accept an IP address among the host names, so it is checked as an address.
   const ips = [...inSans, ...altNames.dns].filter(isAddress).concat(altNames.ips);
@@ -114,11 +114,11 @@ function emailOf(name: string): string | undefined {
 /** Matches host names and e-mail addresses against a role. */
 class Domains {
   readonly #role: Role;
-  readonly #asker: Requester;
+  readonly #requester: Requester;
 
   constructor(role: Role, requester: Requester) {
     this.#role = role;
-    this.#asker = requester;
+    this.#requester = requester;
   }
 
   /** Whether the role allows a host name or e-mail address, which must already be normalized. */
@@ -139,10 +139,10 @@ class Domains {
       (local) => host === local || (role.allowSubdomains && isBelow(local)),
     );
     if (role.allowLocalhost && isLocal) return true;
-    const { displayName } = this.#asker;
+    const { displayName } = this.#requester;
     if (role.allowTokenDisplayname && (name === displayName || isOf(displayName.toLowerCase())))
       return true;
-    return filled(role.allowedDomains, role.allowedDomainsTemplate, this.#asker)
+    return filled(role.allowedDomains, role.allowedDomainsTemplate, this.#requester)
       .map((domain) => domain.toLowerCase())
       .some((domain) => domain !== '' && (isOf(domain) || this.#isLike(domain, name, host)));
   }
@@ -225,7 +225,7 @@ function allowOthers(role: Role, names: readonly OtherName[]): readonly OtherNam
     if (ofId.length === 0) throw invalidRequest(`The role allows no other names of the kind ${id}`);
     if (!ofId.some((pattern) => isLike(pattern.value, value)))
       throw invalidRequest(
-        `The role does not allow the other name ${shown(value)} of the kind ${id}`,
+        `The role does not allow the other name ${quotedName(value)} of the kind ${id}`,
       );
   }
   return names;
@@ -235,7 +235,7 @@ function allowOthers(role: Role, names: readonly OtherName[]): readonly OtherNam
 export function otherNameOf(text: string): OtherName {
   const [, id = '', kind = '', value = ''] = /^([^;]*);([^:]*):(.*)$/s.exec(text) ?? [];
   if (!/^\d+(?:\.\d+)+$/.test(id) || !/^utf-?8$/i.test(kind))
-    throw invalidRequest(`Write another name as OID;UTF8:TEXT, not as ${shown(text)}`);
+    throw invalidRequest(`Write another name as OID;UTF8:TEXT, not as ${quotedName(text)}`);
   return { id, value };
 }
 
@@ -247,7 +247,7 @@ export function isListed(patterns: readonly string[], text: string): boolean {
 const unique = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
 
 /** Makes a name from a request safe to print in a message and on a terminal. */
-export function shown(name: string): string {
+export function quotedName(name: string): string {
   return name.slice(0, 256).replace(/[\p{Cc}\p{Cf}]/gu, '?');
 }
 

@@ -1,6 +1,6 @@
 import type { MessageOf } from '../../vault/index.ts';
 import { type AltNames, addressBytes, distinguishedName, extensions } from '../../x509/index.ts';
-import { otherNameOf, shown } from './allowed-names.ts';
+import { otherNameOf, quotedName } from './allowed-names.ts';
 import { refused } from './errors.ts';
 import { type Life, lifeOf, type RequestedLife } from './life.ts';
 import type { authorityFields } from './messages.ts';
@@ -22,7 +22,7 @@ export function authorityNames(request: RequestedAuthority): {
   // title.
   const isHost = (name: string) => /^[\w*-]+(?:\.[\w-]+)*$/.test(name);
   const wrong = request.altNames.find((name) => !isEmail(name) && !isHost(name));
-  if (wrong !== undefined) throw refused(`${shown(wrong)} in alt_names is no host name`);
+  if (wrong !== undefined) throw refused(`${quotedName(wrong)} in alt_names is no host name`);
   for (const address of request.ipSans) requireAddress(address);
   return {
     subject: distinguishedName({

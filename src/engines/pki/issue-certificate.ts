@@ -18,7 +18,7 @@ import { newSerial, pathOfSerial } from './serial-number.ts';
 /** The parts of a procedure's context that issuing needs, and the requester. */
 export interface IssuingContext extends Pick<ProcedureContext, 'transact' | 'nowMs' | 'random'> {
   readonly mount: MountRef;
-  readonly asker: Requester;
+  readonly requester: Requester;
 }
 
 export interface IssuedCertificate {
@@ -49,11 +49,11 @@ export async function issueCertificate(
 
 /** Plans a certificate without changing anything. @throws StrongroomError like `issueCertificate` */
 export async function planFor(
-  { transact, mount, nowMs, asker }: IssuingContext,
+  { transact, mount, nowMs, requester }: IssuingContext,
   request: RequestedCertificate & { readonly role: NamedRole },
 ): Promise<PlannedCertificate> {
   const { result } = await transact((storage) => {
-    const at = { storage, mount, nowMs, asker };
+    const at = { storage, mount, nowMs, requester };
     return planCertificate(at, request.role, request);
   });
   return result;
@@ -92,7 +92,7 @@ export async function signPlanned(
         issuedAtMs: c.nowMs,
         namesId: namesIdOf(plan),
         ...(plan.role === '' ? {} : { role: plan.role }),
-        ...(c.asker.displayName === '' ? {} : { holder: c.asker.displayName }),
+        ...(c.requester.displayName === '' ? {} : { holder: c.requester.displayName }),
       });
     },
     answerOf && { answer: () => answerOf(issued) },

@@ -10,7 +10,7 @@ import {
   readCertificate,
   readExtensions,
 } from '../../x509/index.ts';
-import { shown } from './allowed-names.ts';
+import { quotedName } from './allowed-names.ts';
 import { refused } from './errors.ts';
 
 const CONSTRAINTS = objectId(extensionIds.nameConstraints);
@@ -35,7 +35,7 @@ export function requireWithinConstraints(
   const forbidden = forbiddenBy(issuer, above, names);
   if (forbidden !== undefined)
     throw refused(
-      `The name constraints of the issuer do not permit ${shown(forbidden)}, so no program would accept the certificate`,
+      `The name constraints of the issuer do not permit ${quotedName(forbidden)}, so no program would accept the certificate`,
     );
 }
 

@@ -6,7 +6,13 @@ import {
   type SignatureChoice,
   subjectKeyIdIn,
 } from '../../x509/index.ts';
-import { allowNames, isListed, type Requester, shown, type WantedNames } from './allowed-names.ts';
+import {
+  allowNames,
+  isListed,
+  quotedName,
+  type Requester,
+  type WantedNames,
+} from './allowed-names.ts';
 import { refused } from './errors.ts';
 import { type Issuer, readIssuer, requireSigning, type SigningIssuer } from './issuers.ts';
 import { anyLife, type Life, lifeOf, type RequestedLife } from './life.ts';
@@ -56,20 +62,20 @@ export type PlanningContext = Omit<ReadIn, 'mount'> & {
  * @throws StrongroomError `request.invalid` for what the role does not allow, `pki.issuer-not-found`
  */
 export function planCertificate(
-  c: PlanningContext & { readonly asker: Requester },
+  c: PlanningContext & { readonly requester: Requester },
   role: Role & { readonly name: string },
   request: RequestedCertificate,
 ): PlannedCertificate {
   const issuer = requireSigning(c, request.issuerRef ?? role.issuerRef, 'issuing-certificates');
-  const { commonName, altNames } = allowNames(role, request.names, c.asker);
+  const { commonName, altNames } = allowNames(role, request.names, c.requester);
   const { serialNumber = '', userIds = [] } = request;
   if (serialNumber !== '' && !isListed(role.allowedSerialNumbers, serialNumber))
     throw refused(
-      `The role does not allow the serial number ${shown(serialNumber)} in the subject`,
+      `The role does not allow the serial number ${quotedName(serialNumber)} in the subject`,
     );
   for (const userId of userIds)
     if (!isListed(role.allowedUserIds, userId))
-      throw refused(`The role does not allow the user id ${shown(userId)}`);
+      throw refused(`The role does not allow the user id ${quotedName(userId)}`);
   const texts = (text: string) => (text === '' ? [] : [text]);
   const subject = distinguishedName({
     ...subjectOf(role),

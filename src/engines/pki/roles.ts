@@ -10,7 +10,7 @@ import {
   type WriteContext,
 } from '../../vault/index.ts';
 import { type CertificatePolicy, isObjectId } from '../../x509/index.ts';
-import { otherNameOf, shown } from './allowed-names.ts';
+import { otherNameOf, quotedName } from './allowed-names.ts';
 import { withoutEmptyTexts } from './empty-texts.ts';
 import { refused } from './errors.ts';
 import { keyPairTypeFor } from './key-choice.ts';
@@ -29,7 +29,7 @@ export const roles = new NamedRecords<Role>({
   path: '{mount}/roles/{name}',
   request: { mount, name },
   store: eachAlone(({ mount: at }) => at.area(kinds.role)),
-  shownFields: roleFields,
+  readableFields: roleFields,
 });
 
 export type NamedRole = Role & { readonly name: string };
@@ -37,7 +37,7 @@ export type NamedRole = Role & { readonly name: string };
 /** @throws StrongroomError `request.invalid` */
 export function requireRole(at: ReadIn, name: string): NamedRole {
   const role = roles.read(at, name);
-  if (role === undefined) throw refused(`There is no role ${shown(name)}`);
+  if (role === undefined) throw refused(`There is no role ${quotedName(name)}`);
   return { ...role, name };
 }
 

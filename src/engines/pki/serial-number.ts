@@ -34,7 +34,7 @@ export const pathOfSerial = (serial: string): readonly [folder: string, serial: 
 ];
 
 /** Formats a serial number such as "12ab" as "12:ab", as in Vault's API. */
-export const shownSerial = (serial: string): string => serial.replace(/..(?=.)/g, '$&:');
+export const formatSerial = (serial: string): string => serial.replace(/..(?=.)/g, '$&:');
 
 /** Parses a serial number in any common format; undefined if it is invalid. */
 export function serialIn(text: string): string | undefined {

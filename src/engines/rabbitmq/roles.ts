@@ -32,7 +32,7 @@ interface Role {
 const roles = engineRoles<Role>('rabbitmq', kinds.role, {
   isCreatedByEither: true,
   names: recordNames,
-  shownFields: fields,
+  readableFields: fields,
 });
 
 /** The operations for RabbitMQ roles. A write replaces the whole role. */

@@ -3,7 +3,7 @@ import type { MessageSpec } from '../../vault/index.ts';
 const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
 
 /** The fields of a cluster's configuration that callers can read back. */
-export const shown = {
+export const readableFields = {
   kubernetesHost: text(
     'Address of the API server; "": that of the cluster in which the vault runs',
   ),
@@ -12,7 +12,7 @@ export const shown = {
 } as const satisfies MessageSpec;
 
 export const fields = {
-  ...shown,
+  ...readableFields,
   serviceAccountJwt: {
     ...text('Token that creates accounts and roles; "": the pod\'s'),
     sensitive: true,

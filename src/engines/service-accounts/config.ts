@@ -8,7 +8,7 @@ import {
 } from '../../vault/index.ts';
 import { mountField } from '../common-fields.ts';
 import { type ClusterConfig, configOf, replaceConfig } from './clusters.ts';
-import { fields, shown } from './config-fields.ts';
+import { fields, readableFields } from './config-fields.ts';
 
 const pathTemplate = '{mount}/config';
 
@@ -40,7 +40,7 @@ export function configOperations(): readonly Operation[] {
       capability: 'read',
       engine,
       request: { mount: mountField },
-      response: { revision, ...shown },
+      response: { revision, ...readableFields },
       run: {
         kind: 'read',
         handle(c) {

@@ -43,7 +43,7 @@ export type Role = MessageOf<typeof fields>;
 export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
   request: { mount: mountField, name: roleField },
   names: recordNames,
-  shownFields: { ...fields, name: text('Its name') },
+  readableFields: { ...fields, name: text('Its name') },
 });
 
 /** The operations for Kubernetes roles. A write keeps the values of settings that it leaves out. */
@@ -70,7 +70,7 @@ export function roleOperations(random: Random): readonly Operation[] {
       },
     }),
     ...roles.others({
-      shown: (role, _, name) => ({ ...role, name }),
+      describe: (role, _, name) => ({ ...role, name }),
       deleteWarnings: remainingLeases,
     }),
   ];

@@ -52,7 +52,7 @@ const keyFields = {
   ...newKeyFields,
 } as const satisfies MessageSpec;
 
-const shown = {
+const issuerResponse = {
   issuerId: { type: 'string', about: 'Its id' },
   issuerName: { type: 'string', about: 'Its name' },
   publicKey: { type: 'string', about: 'The public key of the CA in OpenSSH format' },
@@ -60,9 +60,9 @@ const shown = {
 
 const listedIssuer = message('SshListedIssuer', {
   id: { type: 'string', httpName: [], about: 'Its id' },
-  issuerName: shown.issuerName,
+  issuerName: issuerResponse.issuerName,
   isDefault: { type: 'bool', about: 'Roles without an issuer use this one' },
-  publicKey: shown.publicKey,
+  publicKey: issuerResponse.publicKey,
 });
 
 function report({ id, name, publicKey }: Issuer) {
@@ -84,7 +84,7 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       capability: 'update',
       addsData: true,
       request: { mount, ...keyFields },
-      response: { revision, ...shown },
+      response: { revision, ...issuerResponse },
       run: {
         kind: 'procedure',
         handle: (c, request) => submit(c, request, { managed, name: '', isDefault: true }),
@@ -96,7 +96,7 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       summary: 'Shows the public key of the default issuer',
       capability: 'read',
       request: { mount },
-      response: { revision, ...shown },
+      response: { revision, ...issuerResponse },
       run: { kind: 'read', handle: (c) => report(requireIssuer(c, 'default')) },
     }),
     defineOperation({
@@ -128,7 +128,7 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
         ...keyFields,
         setDefault: { type: 'bool', about: 'Make it the default issuer' },
       },
-      response: { revision, ...shown },
+      response: { revision, ...issuerResponse },
       run: {
         kind: 'procedure',
         handle: (c, request) =>
@@ -160,7 +160,7 @@ async function submit(
         newIssuer(bindManagedKey(c, managed.find(storage, at, named), 'sign'), name, nowMs);
       return report(addIssuer({ storage, mount: at }, issuer, isDefault));
     },
-    { answer: (shown) => shown },
+    { answer: (result) => result },
   );
   return result;
 }
@@ -234,7 +234,7 @@ function eachIssuer(): readonly Operation[] {
       name: 'ssh.getIssuer',
       summary: 'Shows an issuer',
       capability: 'read',
-      response: { revision, ...shown },
+      response: { revision, ...issuerResponse },
       run: { kind: 'read', handle: (c, request) => report(requireIssuer(c, request.issuerRef)) },
     }),
     defineOperation({
@@ -243,7 +243,7 @@ function eachIssuer(): readonly Operation[] {
       summary: 'Renames an issuer; roles that use the old name no longer sign',
       capability: 'update',
       request: { mount, issuerRef, issuerName },
-      response: { revision, ...shown },
+      response: { revision, ...issuerResponse },
       run: {
         kind: 'write',
         handle(c, request) {
@@ -314,7 +314,7 @@ function publicKeys(): readonly Operation[] {
     engine,
     access: 'anonymous',
     capability: 'read',
-    response: { revision, publicKey: shown.publicKey },
+    response: { revision, publicKey: issuerResponse.publicKey },
     http: {
       rawAnswer: ({ publicKey }: { readonly publicKey?: unknown }) => ({
         type: 'text/plain',

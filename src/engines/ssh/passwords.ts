@@ -43,7 +43,7 @@ export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
 
 const ip = { type: 'string', max: 64, about: 'IP address of the host' } as const;
 const username = { type: 'string', max: 256, about: 'The user on the host' } as const;
-const shown = {
+const loginFields = {
   username,
   ip,
 } as const satisfies MessageSpec;
@@ -71,7 +71,7 @@ function create(): Operation {
       ...leaseAnswer,
       keyType: { type: 'string', about: '"otp"' },
       key: { type: 'string', sensitive: true, about: 'The password' },
-      ...shown,
+      ...loginFields,
       port: { type: 'uint32', about: 'The SSH port of the host' },
     },
     run: {

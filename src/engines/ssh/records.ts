@@ -7,7 +7,7 @@ import {
   type WritesMount,
 } from '../../vault/index.ts';
 import { mountField, recordNames, roleField } from '../common-fields.ts';
-import { listedRole, type Role, shownRole } from './role-fields.ts';
+import { listedRole, type Role, readableRole } from './role-fields.ts';
 
 /** The numbers of the SSH engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -29,7 +29,7 @@ export const roles = new NamedRecords<Role>({
   request: { mount: mountField, role: roleField },
   names: recordNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: shownRole,
+  readableFields: readableRole,
   listed: listedRole,
 });
 

@@ -85,7 +85,7 @@ export const roleFields = { ...shared, ...ofPasswords, ...ofCertificates } as co
 
 export type Role = MessageOf<typeof roleFields>;
 
-export const shownRole: MessageSpec = {
+export const readableRole: MessageSpec = {
   ...shared,
   ...only('otp', ofPasswords),
   ...only('ca', ofCertificates),
@@ -107,8 +107,8 @@ function lengthsSent(sent: unknown): unknown {
   );
 }
 
-function keyLengths(shown: Readonly<Record<string, string>>): unknown {
-  return Object.fromEntries(Object.entries(shown).map(([type, text]) => [type, lengthsIn(text)]));
+function keyLengths(lengths: Readonly<Record<string, string>>): unknown {
+  return Object.fromEntries(Object.entries(lengths).map(([type, text]) => [type, lengthsIn(text)]));
 }
 
 export function lengthsIn(text: string): readonly number[] {

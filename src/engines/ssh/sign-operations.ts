@@ -24,7 +24,7 @@ import {
 import { roles } from './records.ts';
 import type { Role } from './role-fields.ts';
 
-const shown = {
+const signedResponse = {
   revision,
   serialNumber: { type: 'string', about: 'Serial number of the certificate, in hex' },
   signedKey: { type: 'string', about: 'The certificate, as in id_ed25519-cert.pub' },
@@ -49,7 +49,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
         publicKey: { type: 'string', max: 65_536, about: 'The public key, as in id_ed25519.pub' },
         ...certificateFields,
       },
-      response: shown,
+      response: signedResponse,
       run: {
         kind: 'read',
         handle(c, request) {
@@ -68,7 +68,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
       capability: 'update',
       request: { mount, role, ...newKeyFields, ...certificateFields },
       response: {
-        ...shown,
+        ...signedResponse,
         privateKey: {
           type: 'string',
           sensitive: true,

@@ -39,5 +39,5 @@ export const keys = new NamedRecords<StoredKey>({
   request: { mount, name },
   names: recordNames,
   store: eachAlone(({ mount: at }) => at.area(KEY)),
-  shownFields: { ...described, ...form },
+  readableFields: { ...described, ...form },
 });

@@ -14,7 +14,7 @@ export function totpEngine(): Plugin {
     operations: [
       putKey(),
       ...keys.others({
-        shown: ({ accountName, issuer, form: own }) => ({ accountName, issuer, ...own }),
+        describe: ({ accountName, issuer, form: own }) => ({ accountName, issuer, ...own }),
       }),
       makeCode(),
       checkCode(),

@@ -47,7 +47,7 @@ const services = new NamedRecords<StoredService, 'namespace'>({
   path: 'sys/broker/services/{name}',
   request: { name: { ...serviceName, folded: (name) => name.toLowerCase() } },
   store: eachAlone(({ namespace }) => systemArea(namespace.uuid, systemKind.brokeredService)),
-  shownFields: serviceFields,
+  readableFields: serviceFields,
 });
 
 /** `broker.*`: services whose credentials programs use without seeing them. A broker outside the vault inserts them. */

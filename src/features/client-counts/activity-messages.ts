@@ -78,7 +78,7 @@ export const getSettingsResponse = message(
   'CounterGetSettingsResponse',
   {
     revision,
-    isOn: { ...isOn, toHttp: (shown: boolean) => (shown ? 'default-enabled' : 'disable') },
+    isOn: { ...isOn, toHttp: (isEnabled: boolean) => (isEnabled ? 'default-enabled' : 'disable') },
     ...settings,
   },
   () => ({ queries_available: true }),

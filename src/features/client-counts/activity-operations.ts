@@ -123,7 +123,7 @@ async function listClients(c: ReadContext, request: MessageOf<typeof messages.li
   const { storage, namespace: outer } = c;
   const { first, last } = periodOf(c, request);
   const [from = '', ...rest] = request.after === '' ? [] : request.after.split(' ');
-  const clients: ReturnType<typeof shownClient>[] = [];
+  const clients: ReturnType<typeof describeClient>[] = [];
   let isFound = request.after === '';
   for await (const namespace of namespacesWithin(storage, outer)) {
     const isFirst = !isFound && namespaceId(namespace) === from;
@@ -138,7 +138,7 @@ async function listClients(c: ReadContext, request: MessageOf<typeof messages.li
         .sort((a, b) => a.atMs - b.atMs);
       if (visit === undefined) continue;
       const mount = mounts.get(visit.mount) ?? { path: '', accessor: visit.mount };
-      clients.push(shownClient(c, namespace, id, { ...mount, firstAtMs: visit.atMs }));
+      clients.push(describeClient(c, namespace, id, { ...mount, firstAtMs: visit.atMs }));
       if (clients.length >= CLIENTS_IN_PAGE)
         return { clients, next: `${namespaceId(namespace)} ${id}` };
     }
@@ -147,7 +147,7 @@ async function listClients(c: ReadContext, request: MessageOf<typeof messages.li
   return { clients };
 }
 
-function shownClient(
+function describeClient(
   { storage }: ReadContext,
   namespace: ReadContext['namespace'],
   id: string,

@@ -60,16 +60,16 @@ export async function activityIn(
     startAtMs: monthStartMs(first),
     endAtMs: monthStartMs(last + 1) - 1,
     ...sumOf(whole.values()),
-    namespaces: shown(whole),
+    namespaces: describeTallies(whole),
     months: months.map(({ startAtMs, all, fresh }) => {
       const { entities: newEntities, tokens: newTokens } = sumOf(fresh.values());
       return {
         startAtMs,
         ...sumOf(all.values()),
-        namespaces: shown(all),
+        namespaces: describeTallies(all),
         newEntities,
         newTokens,
-        newNamespaces: shown(fresh),
+        newNamespaces: describeTallies(fresh),
       };
     }),
   };
@@ -101,7 +101,7 @@ function count(
   tally.add(isEntity, [...new Set(visits.map(({ mount }) => mount))]);
 }
 
-function shown(tallies: ByNamespace) {
+function describeTallies(tallies: ByNamespace) {
   return [...tallies].map(([{ namespace, mounts }, { entities, tokens, mounts: counted }]) => ({
     id: namespaceId(namespace),
     path: namespace.path,

@@ -61,7 +61,7 @@ function counter(
       total: {
         ...total,
         httpName: 'counters',
-        toHttp: (shown: number) => ({ [of.httpName]: { total: shown } }),
+        toHttp: (total: number) => ({ [of.httpName]: { total: total } }),
       },
     },
     run: {

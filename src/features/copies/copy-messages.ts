@@ -82,11 +82,11 @@ export const destinationFields = {
 
 /** Returns the fields as responses have them: left out if they are not set. */
 function leftOut<Fields extends MessageSpec>(fields: Fields): Fields {
-  const shown = Object.entries(fields).map(([name, field]) => [
+  const entries = Object.entries(fields).map(([name, field]) => [
     name,
     { ...field, httpUnset: 'left-out' },
   ]);
-  return Object.fromEntries(shown) as Fields;
+  return Object.fromEntries(entries) as Fields;
 }
 
 /** Shows that a credential is set, as Vault does. */
@@ -154,7 +154,7 @@ const copy = message('SyncedSecret', {
   updatedAtMs: { type: 'uint64', httpName: 'updated_at', about: 'When this has last changed' },
 });
 
-interface ShownCopy {
+interface CopyDescription {
   readonly accessor: string;
   readonly secret_name: string;
   readonly sub_key?: string;
@@ -163,7 +163,7 @@ interface ShownCopy {
 }
 
 /** Vault's clients look copies up by the accessor, the secret and its field. */
-const keyedBySecret = (copies: readonly ShownCopy[]) =>
+const keyedBySecret = (copies: readonly CopyDescription[]) =>
   Object.fromEntries(
     copies.map((one) => [
       [one.accessor, one.secret_name, one.sub_key].filter((part) => part !== undefined).join('/'),
@@ -182,7 +182,7 @@ export const associatedResponse = {
   storeName: text('The name of the destination'),
 } as const;
 
-const keyedByDestination = (copies: readonly ShownCopy[]) =>
+const keyedByDestination = (copies: readonly CopyDescription[]) =>
   Object.fromEntries(
     copies.map((one) => [
       [one.store_type, one.store_name, one.sub_key].filter((part) => part !== undefined).join('/'),

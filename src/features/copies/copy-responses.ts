@@ -17,14 +17,14 @@ import type { Connection } from './copy-store.ts';
 export function destinationResponseOf(destinationId: string, destination: Destination) {
   const [type = '', name = ''] = destinationId.split('/');
   const { secretNameTemplate, granularity, customTags, restoresCopies } = destination;
-  const shown = Object.keys(connectionFields).map((field) => {
+  const entries = Object.keys(connectionFields).map((field) => {
     const value = destination[field as keyof typeof connectionFields];
     return [field, credentialFields.has(field) && value !== '' ? HIDDEN : value];
   });
   return {
     type,
     name,
-    connectionDetails: Object.fromEntries(shown) as Connection,
+    connectionDetails: Object.fromEntries(entries) as Connection,
     options: { secretNameTemplate, granularity, customTags, restoresCopies },
     ending: destination.ending !== undefined,
   };
@@ -54,8 +54,8 @@ export async function copyStates(
     .flatMap(([destination, association]) => {
       const currentVersion = versionFor(destination);
       const lagging = currentVersion > association.version;
-      const shown = associationStates(destination, association, location, mount);
-      return shown.map((copy) => ({ ...copy, currentVersion, lagging }));
+      const states = associationStates(destination, association, location, mount);
+      return states.map((copy) => ({ ...copy, currentVersion, lagging }));
     });
 }
 

@@ -52,8 +52,9 @@ export class DeliveryNotes {
     const holder = knownName(caller);
     const { consumer = holder } = recipient;
     const key = `${mountId}${path}\n${consumer}\n${holder}`;
-    const shown = this.#reported.get(key);
-    if (shown !== undefined && shown.version === version && nowMs - shown.atMs < AGAIN_MS) return;
+    const reported = this.#reported.get(key);
+    if (reported !== undefined && reported.version === version && nowMs - reported.atMs < AGAIN_MS)
+      return;
     if (!this.#waiting.has(key) && this.#waiting.size >= WAITING_MAX) return;
     this.#remember(key, version, nowMs);
     this.#waiting.set(key, {

@@ -156,12 +156,12 @@ function reportOperation(
     response: messages.reportResponse,
     run: {
       kind: 'read',
-      handle(c, { deliveries: shown }) {
+      handle(c, { deliveries: reported }) {
         const rights = new CallerRights(c);
-        checkNames(shown.flatMap(({ consumers }) => consumers));
+        checkNames(reported.flatMap(({ consumers }) => consumers));
         const { caller, namespace, nowMs } = c;
         const passedOver: string[] = [];
-        for (const { path, version, consumers } of shown) {
+        for (const { path, version, consumers } of reported) {
           const at = version === 0 ? undefined : find(c, rights, path);
           if (at === undefined) passedOver.push(path);
           else

@@ -24,8 +24,8 @@ export function driftOf(
   { version, sinceMs }: { readonly version: number; readonly sinceMs: number },
   holdings: readonly Holding[],
 ): Drift {
-  const shown = holdings.map((one) => ({ ...one, lagging: one.version < version }));
-  return { path, version, changedAtMs: sinceMs, holdings: shown };
+  const marked = holdings.map((one) => ({ ...one, lagging: one.version < version }));
+  return { path, version, changedAtMs: sinceMs, holdings: marked };
 }
 
 /**

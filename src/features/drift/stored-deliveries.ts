@@ -225,16 +225,16 @@ function mountOf(storage: StorageView, { namespace, mount, mountId }: Delivery) 
 }
 
 /** Adds a delivery to a list. Returns the same list if it adds nothing new. */
-function withDelivery(before: readonly Holding[], shown: Delivery): readonly Holding[] {
-  const { consumer, holder, isNamed, version, atMs } = shown;
+function withDelivery(before: readonly Holding[], delivery: Delivery): readonly Holding[] {
+  const { consumer, holder, isNamed, version, atMs } = delivery;
   const known = before.find((one) => one.consumer === consumer && one.holder === holder);
   if (known !== undefined) {
     // Nodes report at different times, so an older delivery may arrive after a newer one.
-    const isNews =
+    const isChanged =
       known.version === version
         ? atMs > known.seenAtMs + SEEN_AGAIN_MS
         : atMs >= known.seenAtMs || version > known.version;
-    if (!isNews) return before;
+    if (!isChanged) return before;
   }
   const sinceMs = known?.version === version ? known.sinceMs : atMs;
   const made: Holding = { consumer, holder, isNamed, version, sinceMs, seenAtMs: atMs };

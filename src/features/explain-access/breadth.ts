@@ -92,7 +92,7 @@ export function breadth(parts: HolderParts): Operation {
           const ofOther = () => (brief ? [] : grantsOf(found));
           const grants =
             kind === 'policy' ? rulesOf(context, found.name, since, before) : ofOther();
-          holders.push(shownOf(kind, found, grants));
+          holders.push(describeHolder(kind, found, grants));
           count += grants.length + 1;
           return count < GRANTS_MAX;
         });
@@ -102,16 +102,20 @@ export function breadth(parts: HolderParts): Operation {
   });
 }
 
-interface ShownGrant {
+interface GrantDescription {
   readonly path: string;
   readonly capabilities: readonly string[];
   readonly lastUsedAtMs: number;
   readonly unused: readonly string[];
 }
 
-type HolderBreadth = ReturnType<typeof shownOf>;
+type HolderBreadth = ReturnType<typeof describeHolder>;
 
-function shownOf(kind: string, { acl, ...of }: RightsHolder, grants: readonly ShownGrant[]) {
+function describeHolder(
+  kind: string,
+  { acl, ...of }: RightsHolder,
+  grants: readonly GrantDescription[],
+) {
   return {
     kind,
     ...of,
@@ -121,7 +125,7 @@ function shownOf(kind: string, { acl, ...of }: RightsHolder, grants: readonly Sh
   };
 }
 
-function grantsOf({ acl }: RightsHolder): readonly ShownGrant[] {
+function grantsOf({ acl }: RightsHolder): readonly GrantDescription[] {
   return acl.grants
     .map((grant) => ({
       path: grant.path,
@@ -138,7 +142,7 @@ function rulesOf(
   policy: string,
   countedSince: number | undefined,
   before: number,
-): readonly ShownGrant[] {
+): readonly GrantDescription[] {
   const bytes = storage.get(systemArea(namespace.uuid, systemKind.policy), [policy]);
   if (bytes === undefined) return [];
   const { rules, since = {} } = decodeRecord<PolicyRecord>(bytes);

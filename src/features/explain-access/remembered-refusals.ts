@@ -79,8 +79,8 @@ export class RememberedRefusals implements Refusals {
       nowMs,
     );
     const { code, message, details } = error;
-    const shown = new StrongroomError(code, message, { details: { ...details, refusal } });
-    return withCheck(shown, check);
+    const withId = new StrongroomError(code, message, { details: { ...details, refusal } });
+    return withCheck(withId, check);
   }
 
   find(id: string, nowMs: number): StoredRefusal | undefined {

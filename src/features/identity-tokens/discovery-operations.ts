@@ -9,7 +9,7 @@ import type { NamespaceRegistry } from '../../vault/namespaces/index.ts';
 import type { StorageAccess } from '../../vault/storage/index.ts';
 import * as messages from './issuer-messages.ts';
 import { allKeys, configuredAddress, issuerAt, putAddress } from './issuer-records.ts';
-import { shownKeys } from './signing-key.ts';
+import { publicKeysOf } from './signing-key.ts';
 import type { ClusterAddress } from './token-operations.ts';
 
 export interface DiscoveryParts {
@@ -66,7 +66,7 @@ export function discoveryOperations(parts: DiscoveryParts): readonly Operation[]
           const namespace = parts.namespaces.find(namespacePath);
           if (namespace.isAbsent === true) return { keySet: JSON.stringify({ keys: [] }) };
           using view = parts.storage.view();
-          const keys = shownKeys(await allKeys(view, namespace.uuid), nowMs);
+          const keys = publicKeysOf(await allKeys(view, namespace.uuid), nowMs);
           return { keySet: JSON.stringify({ keys }) };
         },
       },

@@ -40,7 +40,7 @@ const keys = new NamedRecords<KeySettings, 'namespace'>({
   path: 'identity/oidc/key/{name}',
   request: messages.named,
   store: eachAlone(({ namespace }) => keyArea(namespace.uuid)),
-  shownFields: messages.key,
+  readableFields: messages.key,
   builtIn: { [DEFAULT_KEY]: USUAL },
 });
 
@@ -60,7 +60,7 @@ export function keyOperations(): readonly Operation[] {
       run: { kind: 'write', handle: (c, request) => changeKey(c, request) },
     }),
     ...keys.others({
-      shown: ({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }) => {
+      describe: ({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }) => {
         return { algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds };
       },
       dropped: ({ storage, namespace }, name) => requireUnused(storage, namespace.uuid, name),

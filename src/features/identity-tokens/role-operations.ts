@@ -23,7 +23,7 @@ const roles = new NamedRecords<TokenRole, 'namespace'>({
   isCreatedByEither: true,
   request: messages.named,
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.tokenRole)),
-  shownFields: messages.role,
+  readableFields: messages.role,
   answers: { put: messages.change },
 });
 

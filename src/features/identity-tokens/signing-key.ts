@@ -61,7 +61,7 @@ export function retired(key: SigningKey, nowMs: number, ttlMs = key.verification
 }
 
 /** The public keys for checking signatures. */
-export function shownKeys(keys: readonly SigningKey[], nowMs: number): readonly JWK[] {
+export function publicKeysOf(keys: readonly SigningKey[], nowMs: number): readonly JWK[] {
   return keys.flatMap(({ current, next, former }) => [
     current.told,
     next.told,
@@ -102,7 +102,7 @@ export async function check(
 ): Promise<Claims | string> {
   const { createLocalJWKSet, errors, jwtVerify } = await library();
   try {
-    const known = createLocalJWKSet({ keys: [...shownKeys(keys, nowMs)] });
+    const known = createLocalJWKSet({ keys: [...publicKeysOf(keys, nowMs)] });
     const { payload } = await jwtVerify(token, known, {
       issuer,
       typ,

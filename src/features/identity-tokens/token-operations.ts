@@ -31,11 +31,11 @@ export function tokenOperations(address: ClusterAddress): readonly Operation[] {
           if (identity === undefined || caller.namespace.path !== namespace.path)
             throw invalidRequest("no entity associated with the request's token");
           const ttlMs = Math.min(role.ttlMs, key.verificationTtlMs);
-          const shown =
+          const templateClaims =
             role.template === '' ? {} : ClaimsTemplate.parse(role.template).fill(identity, nowMs);
           const issuedAt = Math.floor(nowMs / 1000);
           const token = await sign(key, {
-            ...shown,
+            ...templateClaims,
             iss: await issuerOf(c, address),
             sub: identity.id,
             aud: role.clientId,

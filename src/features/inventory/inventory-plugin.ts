@@ -60,14 +60,14 @@ export function inventoryPlugin(parts: InventoryParts): Plugin {
               const policyPath = capability === 'list' ? folderPath(path) : path;
               return endsAtMs > c.nowMs && rights.may(policyPath, capability, sudo);
             });
-            const shown = seen.map(({ kind, path, name, owner, endsAtMs }) => ({
+            const items = seen.map(({ kind, path, name, owner, endsAtMs }) => ({
               kind,
               path,
               name,
               owner,
               endsAtMs,
             }));
-            return { endings: shown, more, lookedAtMs };
+            return { endings: items, more, lookedAtMs };
           },
         },
       }),
@@ -89,12 +89,12 @@ async function list(
   const moment = { nowMs: c.nowMs, readsKnownSinceMs: readsKnownSince(c.storage) };
   const choose = () => chooseSecrets(parts, c, { ...request, order, limit }, moment);
   const chosen = order === 'path' ? await choose() : await alone.run(c, choose);
-  const shown = chosen.slice(0, limit);
-  const last = shown.at(-1);
+  const page = chosen.slice(0, limit);
+  const last = page.at(-1);
   const rights = new CallerRights(c);
   const pauses = new SearchPauses();
   const secrets: NonNullable<Awaited<ReturnType<typeof rowOf>>>[] = [];
-  for (const one of shown) {
+  for (const one of page) {
     const row = await rowOf(c, rights, one, moment);
     if (row !== undefined) secrets.push(row);
     if (pauses.isOver) await pauses.next();

@@ -71,10 +71,10 @@ export class Inventory {
       const stored = found.slice(0, ENDINGS_MAX);
       for (const { one, within } of stored)
         endings.push({ ...one, namespace: namespace.path, namespaceId: namespace.uuid, within });
-      const shown = stored.map(({ one }) => one);
+      const items = stored.map(({ one }) => one);
       const more = found.length > stored.length;
       await runner.run(
-        (tx) => storeEndings(tx, namespace.uuid, { endings: shown, more, lookedAtMs: nowMs }),
+        (tx) => storeEndings(tx, namespace.uuid, { endings: items, more, lookedAtMs: nowMs }),
         { signal },
       );
       const scope = { storage: view, namespace, nowMs };

@@ -21,9 +21,9 @@ export async function unsentWarnings(
   const unsent: EndingSoon[] = [];
   const pauses = new SearchPauses();
   for (const { namespaceId, endings } of byNamespace(all)) {
-    const shown = sentTo(view, namespaceId, receiver);
+    const sent = sentTo(view, namespaceId, receiver);
     for (const one of endings)
-      if (!shown.has(markOf(one)) && !previous.has(idOf(one))) unsent.push(one);
+      if (!sent.has(markOf(one)) && !previous.has(idOf(one))) unsent.push(one);
     if (pauses.isOver) await pauses.next();
   }
   return unsent;
@@ -45,9 +45,9 @@ export function noteSentWarnings(
     all.filter(({ namespace }) => namespaces.has(namespace)),
   )) {
     const before = sentTo(tx, namespaceId, receiver);
-    const shown = endings.filter((one) => isTaken.has(idOf(one)) || before.has(markOf(one)));
+    const included = endings.filter((one) => isTaken.has(idOf(one)) || before.has(markOf(one)));
     const recordPath = [SENT, receiver];
-    tx.put(areaOf(namespaceId), recordPath, encodeRecord(shown.map(markOf)));
+    tx.put(areaOf(namespaceId), recordPath, encodeRecord(included.map(markOf)));
   }
   const previous = sentInLegacyFormat(tx, receiver);
   if (previous.size > 0 && !all.some((one) => previous.has(idOf(one))))

@@ -238,7 +238,7 @@ async function recognise(
       c.signal.throwIfAborted();
     }
   }
-  const shown = newestOf(
+  const newest = newestOf(
     hits.flatMap(({ digest, value }) => {
       const { mount, recognised, record, field } = value;
       const secret = recognised.describe({ storage: view, mount, nowMs: c.nowMs }, record);
@@ -246,10 +246,10 @@ async function recognise(
       return [{ digest, field, ...secret, path: `${mount.path}/${secret.path}` }];
     }),
   );
-  const leaked = shown.filter(({ isInUse }) => isInUse);
+  const leaked = newest.filter(({ isInUse }) => isInUse);
   if (leaked.length > 0) await noteAll(leakRegistry, c, leaked);
   return {
-    found: shown.map(({ isInUse, ...one }) => ({
+    found: newest.map(({ isInUse, ...one }) => ({
       ...one,
       ...(mayList(c, view, engines, one.path) ? {} : { path: '' }),
       ...(mayRead(c, view, engines, one.path) ? {} : { field: '', version: 0 }),

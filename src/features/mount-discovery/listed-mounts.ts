@@ -42,12 +42,12 @@ export function listedMounts({ storage, namespaces }: ListedParts): Operation {
         if (namespace.isAbsent === true) return {};
         using view = storage.view();
         const { secrets, auth } = await describedMounts(view, namespace.uuid);
-        const shown = (mounts: typeof auth) =>
+        const describe = (mounts: typeof auth) =>
           mounts
             .filter(isListed)
             .map(({ path, type, description, options }) => ({ path, type, description, options }));
         const needsToken = auth.every(({ type }) => type === 'token');
-        return { secrets: shown(secrets), auth: shown(auth), needsToken };
+        return { secrets: describe(secrets), auth: describe(auth), needsToken };
       },
     },
   });

@@ -91,7 +91,7 @@ export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plu
             refuseForbidden(c, person, 'read');
             const held = await accessOf(c.storage, others, c.namespace, person);
             const namesakes = await namesakesWithin(c.storage, c.namespace, person);
-            return { ...shown(person, held), namesakes, disabled: person.disabled };
+            return { ...describeAccess(person, held), namesakes, disabled: person.disabled };
           },
         },
       }),
@@ -125,7 +125,7 @@ export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plu
             parts.wake();
             const leasesLeft = await leftOf(parts.storage, held.leases, c.signal);
             const tookMs = Math.round(performance.now() - beganMs);
-            return { ...shown(person, held), namesakes, shutOutMs, tookMs, leasesLeft };
+            return { ...describeAccess(person, held), namesakes, shutOutMs, tookMs, leasesLeft };
           },
         },
       }),
@@ -133,7 +133,7 @@ export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plu
   };
 }
 
-function shown({ id, name }: EntityRecord, held: PersonalAccess) {
+function describeAccess({ id, name }: EntityRecord, held: PersonalAccess) {
   return {
     entityId: id,
     entityName: name,

@@ -17,7 +17,7 @@ export const providers = new NamedRecords<Provider, 'namespace'>({
   what: 'Provider',
   path: 'identity/oidc/provider/{name}',
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.provider)),
-  shownFields: messages.shownProvider,
+  readableFields: messages.readableProvider,
   listed: messages.listedProvider,
   http: { warnsInBody: true },
   builtIn: { default: { issuer: '', allowedClientIds: ['*'], scopesSupported: [] } },
@@ -30,7 +30,7 @@ export const scopes = new NamedRecords<Scope, 'namespace'>({
   what: 'Scope',
   path: 'identity/oidc/scope/{name}',
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.scope)),
-  shownFields: messages.scope,
+  readableFields: messages.scope,
 });
 
 /** The name of the built-in assignment that includes all entities. */
@@ -40,7 +40,7 @@ export const assignments = new NamedRecords<Assignment, 'namespace'>({
   what: 'Assignment',
   path: 'identity/oidc/assignment/{name}',
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.assignment)),
-  shownFields: messages.assignment,
+  readableFields: messages.assignment,
   builtIn: { [ALL]: { entityIds: ['*'], groupIds: ['*'] } },
 });
 
@@ -49,6 +49,6 @@ export const applications = new NamedRecords<Application, 'namespace'>({
   what: 'Client',
   path: 'identity/oidc/client/{name}',
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.application)),
-  shownFields: messages.client,
+  readableFields: messages.client,
   listed: messages.listedClient,
 });

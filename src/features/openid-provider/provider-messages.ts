@@ -15,7 +15,7 @@ export const provider = {
   allowedClientIds: list('Client ids of the allowed applications; "*": all'),
   scopesSupported,
 } as const satisfies MessageSpec;
-export const shownProvider = {
+export const readableProvider = {
   ...provider,
   issuer: { ...issuer, httpName: [] },
   address: {
@@ -23,7 +23,7 @@ export const shownProvider = {
     httpName: 'issuer',
   },
 } as const satisfies MessageSpec;
-export const listedProvider = message('ProviderListItem', { ...named, ...shownProvider });
+export const listedProvider = message('ProviderListItem', { ...named, ...readableProvider });
 
 export const scope = {
   template: text(

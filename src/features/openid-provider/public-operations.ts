@@ -4,7 +4,7 @@ import { requireUnlocked } from '../../vault/namespaces/index.ts';
 import { freshen } from '../identity-tokens/discovery-operations.ts';
 import { keysResponse, named } from '../identity-tokens/issuer-messages.ts';
 import { allKeys } from '../identity-tokens/issuer-records.ts';
-import { check, shownKeys } from '../identity-tokens/signing-key.ts';
+import { check, publicKeysOf } from '../identity-tokens/signing-key.ts';
 import { applicationOf, claimsOf, refusal } from './known-login.ts';
 import { OPENID, providers } from './provider-kinds.ts';
 import * as messages from './provider-messages.ts';
@@ -47,7 +47,7 @@ export function publicOperations(parts: ProviderParts): readonly Operation[] {
           const namespace = await openNamespace(parts, namespacePath, signal);
           using view = parts.storage.view();
           providers.require({ storage: view, namespace }, name);
-          const keys = shownKeys(await allKeys(view, namespace.uuid), nowMs);
+          const keys = publicKeysOf(await allKeys(view, namespace.uuid), nowMs);
           return { keySet: JSON.stringify({ keys }) };
         },
       },
@@ -78,8 +78,8 @@ export function publicOperations(parts: ProviderParts): readonly Operation[] {
           )
             return refusal('invalid_token', 'its user or its client is no longer allowed');
           const scopes = String(claims['scope']).split(' ');
-          const shown = claimsOf(view, namespace.uuid, scopes, identity, nowMs);
-          return { claims: JSON.stringify({ ...shown, sub: identity.id }) };
+          const scopeClaims = claimsOf(view, namespace.uuid, scopes, identity, nowMs);
+          return { claims: JSON.stringify({ ...scopeClaims, sub: identity.id }) };
         },
       },
     }),

@@ -34,7 +34,7 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
       warnings: (_, __, ___, { issuer }) => warningsOfIssuer(issuer),
     }),
     ...providers.others({
-      shown: async (provider, { storage, namespace }, name) => ({
+      describe: async (provider, { storage, namespace }, name) => ({
         ...provider,
         address: await issuerOf(storage, namespace, name, address),
       }),

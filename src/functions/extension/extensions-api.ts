@@ -64,8 +64,8 @@ export class ExtensionsApi {
       sent.on('response', (answer) => {
         const { statusCode = 0, headers: input } = answer;
         const id = String(input['lambda-extension-identifier'] ?? '');
-        text(answer).then((shown) => {
-          if (statusCode < 300) return resolve({ id, body: shown });
+        text(answer).then((body) => {
+          if (statusCode < 300) return resolve({ id, body: body });
           const why = `Lambda refuses "${path}" with status ${statusCode}`;
           return reject(new StrongroomError('node.internal', why));
         }, reject);

@@ -49,7 +49,7 @@ export function attributesOfKey(
   key: Handle,
 ): Readonly<Record<string, boolean>> {
   const found: Record<string, boolean> = {};
-  for (const [name, type] of Object.entries(shown)) {
+  for (const [name, type] of Object.entries(reportedAttributes)) {
     try {
       const [value] = cryptoki.attribute(session, key, type);
       if (value !== undefined) found[name] = value !== 0;
@@ -60,7 +60,7 @@ export function attributesOfKey(
   return found;
 }
 
-const shown: Readonly<Record<string, number>> = {
+const reportedAttributes: Readonly<Record<string, number>> = {
   token: pkcs11.CKA_TOKEN,
   private: pkcs11.CKA_PRIVATE,
   sensitive: pkcs11.CKA_SENSITIVE,

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { Agent, request as ask } from 'node:https';
+import { Agent, request as httpsRequest } from 'node:https';
 import { type Payload, StrongroomError, whyNoAnswer } from '../../lib/index.ts';
 
 export interface KubernetesApiOptions {
@@ -59,10 +59,10 @@ export class KubernetesApi implements Disposable {
     const text = await textOf(answer).catch((error) => {
       throw unreachable(what, error);
     });
-    const shown = objectIn(text);
+    const parsed = objectIn(text);
     const { statusCode: status = 0 } = answer;
-    if (status >= 200 && status < 300) return shown;
-    throw refusal(what, status, shown);
+    if (status >= 200 && status < 300) return parsed;
+    throw refusal(what, status, parsed);
   }
 
   /** Yields the objects of a response, one from each line, until the server or the signal ends it. */
@@ -109,7 +109,11 @@ export class KubernetesApi implements Disposable {
     };
     try {
       return await new Promise<IncomingMessage>((resolve, reject) => {
-        const sent = ask(url, { method, headers, agent, ...(signal ? { signal } : {}) }, resolve);
+        const sent = httpsRequest(
+          url,
+          { method, headers, agent, ...(signal ? { signal } : {}) },
+          resolve,
+        );
         sent.on('error', reject);
         sent.end(text);
       });

@@ -118,9 +118,9 @@ export class ObjectWatch<T extends KubernetesObject> {
     const { path } = this.#what;
     const request = { method: 'GET', path, query, signal: silence.signal } as const;
     let hasReported = false;
-    for await (const shown of api.stream(`Cannot watch ${path}`, request)) {
+    for await (const event of api.stream(`Cannot watch ${path}`, request)) {
       silence.broken();
-      const { type, object } = shown as unknown as WatchEvent<T>;
+      const { type, object } = event as unknown as WatchEvent<T>;
       if (type === 'ERROR') throw watchFailure(path, object as unknown as Payload);
       hasReported = true;
       this.#version = object.metadata.resourceVersion ?? this.#version;

@@ -56,7 +56,7 @@ function providerServer(volumes: PodVolumes, { log }: CsiProviderOptions): Serve
     responseDeserialize: (value: Buffer) => value,
   } as const;
   type Answer = (error: object | null, value?: Uint8Array) => void;
-  type Asked = { readonly request: Buffer };
+  type Call = { readonly request: Buffer };
   const path = '/v1alpha1.CSIDriverProvider/';
   server.addService(
     {
@@ -64,8 +64,8 @@ function providerServer(volumes: PodVolumes, { log }: CsiProviderOptions): Serve
       mount: { path: `${path}Mount`, ...bytes },
     },
     {
-      version: (_: Asked, answer: Answer) => answer(null, writeVersionResponse(programVersion())),
-      mount: (request: Asked, answer: Answer) => {
+      version: (_: Call, answer: Answer) => answer(null, writeVersionResponse(programVersion())),
+      mount: (request: Call, answer: Answer) => {
         mounted(volumes, request.request).then(
           (response) => answer(null, response),
           (error: Error) => {

@@ -22,7 +22,7 @@ export interface InjectorDefaults {
 
 /** The configuration of the agent in a pod, in the format of `vault agent`. */
 export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults): Payload {
-  const { role, authPath, namespace, files, folder, tellsToken, isOnce, logLevel } = podSettings;
+  const { role, authPath, namespace, files, folder, injectsToken, isOnce, logLevel } = podSettings;
   const ca =
     podSettings.caCert ?? (defaults.ca === undefined ? undefined : `${agentPaths.config}/ca.pem`);
   const sink = { type: 'file', config: { path: `${folder}/token`, mode: FILE_MODE } };
@@ -40,7 +40,7 @@ export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults
         ...(namespace === undefined ? {} : { namespace }),
         config: { role, token_path: `${agentPaths.token}/token` },
       },
-      ...(tellsToken ? { sink } : {}),
+      ...(injectsToken ? { sink } : {}),
       ...(podSettings.revokesToken ? { revoke_on_shutdown: true } : {}),
     },
     ...(files.length === 0 ? {} : { template: files.map((file) => templateOf(file, podSettings)) }),

@@ -39,7 +39,7 @@ export interface PodSettings {
   readonly isFirst: boolean;
   /** Whether the secrets are written only once, before the pod starts. */
   readonly isOnce: boolean;
-  readonly tellsToken: boolean;
+  readonly injectsToken: boolean;
   readonly resources: {
     readonly limits: Readonly<Record<string, string>>;
     readonly requests: Readonly<Record<string, string>>;
@@ -183,7 +183,7 @@ export function readPodSettings(
       .flatMap((one) => one.trim() || []),
     isFirst: flag('agent-init-first'),
     isOnce: flag('agent-pre-populate-only'),
-    tellsToken: flag('agent-inject-token'),
+    injectsToken: flag('agent-inject-token'),
     resources: { limits: amounts('limits'), requests: amounts('requests') },
     runAs: {
       user: number('agent-run-as-user') ?? firstUser,

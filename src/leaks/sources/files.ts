@@ -36,9 +36,11 @@ export async function* textsBelow(
 ): AsyncGenerator<ScannedText> {
   const found = statOf(path);
   if (found.isDirectory()) return yield* textsIn(path, scanned);
-  const shown = pathFrom(scanned.from, path);
+  const reportedPath = pathFrom(scanned.from, path);
   // A user who names a binary file should learn that it was not scanned.
-  yield* textsOf(Buffer.from(path), shown, found, () => scanned.leftOut(shown, 'binary'));
+  yield* textsOf(Buffer.from(path), reportedPath, found, () =>
+    scanned.leftOut(reportedPath, 'binary'),
+  );
 }
 
 async function* textsIn(folder: string, scanned: ScannedFolder): AsyncGenerator<ScannedText> {
@@ -47,33 +49,33 @@ async function* textsIn(folder: string, scanned: ScannedFolder): AsyncGenerator<
   const names = inGit.length > 0 ? inGit : filesBelow(folder, scanned);
   const top = pathFrom(scanned.from, folder);
   for (const name of names) {
-    const shown = join(top, textOf(name)).replaceAll(sep, '/');
-    if (scanned.isPassedOver(shown)) continue;
+    const reportedPath = join(top, textOf(name)).replaceAll(sep, '/');
+    if (scanned.isPassedOver(reportedPath)) continue;
     const file = fileIn(folder, name);
     try {
       // Skips links, and files that have been deleted since.
       const stats = lstatSync(file, { throwIfNoEntry: false });
-      if (stats?.isFile() === true) yield* textsOf(file, shown, stats);
+      if (stats?.isFile() === true) yield* textsOf(file, reportedPath, stats);
       // A submodule, or another repository inside this one. Git does not list its files.
       else if (stats?.isDirectory() === true && existsSync(fileIn(folder, `${name}/.git`)))
         yield* textsIn(join(folder, textOf(name)), scanned);
     } catch (error) {
       if (!hasCode(error, 'cli.file-unreadable') && !isDenied(error)) throw error;
-      scanned.leftOut(shown, 'unreadable');
+      scanned.leftOut(reportedPath, 'unreadable');
     }
   }
 }
 
 /** Returns no names outside of a repository. */
-function filesInRepository(folder: string, told: ScannedFolder): readonly string[] {
+function filesInRepository(folder: string, scanned: ScannedFolder): readonly string[] {
   const top = repositoryOf(folder);
   if (top === undefined) return [];
   const closed: string[] = [];
   const names = filesInGit(folder, (name) => closed.push(join(top, textOf(name))));
   // Without names, the folder is listed without Git, which reports the same folders.
   if (names.length === 0) return names;
-  for (const path of closed.map((one) => pathFrom(told.from, one)))
-    if (!told.isPassedOver(`${path}/`)) told.leftOut(path, 'unreadable');
+  for (const path of closed.map((one) => pathFrom(scanned.from, one)))
+    if (!scanned.isPassedOver(`${path}/`)) scanned.leftOut(path, 'unreadable');
   return names;
 }
 

@@ -36,12 +36,12 @@ const RETRIES: readonly ErrorTraits['retry'][] = ['same-node', 'other-node'];
  * this version does not know. The code is preserved if the status says what it means; otherwise it becomes
  * `node.internal`.
  */
-export function reportedError(shown: ReportedFailure): StrongroomError {
-  const { code, message } = shown;
+export function reportedError(failure: ReportedFailure): StrongroomError {
+  const { code, message } = failure;
   const why = message ?? 'it did not say why';
-  const details = shown.details ?? {};
+  const details = failure.details ?? {};
   if (isErrorCode(code)) return new StrongroomError(code, why, { details });
-  const traits = traitsOf(shown);
+  const traits = traitsOf(failure);
   if (traits !== undefined && /^[a-z0-9]+\.[a-z-]+$/.test(code ?? ''))
     return new StrongroomError(code as ErrorCode, why, { details, traits });
   return new StrongroomError('node.internal', `The node failed with "${code ?? ''}": ${why}`, {

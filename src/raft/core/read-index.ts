@@ -192,7 +192,7 @@ export class ForwardedReads {
   }
 
   /** Combines all waiting reads into one question. @returns its number. */
-  ask(ticks: number): number {
+  register(ticks: number): number {
     const question = this.#next;
     this.#next += 1;
     this.#pending.set(question, { contexts: this.#waiting, ticksLeft: ticks });

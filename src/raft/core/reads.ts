@@ -81,7 +81,7 @@ export function flushReads(core: CoreState, nowMs: number | undefined): void {
     return;
   }
   if (core.forwarded.hasWaiting && core.leader !== undefined) {
-    const context = core.forwarded.ask(core.options.electionTicks);
+    const context = core.forwarded.register(core.options.electionTicks);
     const { id: from, leader: to, term } = core;
     core.send({ kind: 'read-index', from, to, term, context });
   }

@@ -17,7 +17,7 @@ export interface ConsistencyGateOptions {
   /** If a replica cannot prove that its state is at least this fresh, it serves nothing. */
   readonly stalenessMaxMs?: number;
   /** Set on a voter, which requests a proof of freshness only on demand, and not regularly as a replica does. */
-  readonly asksWhenStale?: boolean;
+  readonly queriesLeaderWhenStale?: boolean;
   /** How long a read may wait for its revision. */
   readonly waitMaxMs?: number;
   /** Returns the reason why nothing may be served, such as `store.diverged`. */
@@ -131,9 +131,9 @@ export class ConsistencyGate {
 
   /** Enforces the node's own staleness limit on every read, so that revoked tokens do not stay valid. */
   async #withinOwnBound(signal: Cancellation): Promise<void> {
-    const { stalenessMaxMs, asksWhenStale } = this.#options;
+    const { stalenessMaxMs, queriesLeaderWhenStale } = this.#options;
     if (stalenessMaxMs === undefined || !this.#isTooOld) return;
-    if (asksWhenStale !== true) throw this.#stale(stalenessMaxMs, undefined);
+    if (queriesLeaderWhenStale !== true) throw this.#stale(stalenessMaxMs, undefined);
     await this.#bounded(stalenessMaxMs, signal);
   }
 

@@ -46,13 +46,13 @@ export interface FollowedSourceOptions {
   readonly stalenessMs: () => number;
   /** The challenge with which the source must prove that it is unsealed. */
   readonly challenge: string;
-  readonly mayFeed: (shown: ShownBySource) => boolean;
+  readonly mayFeed: (proven: ProvenSource) => boolean;
   readonly onProgress: (sourceCommit: number) => void;
   readonly onSnapshot: (phase: 'started' | 'installed') => void;
 }
 
 /** The facts that a source has proved about itself. */
-export interface ShownBySource {
+export interface ProvenSource {
   readonly node: NodeId;
   /** The role in the source's certificate. */
   readonly role: string | undefined;
@@ -80,7 +80,7 @@ export class FollowedSource {
   #closed = false;
   #isRunning = false;
   #left = false;
-  #shown: ShownBySource | undefined;
+  #proven: ProvenSource | undefined;
   #expected: { readonly revision: Revision; readonly digest: Uint8Array } | undefined;
 
   constructor(options: FollowedSourceOptions) {
@@ -140,7 +140,7 @@ export class FollowedSource {
 
   /** Whether the source may feed this node, according to its proofs. True before its first message. */
   get mayFeed(): boolean {
-    return this.#shown === undefined || this.#options.mayFeed(this.#shown);
+    return this.#proven === undefined || this.#options.mayFeed(this.#proven);
   }
 
   /** Whether this replica itself closed the stream while it was running. */
@@ -168,14 +168,14 @@ export class FollowedSource {
   }
 
   async #receive(message: FollowResponseMessage, frames: Frames): Promise<void> {
-    this.#shown ??= this.#shownIn(message);
+    this.#proven ??= this.#provenIn(message);
     if (!this.mayFeed) throw this.#lost('it does not show that it is unsealed');
     this.#receiveSmall(message);
     if ((message.entries?.length ?? 0) > 0) await this.#apply(message);
     if (message.snapshotStart) await this.#install(message, frames);
   }
 
-  #shownIn({ keyProof }: FollowResponseMessage): ShownBySource {
+  #provenIn({ keyProof }: FollowResponseMessage): ProvenSource {
     const { node, challenge } = this.#options;
     const role: unknown = this.#stream.getAuthContext()?.sslPeerCertificate?.subject?.OU;
     return {

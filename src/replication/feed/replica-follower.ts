@@ -19,7 +19,7 @@ import type { NodeId, SelfIdentity } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { Counter, Logger, Metrics } from '../../telemetry/index.ts';
 import { Freshness } from '../consistency/freshness.ts';
-import { FollowedSource, type ShownBySource } from './followed-source.ts';
+import { FollowedSource, type ProvenSource } from './followed-source.ts';
 import { type ReplicaLagMetrics, replicaLagMetrics } from './lag-metrics.ts';
 import { RecentEntries } from './recent-entries.ts';
 
@@ -51,7 +51,7 @@ export interface ReplicaFollowerOptions {
   /** How often to look for a better source than the present one. */
   readonly betterMs?: number;
   /** Whether to accept data from a source, according to its proofs; default: from every source. */
-  readonly mayFeed?: (shown: ShownBySource) => boolean;
+  readonly mayFeed?: (proven: ProvenSource) => boolean;
   /** Called when this replica cannot continue: its state diverged, or its disk failed. */
   readonly onFailed?: (error: unknown) => void;
 }

@@ -52,7 +52,7 @@ export class Attempt<Settings> implements Disposable {
   }
 
   /** @throws StrongroomError `request.invalid` for a wrong nonce, and the errors of `Agreement.give` */
-  async give(share: string, nonce: string): Promise<Agreed> {
+  async submitShare(share: string, nonce: string): Promise<Agreed> {
     requireNonce(this.nonce, nonce);
     const agreed = await this.agreement.submit(share);
     this.touch();

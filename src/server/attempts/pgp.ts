@@ -19,8 +19,8 @@ export async function readerOf(publicKey: Uint8Array): Promise<Reader> {
     const key = isArmored
       ? await pgp.readKey({ armoredKey: utf8Text(publicKey) })
       : await pgp.readKey({ binaryKey: publicKey });
-    const encrypt = async (shown: string) => {
-      const message = await pgp.createMessage({ text: shown });
+    const encrypt = async (text: string) => {
+      const message = await pgp.createMessage({ text: text });
       const sealed = await pgp.encrypt({ message, encryptionKeys: key, format: 'binary' });
       return Buffer.from(sealed).toString('base64');
     };

@@ -82,7 +82,7 @@ export class Rekey implements RekeyControls, Disposable {
       try {
         // Throws if the cluster has no shares.
         attempt.agreement.state();
-        if (request.share !== '') await attempt.give(request.share, attempt.nonce);
+        if (request.share !== '') await attempt.submitShare(request.share, attempt.nonce);
       } catch (error) {
         attempt[Symbol.dispose]();
         throw error;
@@ -103,24 +103,24 @@ export class Rekey implements RekeyControls, Disposable {
     });
   }
 
-  give(...[context, { share, nonce }]: Parameters<RekeyControls['give']>) {
+  submitShare(...[context, { share, nonce }]: Parameters<RekeyControls['submitShare']>) {
     return this.#exclusively(async () => {
       const attempt = this.#attempt;
       if (attempt === undefined || this.#proof !== undefined)
         throw refused('nothing is waiting for present shares');
-      const { isReached } = await attempt.give(share, nonce);
+      const { isReached } = await attempt.submitShare(share, nonce);
       if (!isReached) return this.#progress();
       const { settings } = attempt;
       const prepared = await this.#parts.seal.prepareShares(settings.slot, settings);
       const sealed = await sealedFor(settings.readers, prepared.shares);
       const newShares = sealed.length > 0 ? sealed.map((one) => one.share) : prepared.shares;
       this.#proof = { nonce: newNonce(this.#parts.random), prepared, sealed };
-      const shown = { ...this.#progress(), complete: true, newShares };
+      const status = { ...this.#progress(), complete: true, newShares };
       if (!settings.requireVerification) {
         await this.#adopt(attempt, this.#proof, context.signal);
-        return { ...shown, verificationNonce: '' };
+        return { ...status, verificationNonce: '' };
       }
-      return shown;
+      return status;
     });
   }
 

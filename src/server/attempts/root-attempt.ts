@@ -52,7 +52,7 @@ export class RootAttempt implements RootAttemptControls, Disposable {
       const attempt = new Attempt(this.#parts, cover, () => this.#end());
       try {
         attempt.agreement.state();
-        if (request.share !== '') await attempt.give(request.share, attempt.nonce);
+        if (request.share !== '') await attempt.submitShare(request.share, attempt.nonce);
       } catch (error) {
         attempt[Symbol.dispose]();
         throw error;
@@ -74,13 +74,13 @@ export class RootAttempt implements RootAttemptControls, Disposable {
     });
   }
 
-  give(...[context, { share, nonce }]: Parameters<RootAttemptControls['give']>) {
+  submitShare(...[context, { share, nonce }]: Parameters<RootAttemptControls['submitShare']>) {
     return this.#mutex.run('', async () => {
       const attempt = this.#attempt;
       if (attempt === undefined) throw invalidRequest('no root generation in progress');
-      const { isReached, needed } = await attempt.give(share, nonce);
+      const { isReached, needed } = await attempt.submitShare(share, nonce);
       if (!isReached) return this.#progress();
-      const shown = { ...this.#progress(), sharesGiven: needed, complete: true };
+      const status = { ...this.#progress(), sharesGiven: needed, complete: true };
       const cover = attempt.settings;
       // An agreement can be used once, even if a later step fails.
       this.#end();
@@ -91,7 +91,7 @@ export class RootAttempt implements RootAttemptControls, Disposable {
       const { revision } = await this.#parts.newRootToken(token);
       const { log, remoteAddress } = context;
       log.warn({ remoteAddress }, 'A new root token was made for enough holders of shares');
-      return { ...shown, encodedToken, revision };
+      return { ...status, encodedToken, revision };
     });
   }
 

@@ -60,10 +60,10 @@ export async function prove(order: ProofOrder, signal: Cancellation): Promise<Pr
     // Only these errors mean that the copy itself is damaged.
     if (hasCode(error, 'store.snapshot-invalid', 'store.corrupt', 'barrier.tampered')) {
       const { pack } = error.details;
-      const shown = failureOfFile(error);
+      const failure = failureOfFile(error);
       return {
         kind: 'damaged',
-        reason: shown instanceof Error ? shown.message : error.message,
+        reason: failure instanceof Error ? failure.message : error.message,
         ...(typeof pack === 'string' ? { pack } : {}),
       };
     }

@@ -43,10 +43,10 @@ export class Refused extends Error {
     const code = texts.get(CODE)?.[0] ?? String(headers['x-ms-error-code'] ?? '');
     this.code = /^[A-Za-z]{1,60}$/.test(code) ? code : '';
     const region = String(headers['x-amz-bucket-region'] ?? texts.get('Error/Region')?.[0] ?? '');
-    const isElsewhere = (statusCode >= 300 && statusCode < 400) || WRONG_REGION.has(this.code);
+    const isInOtherRegion = (statusCode >= 300 && statusCode < 400) || WRONG_REGION.has(this.code);
     this.why =
       reasons[this.code] ??
-      (isElsewhere && region !== ''
+      (isInOtherRegion && region !== ''
         ? `the bucket is in the region ${region.replace(/[^a-z0-9-]/g, '').slice(0, 60)}: set s3.region`
         : `${store} ${refusals[this.code] ?? 'refuses it'} (${[statusCode, this.code].filter(Boolean).join(' ')})`);
   }

@@ -29,14 +29,14 @@ const HASHES: ReadonlyMap<string, string | null> = new Map([
   ['2b6571', null],
 ]);
 
-interface Shown {
+interface PresentedCertificates {
   readonly node: X509Certificate;
 }
 
 export interface RequestedStatus {
-  readonly certificate: Shown;
+  readonly certificate: PresentedCertificates;
   /** The authority that signed it. */
-  readonly authority: Shown;
+  readonly authority: PresentedCertificates;
 }
 
 /** Builds an OCSP request: whether a certificate is revoked (RFC 6960 4.1). */
@@ -52,7 +52,10 @@ export function statusQuestion(request: RequestedStatus): Uint8Array {
  */
 export function readStatus(
   answer: Uint8Array,
-  request: RequestedStatus & { readonly others: readonly Shown[]; readonly nowMs: number },
+  request: RequestedStatus & {
+    readonly others: readonly PresentedCertificates[];
+    readonly nowMs: number;
+  },
 ) {
   const [state, wrapped] = derInside(answer);
   if (state?.content[0] !== 0) throw new Error('The responder returned an error');

@@ -71,7 +71,7 @@ export interface JoinRequest {
 }
 
 /** The connection of a member that requests a new certificate. */
-export interface Shown {
+export interface Evidence {
   readonly from: string;
   /** The hosts in the member's present certificate. */
   readonly hosts: readonly string[];
@@ -295,7 +295,7 @@ export class Admission {
   async renew(
     node: number,
     csrPem: string,
-    { from, hosts }: Shown = { from: '', hosts: [] },
+    { from, hosts }: Evidence = { from: '', hosts: [] },
   ): Promise<string> {
     const member = this.#members.get(node);
     if (member === undefined) {

@@ -175,7 +175,7 @@ export const contactsSchema = z.object({
 });
 
 /** The answer to `show-keys`, base64; empty while sealed. */
-export const shownKeysSchema = z.object({ proof: z.string() });
+export const keyProofSchema = z.object({ proof: z.string() });
 
 /** The answer to `authority`, PEM. */
 export const caTrustSchema = z.object({ trusted: z.string(), shown: z.string() });

@@ -52,12 +52,12 @@ export async function confirmRemoval(
 ): Promise<boolean> {
   const voters = members.filter(({ node, kind }) => node !== self && kind === 'voter');
   using limit = withTimeout(signal, QUERY_MS);
-  let shown = 0;
+  let answered = 0;
   const queries = voters.map(async ({ node }) => {
     try {
       await query(node, limit);
     } catch (error) {
-      if (isRefusedAsRemoved(error)) shown += 1;
+      if (isRefusedAsRemoved(error)) answered += 1;
       throw error;
     }
   });
@@ -65,7 +65,7 @@ export async function confirmRemoval(
     () => true,
     () => false,
   );
-  return !isMember && shown > voters.length / 2;
+  return !isMember && answered > voters.length / 2;
 }
 
 /**

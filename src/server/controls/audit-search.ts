@@ -44,7 +44,7 @@ export async function findRecords(
       (who === undefined || isOf(record, who)),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
   });
-  return { before, records: records.map(shown) };
+  return { before, records: records.map(describeRecord) };
 }
 
 /** All values by which a record can name the wanted person; undefined if any person will do. */
@@ -86,10 +86,10 @@ function namesOf(typed: string, hash: Hash): Names {
   }
   return {
     texts: [...plain.map((one) => JSON.stringify(one)), ...hashes.keys()],
-    fits(shown) {
-      if (shown === path) return true;
-      const mount = hashes.get(shown.slice(shown.lastIndexOf('/') + 1));
-      return mount !== undefined && shown.startsWith(mount);
+    fits(line) {
+      if (line === path) return true;
+      const mount = hashes.get(line.slice(line.lastIndexOf('/') + 1));
+      return mount !== undefined && line.startsWith(mount);
     },
   };
 }
@@ -107,8 +107,8 @@ function textsOf(
 }
 
 /** Whether a record is from an address. An address without a port matches all its ports. */
-function isFrom(shown: string, wanted: string): boolean {
-  return shown === wanted || shown.slice(0, shown.lastIndexOf(':')) === wanted;
+function isFrom(address: string, wanted: string): boolean {
+  return address === wanted || address.slice(0, address.lastIndexOf(':')) === wanted;
 }
 
 /** Whether a record is about this person or agent: the token's owner, who acts for them, a login, or a login with a wrong password. */
@@ -135,7 +135,7 @@ function membersOf(value: unknown): Payload {
   return typeof value === 'object' && value !== null ? (value as Payload) : {};
 }
 
-function shown(record: FoundRecord): NonNullable<Answer['records']>[number] {
+function describeRecord(record: FoundRecord): NonNullable<Answer['records']>[number] {
   const auth = membersOf(record['auth']);
   const letIn = membersOf(loginIn(record)['meta']);
   const text = (value: unknown) => (typeof value === 'string' ? value : '');

@@ -5,8 +5,8 @@ import type { Logger, LogLevels, PromMetrics } from '../../telemetry/index.ts';
 import type { ClusterControls } from '../../vault/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { LiveConfig } from '../config/index.ts';
+import { describeConfig } from './describe-config.ts';
 import { knownVersions, VERSIONS_RECORD } from './known-versions.ts';
-import { shownConfig } from './shown-config.ts';
 
 /** Number of program versions in the cluster's history. Older ones are deleted. */
 const VERSIONS_MAX = 100;
@@ -52,7 +52,7 @@ export function createNodeControls(parts: NodeParts): ClusterControls['nodeItsel
         nodeRelease: process.versions.node,
       };
     },
-    configuration: async () => shownConfig(parts.live.current),
+    configuration: async () => describeConfig(parts.live.current),
     async versions() {
       return { versions: knownVersions(parts.records) };
     },

@@ -41,7 +41,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     log: log.child({ part: 'replica' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,
-    mayFeed: (shown) => mayFeed(shown, members.get(shown.node), { node, keys }),
+    mayFeed: (source) => mayFeed(source, members.get(source.node), { node, keys }),
     onFailed: (because) => failed.resolve({ because }),
   });
   keys.onChange(() => follower.recheck());

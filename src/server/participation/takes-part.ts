@@ -1,5 +1,5 @@
 import { equalBytes } from '../../lib/index.ts';
-import type { ShownBySource } from '../../replication/index.ts';
+import type { ProvenSource } from '../../replication/index.ts';
 import type { Member } from '../cluster/member.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
@@ -37,7 +37,7 @@ export function takesPart(
  * compared with the next source.
  */
 export function mayFeed(
-  { node, role, challenge, keyProof }: ShownBySource,
+  { node, role, challenge, keyProof }: ProvenSource,
   member: Pick<Member, 'kind'> | undefined,
   own: { readonly node: number; readonly keys: Pick<KeyProof, 'of'> },
 ): boolean {

@@ -115,7 +115,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     freshness,
     clock,
     stalenessMaxMs,
-    asksWhenStale: true,
+    queriesLeaderWhenStale: true,
   });
   const feed = { self, source: raftSource(raft), store, readIndex, clock };
   new FeedServer({

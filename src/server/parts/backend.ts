@@ -26,7 +26,7 @@ export function backendOf(
   vault: () => RunningVault | undefined,
 ): NodeBackend {
   const { participation, store, identity, records, config } = foundation;
-  const patienceMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
+  const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
   const restoring = { is: records.get(RESTORING_RECORD) !== undefined, maySee: false };
   records.onChange(RESTORING_RECORD, () => {
     const before = restoring.is;
@@ -60,7 +60,7 @@ export function backendOf(
     node: identity.node,
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
-      using limit = withTimeout(request.signal, patienceMs);
+      using limit = withTimeout(request.signal, timeoutMs);
       const first = await participation.whenLeaderKnown(limit, 'others');
       const answer = await forwardToLeader(participation, { first, self: identity.node }, (node) =>
         calls.forward(node, request),

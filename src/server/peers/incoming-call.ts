@@ -76,10 +76,10 @@ export class IncomingCall extends Duplex {
 /** The trailers for an error. An error without a status is a bug, so its text is not sent. */
 export function trailersOf(error: unknown): OutgoingHttpHeaders {
   const { code, details, metadata } = error as Partial<StatusObject>;
-  const shown = typeof code === 'number';
+  const hasStatusCode = typeof code === 'number';
   return {
     ...(metadata ?? new Metadata()).getMap(),
-    'grpc-status': shown ? code : status.UNKNOWN,
-    'grpc-message': encodeURI(shown ? (details ?? '') : 'Unknown error'),
+    'grpc-status': hasStatusCode ? code : status.UNKNOWN,
+    'grpc-message': encodeURI(hasStatusCode ? (details ?? '') : 'Unknown error'),
   };
 }

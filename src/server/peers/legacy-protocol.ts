@@ -154,9 +154,9 @@ async function answerRequest(
   } catch (error) {
     const { code, message, details } = asFailure(error, log, '');
     if (isOwn) return tagged(FAILED, utf8Bytes(JSON.stringify({ code, message })));
-    const shown = Object.entries(details).map(([key, value]) => [key, { text: String(value) }]);
+    const entries = Object.entries(details).map(([key, value]) => [key, { text: String(value) }]);
     return ForwardedAnswer.encode({
-      error: { code, message, details: Object.fromEntries(shown) },
+      error: { code, message, details: Object.fromEntries(entries) },
     }).finish();
   }
 }
@@ -222,11 +222,11 @@ function readAnswer(bytes: Uint8Array) {
   const { response, error } = ForwardedAnswer.decode(bytes);
   return {
     response: response ?? new Uint8Array(),
-    error: error == null ? undefined : shownBy(error),
+    error: error == null ? undefined : errorFrom(error),
   };
 }
 
-function shownBy({ code, message, details }: internal.internal.v1.ForwardedError.$Properties) {
+function errorFrom({ code, message, details }: internal.internal.v1.ForwardedError.$Properties) {
   const facts = Object.entries(details ?? {}).map(
     ([key, { text, number, truth }]) => [key, text ?? number ?? truth ?? ''] as const,
   );

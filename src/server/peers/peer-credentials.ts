@@ -17,9 +17,9 @@ const minVersion = 'TLSv1.3';
 export function peerChannelCredentials(tls: NodeTls, peer: Called): ChannelCredentials {
   const made = channelCredentials.get(tls) ?? new Map<string, ChannelCredentials>();
   channelCredentials.set(tls, made);
-  const whom = `${peer.clusterId}/${peer.node ?? 'any'}`;
-  const known = made.get(whom) ?? makeChannelCredentials(tls, peer);
-  made.set(whom, known);
+  const peerKey = `${peer.clusterId}/${peer.node ?? 'any'}`;
+  const known = made.get(peerKey) ?? makeChannelCredentials(tls, peer);
+  made.set(peerKey, known);
   return known;
 }
 

@@ -18,9 +18,9 @@ import {
   type contactsSchema,
   decodeNodeReport,
   encodeJson,
+  keyProofSchema,
   type NodeReport,
   type PeerRequest,
-  shownKeysSchema,
 } from '../cluster/peer-request.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
 import type { Digests } from '../integrity/integrity-watch.ts';
@@ -54,7 +54,7 @@ export interface PeerHandlers {
   readonly showKeys: (
     from: number,
     request: PeerRequest & { kind: 'show-keys' },
-  ) => z.infer<typeof shownKeysSchema>;
+  ) => z.infer<typeof keyProofSchema>;
   readonly authority: () => CaTrust;
   readonly renewCertificate: (from: PeerCaller, csr: string) => Promise<string>;
   readonly advertise: (
@@ -114,7 +114,7 @@ export class PeerCalls {
       if (hasCode(error, 'request.invalid')) throw cannotShow(node);
       throw error;
     });
-    const { proof } = shownKeysSchema.parse(JSON.parse(utf8Text(bytes)));
+    const { proof } = keyProofSchema.parse(JSON.parse(utf8Text(bytes)));
     const hasKeys = wanted !== undefined && equalBytes(wanted, Buffer.from(proof, 'base64'));
     if (!hasRight(this.#own?.members.get(node), 'client-token', hasKeys)) throw cannotShow(node);
     return this.forward(node, request);

@@ -12,7 +12,7 @@ import { NOTICE_HEADER, noticeRecord } from '../recover/end-notice.ts';
 import { trailersOf } from './incoming-call.ts';
 
 /** The parts of a verified certificate that the gate checks. */
-export interface Shown {
+export interface PeerIdentity {
   /** The caller's node id; undefined if its certificate does not name a node of a cluster. */
   readonly node: number | undefined;
   readonly pem: string;
@@ -25,7 +25,7 @@ export interface Shown {
 export class PeerGate {
   readonly #records: Pick<SystemRecords, 'get'>;
   readonly #trusted: () => string;
-  readonly #connections = new Map<Socket, Shown>();
+  readonly #connections = new Map<Socket, PeerIdentity>();
 
   /** @param trusted the CAs that the cluster has now, PEM. */
   constructor(records: Pick<SystemRecords, 'get'>, trusted: () => string) {
@@ -39,13 +39,13 @@ export class PeerGate {
    * @returns undefined if the node may call.
    */
   refusalOf(certificate: PeerCertificate | undefined): OutgoingHttpHeaders | undefined {
-    const refused = certificate && this.#refusal(shownIn(certificate));
+    const refused = certificate && this.#refusal(identityIn(certificate));
     return refused && trailersOf(this.#status(refused, certificate));
   }
 
   /** Registers a connection, so that `recheck` can close it. */
   meet(socket: Socket, certificate: PeerCertificate): void {
-    this.#connections.set(socket, shownIn(certificate));
+    this.#connections.set(socket, identityIn(certificate));
     socket.once('close', () => this.#connections.delete(socket));
   }
 
@@ -58,7 +58,7 @@ export class PeerGate {
     return status;
   }
 
-  #refusal({ node, pem }: Shown): StrongroomError | undefined {
+  #refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
     if (node !== undefined && wasRemoved(this.#records, node)) return removed(node);
     if (issuerAmong(pem, this.#trusted()) !== undefined) return undefined;
     return new StrongroomError(
@@ -69,19 +69,19 @@ export class PeerGate {
 
   /** Closes the connections of nodes that are refused by now. They may connect again to learn the reason. */
   recheck(): void {
-    for (const [socket, shown] of this.#connections) {
-      if (this.#refusal(shown) !== undefined) socket.destroy();
+    for (const [socket, peer] of this.#connections) {
+      if (this.#refusal(peer) !== undefined) socket.destroy();
     }
   }
 }
 
-function shownIn({
+function identityIn({
   subjectaltname,
   raw,
 }: {
   readonly subjectaltname?: string;
   readonly raw: Uint8Array;
-}): Shown {
+}): PeerIdentity {
   return {
     node: identityInAltNames(subjectaltname)?.node,
     pem: new X509Certificate(raw).toString(),

@@ -27,8 +27,8 @@ export class ControlKey {
   }
 
   /** @throws StrongroomError `auth.permission-denied` */
-  require(shown: string): void {
-    if (timingSafeEqual(this.#digest, sha256(shown.trim()))) return;
+  require(presented: string): void {
+    if (timingSafeEqual(this.#digest, sha256(presented.trim()))) return;
     throw new StrongroomError(
       'auth.permission-denied',
       'Cannot do this without the control key of this node: it is in control.key of its data directory, and changes with each start',

@@ -381,13 +381,13 @@ function idOf(area: Uint8Array): string {
 }
 
 function textOfRanges(ranges: readonly SpendableRange[]): Uint8Array {
-  const shown = ranges.map(({ type, start, end }) => [type, hex(start), hex(end)]);
-  return utf8Bytes(JSON.stringify(shown));
+  const rows = ranges.map(({ type, start, end }) => [type, hex(start), hex(end)]);
+  return utf8Bytes(JSON.stringify(rows));
 }
 
 function rangesIn(text: Uint8Array): readonly SpendableRange[] {
-  const shown = JSON.parse(utf8Text(text)) as readonly (readonly [string, string, string])[];
-  return shown.map(([type, start, end]) => ({ type, start: fromHex(start), end: fromHex(end) }));
+  const rows = JSON.parse(utf8Text(text)) as readonly (readonly [string, string, string])[];
+  return rows.map(([type, start, end]) => ({ type, start: fromHex(start), end: fromHex(end) }));
 }
 
 /** The id of the root that this state's keyring is sealed under. */

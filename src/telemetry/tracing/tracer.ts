@@ -83,7 +83,7 @@ export class Tracer {
   }
 
   /** Notes that the current request is forwarded to another node. */
-  asks(node: number): void {
+  noteForwarded(node: number): void {
     const trace = this.#current.getStore();
     if (trace !== undefined) (trace.nodes ??= new Set()).add(node);
   }

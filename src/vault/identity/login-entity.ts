@@ -51,16 +51,16 @@ export function entityOfLogin(
   const own = aliasAt(before, mount, alias.name);
   // Older aliases lack a case-insensitive key, so it is added here.
   if (known !== undefined && own !== undefined) putAnyCase(storage, namespace, own, before.id);
-  const shown = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
+  const updated = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
   // Most logins change nothing in the entity, so they write nothing.
-  if (known === undefined || shown !== before)
+  if (known === undefined || updated !== before)
     putEntity(
       storage,
       namespace,
-      { ...shown, updatedAtMs: nowMs },
+      { ...updated, updatedAtMs: nowMs },
       known === undefined ? undefined : before,
     );
-  return identityOf(shown, (group) => readGroup(storage, namespace, group));
+  return identityOf(updated, (group) => readGroup(storage, namespace, group));
 }
 
 function newEntity(
@@ -92,10 +92,13 @@ function withFactsOf(
   if (alias === undefined) return entity;
   const isKnown = isDeepStrictEqual({ ...alias.metadata }, { ...metadata });
   if (isKnown && alias.mount.path === mount.path) return entity;
-  const shown = { ...alias, metadata, mount };
+  const withFacts = { ...alias, metadata, mount };
   return {
     ...entity,
-    aliases: entity.aliases.with(entity.aliases.indexOf(alias), { ...shown, updatedAtMs: nowMs }),
+    aliases: entity.aliases.with(entity.aliases.indexOf(alias), {
+      ...withFacts,
+      updatedAtMs: nowMs,
+    }),
   };
 }
 
@@ -112,8 +115,8 @@ export function learnOfRenewal(
   const { namespace, nowMs } = scope;
   const before = readEntity(storage, namespace, id);
   if (before === undefined) return;
-  const shown = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
-  if (shown !== before) putEntity(storage, namespace, { ...shown, updatedAtMs: nowMs }, before);
+  const updated = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
+  if (updated !== before) putEntity(storage, namespace, { ...updated, updatedAtMs: nowMs }, before);
 }
 
 /** Puts the entity into the external groups that this auth method names, and removes it from its others. */

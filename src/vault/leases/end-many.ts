@@ -116,10 +116,10 @@ export async function isAnyIn(
 }
 
 export function notEnded({ failed, lost, why: reason }: Left): StrongroomError {
-  const shown = reason === undefined ? '' : `${reason}. `;
+  const prefix = reason === undefined ? '' : `${reason}. `;
   const why = [
     ...(failed > 0
-      ? [`${shown}Could not revoke ${leases(failed)} yet: this is retried until it succeeds`]
+      ? [`${prefix}Could not revoke ${leases(failed)} yet: this is retried until it succeeds`]
       : []),
     ...(lost > 0
       ? [

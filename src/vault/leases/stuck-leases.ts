@@ -70,8 +70,8 @@ async function* leftIn(storage: SoundView, mount: MountRef): AsyncIterable<Stuck
     if (value === undefined) continue;
     const { waitsFor, why = 'Its engine was removed, and it is about to end' } =
       decodeRecord<LeaseRecord>(value);
-    const shown = waitsFor === undefined ? { why } : whyOf(storage, mount, waitsFor);
-    yield { leaseId: [mount.path, ...path].join('/'), ...shown };
+    const cause = waitsFor === undefined ? { why } : whyOf(storage, mount, waitsFor);
+    yield { leaseId: [mount.path, ...path].join('/'), ...cause };
   }
 }
 

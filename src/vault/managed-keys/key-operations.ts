@@ -62,7 +62,7 @@ const settingFields = {
   slot: { type: 'string', max: 32, about: 'Not used: tokens are found by their labels' },
 } as const;
 
-const shown = {
+const keyResponse = {
   revision,
   id: {
     type: 'string',
@@ -96,7 +96,7 @@ const keys = new NamedRecords<ManagedKeyRecord, 'namespace'>({
   path: 'sys/managed-keys/pkcs11/{name}',
   request,
   store: eachAlone(({ namespace }) => systemArea(namespace.uuid, systemKind.managedKey)),
-  shownFields: shown,
+  readableFields: keyResponse,
   http,
   notFound: 'hsm.key-not-found',
   rootNamespaceOnly: true,
@@ -123,7 +123,7 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
       }),
       ...keys.others({
         delete: 'Removes a managed key from the vault, if it exists; the key stays in the HSM',
-        shown: shownKey,
+        describe: describeKey,
         dropped: forgetKey,
       }),
       defineOperation({
@@ -268,7 +268,7 @@ async function testKey(hsms: HsmKeys, record: ManagedKeyRecord, data: Uint8Array
   );
 }
 
-function shownKey(stored: ManagedKeyRecord, _: unknown, name: string) {
+function describeKey(stored: ManagedKeyRecord, _: unknown, name: string) {
   const { id, hsm, token, label, keyId, type, mechanism } = stored;
   const publicKey = createPublicKey({
     key: Buffer.from(stored.publicKey, 'base64'),

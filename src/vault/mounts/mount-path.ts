@@ -60,8 +60,8 @@ export async function describedMounts(storage: StorageView, namespace: Uuid) {
   for await (const { path, value } of storage.walk(area, [])) {
     const at = path.join('/');
     const kind = kindOfPath(at);
-    const shown = kind === 'auth' ? at.slice(AUTH.length) : at;
-    found[kind].push(describedMount(kind, shown, decodeRecord<MountRecord>(value)));
+    const relative = kind === 'auth' ? at.slice(AUTH.length) : at;
+    found[kind].push(describedMount(kind, relative, decodeRecord<MountRecord>(value)));
   }
   // Built-in mounts are listed only once someone has changed their settings.
   for (const { kind, ...own } of describedOwnMounts(storage, namespace))
@@ -73,11 +73,11 @@ export async function describedMounts(storage: StorageView, namespace: Uuid) {
 export function describedOwnMounts(storage: StorageView, namespace: Uuid) {
   return ownMounts(storage, namespace).map(([path, record]) => {
     const kind = kindOfPath(path);
-    const shown = kind === 'auth' ? path.slice(AUTH.length) : path;
+    const relative = kind === 'auth' ? path.slice(AUTH.length) : path;
     return {
       kind,
       isSet: record.tuning !== undefined,
-      mount: describedMount(kind, shown, record),
+      mount: describedMount(kind, relative, record),
     };
   });
 }

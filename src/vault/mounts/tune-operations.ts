@@ -70,8 +70,8 @@ function readOperation(
         const own = ownMountOf(storage, namespace.uuid, at);
         const record = own ?? readMount(storage, namespace.uuid, kind, path);
         const { defaultMs, maxMs } = lifeTimesOf(storage, record);
-        const shown = describedMount(kind, path, record);
-        return { ...shown, defaultInForceMs: defaultMs, maxInForceMs: maxMs };
+        const described = describedMount(kind, path, record);
+        return { ...described, defaultInForceMs: defaultMs, maxInForceMs: maxMs };
       },
     },
   });
@@ -119,7 +119,7 @@ function tuneOperation(
           else storage.put(systemArea(namespace, systemKind.mount), segments, encodeRecord(record));
           return describedMount(kind, path, record);
         };
-        return (await c.transact(tune, { answer: (shown) => shown })).result;
+        return (await c.transact(tune, { answer: (result) => result })).result;
       },
     },
   });

@@ -111,7 +111,7 @@ function changed(
 ) {
   const record = { ...there(storage, full), ...by };
   storage.put(stored.records, full, encodeRecord(record));
-  return stored.shownNamespace(full, record);
+  return stored.describeNamespace(full, record);
 }
 
 function lockable(namespace: NamespaceRef, path: string): readonly string[] {

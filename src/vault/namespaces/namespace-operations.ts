@@ -27,13 +27,13 @@ import type { NamespaceDeletion } from './namespace-deletion.ts';
 import { notFound } from './namespace-registry.ts';
 import {
   checkedMetadata,
+  describeNamespace,
   fullPath,
   listNamespaces,
   read,
   records,
   request,
   response,
-  shownNamespace,
 } from './stored-namespaces.ts';
 
 const UUID_BYTES = 16;
@@ -97,7 +97,7 @@ export function namespaceOperations(
           const full = fullPath(namespace, path);
           const found = read(storage, full);
           if (found === undefined || found.deleting === true) throw notFound();
-          return shownNamespace(full, found);
+          return describeNamespace(full, found);
         },
       },
     }),
@@ -222,7 +222,7 @@ async function create(
   await context.transact(check);
   await backend.namespaceKeys.create(uuid);
   const record: NamespaceRecord = { uuid: hex(uuid), createdAtMs: context.nowMs, customMetadata };
-  const answer = shownNamespace(full, record);
+  const answer = describeNamespace(full, record);
   try {
     await context.transact(
       async (storage) => {

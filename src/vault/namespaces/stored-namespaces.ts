@@ -35,7 +35,7 @@ export const response = message(
   ({ id }) => ({ uuid: id, tainted: false }),
 );
 
-export function shownNamespace(
+export function describeNamespace(
   full: readonly string[],
   { uuid, customMetadata = {}, unlockHash }: NamespaceRecord,
 ) {
@@ -75,7 +75,7 @@ export async function listNamespaces(
   above: readonly string[],
   page: { readonly after?: string; readonly limit: number },
 ) {
-  const namespaces: ReturnType<typeof shownNamespace>[] = [];
+  const namespaces: ReturnType<typeof describeNamespace>[] = [];
   let { after } = page;
   for (;;) {
     const wanted = page.limit - namespaces.length;
@@ -88,7 +88,7 @@ export async function listNamespaces(
       // A namespace with others inside is listed twice: as itself and as a folder.
       const found = name.endsWith('/') ? undefined : read(storage, [...above, name]);
       if (found === undefined || found.deleting === true) continue;
-      namespaces.push(shownNamespace([...above, name], found));
+      namespaces.push(describeNamespace([...above, name], found));
     }
     if (!listing.more || namespaces.length >= page.limit) {
       return { namespaces, more: listing.more };

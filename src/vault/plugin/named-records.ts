@@ -43,7 +43,7 @@ interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
   readonly request: MessageSpec;
   readonly store: RecordStore<Stored, Owner>;
   /** The fields that are shown of a record. */
-  readonly shownFields: MessageSpec;
+  readonly readableFields: MessageSpec;
   /** The fields that a list shows of each record; by default only the names. */
   readonly listed?: MessageSpec;
   /** Another path of the list, for clients that look for it there. */
@@ -103,7 +103,7 @@ interface OtherOptions<Stored extends object> {
   readonly get?: string;
   readonly delete?: string;
   /** The fields that are shown, if they differ from what is stored. */
-  readonly shown?: (record: Stored, c: ReadContext, name: string) => object | Promise<object>;
+  readonly describe?: (record: Stored, c: ReadContext, name: string) => object | Promise<object>;
   /** The reason why a record can't be deleted, if there is one. */
   readonly deleteRefusal?: (name: string) => StrongroomError | undefined;
   /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
@@ -223,8 +223,8 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return [this.get(options), this.delete(options), this.list(options)];
   }
 
-  get({ get: summary, shown = asStored }: OtherOptions<Stored>): Operation {
-    const { request, shownFields: fields } = this.#options;
+  get({ get: summary, describe = asStored }: OtherOptions<Stored>): Operation {
+    const { request, readableFields: fields } = this.#options;
     return defineOperation({
       ...this.#face('get'),
       http: this.#options.http,
@@ -236,7 +236,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'read',
         handle: (c, payload: Payload) => {
           const name = this.#nameIn(payload);
-          return shown(this.require(this.#in(c), name), c, this.#folded(name));
+          return describe(this.require(this.#in(c), name), c, this.#folded(name));
         },
       },
     });
@@ -283,7 +283,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return invalidRequest(why);
   }
 
-  list({ shown = asStored }: OtherOptions<Stored>): Operation {
+  list({ describe = asStored }: OtherOptions<Stored>): Operation {
     const { request, path, listed, listAlsoAt, listedAs = 'keys', isReadAt } = this.#options;
     const { [this.#field]: _, ...above } = request;
     const items =
@@ -315,7 +315,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
           const { names, more } = await this.#page(c, pageOf(payload));
           if (listed === undefined) return { [listedAs]: names, more };
           const fields = names.map(async (name) => {
-            const one = await shown(this.require(this.#in(c), name), c, name);
+            const one = await describe(this.require(this.#in(c), name), c, name);
             return only(listed, { ...one, name });
           });
           return { [listedAs]: names, more, items: await Promise.all(fields) };

@@ -61,7 +61,7 @@ export interface FieldSpec {
   /** Converts the field's JSON in a request over Vault's API. */
   readonly fromHttp?: (sent: unknown) => unknown;
   /** Converts the field's value for a response over Vault's API; undefined leaves it out. */
-  readonly toHttp?: (shown: never, answer: Payload) => unknown;
+  readonly toHttp?: (value: never, answer: Payload) => unknown;
   /** The value that -1 means in Vault's API, where clients send it to switch a setting off. */
   readonly httpOff?: number;
   /** How a response over Vault's API shows that the field is not set; by default as an empty value. */

@@ -33,7 +33,7 @@ const passwordPolicies = new NamedRecords<{ readonly text: string }, 'namespace'
     ({ namespace }) => systemArea(namespace.uuid, systemKind.single),
     ['password-policies'],
   ),
-  shownFields: { policy },
+  readableFields: { policy },
   listedAs: 'names',
   answers: { put: change, delete: change },
   notFound: 'policy.password-not-found',
@@ -53,7 +53,7 @@ export function passwordOperations(): readonly Operation[] {
     }),
     ...passwordPolicies.others({
       get: 'Reads a password policy',
-      shown: ({ text }) => ({ policy: text }),
+      describe: ({ text }) => ({ policy: text }),
     }),
     defineOperation({
       name: 'policy.generatePassword',

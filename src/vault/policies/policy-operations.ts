@@ -41,7 +41,7 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   isReadAt: 'sys/policy',
   request: message('PolicyRequest', { name }),
   store: { ...stored, get: (c, own) => stored.get(c, own) ?? unstoredPolicy(own) },
-  shownFields: { name, policy },
+  readableFields: { name, policy },
   names: { isName: isPolicyName, check: (input) => checkPolicyName(input, 'name') },
   listedAs: 'names',
   answers: { put: change, delete: change },
@@ -84,7 +84,7 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
     ...policies.others({
       get: 'Returns a policy exactly as it was written',
       delete: 'Deletes a policy; tokens with this policy lose its permissions',
-      shown({ text }, _, own) {
+      describe({ text }, _, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
         return { name: own, policy: text };
       },

@@ -51,7 +51,7 @@ export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
     },
   },
   store: eachAlone(({ namespace }) => systemArea(namespace.uuid, systemKind.tokenRole)),
-  shownFields: message(
+  readableFields: message(
     'TokenGetRoleResponse',
     { revision, name: { type: 'string', about: 'The role' }, ...roleFields },
     // Tools also read these fields by their older names, even if they aren't set.

@@ -6,7 +6,7 @@ import { changedFields } from '../../../src/vault/index.ts';
 import { noAltNames } from '../../../src/x509/alt-names.ts';
 import '../../harness/seeded-properties.ts';
 
-const asker = { displayName: 'userpass-ann', identity: undefined };
+const requester = { displayName: 'userpass-ann', identity: undefined };
 
 function roleOf(given: Partial<Role>): Role {
   return { ...changedFields(roleFields, {}, undefined, roleDefaults), requireCn: false, ...given };
@@ -22,7 +22,7 @@ function allowed(role: Partial<Role>, ...names: readonly string[]) {
   };
   try {
     const wanted = { commonName: '', isCommonNameAlt: false, altNames };
-    const found = allowNames(roleOf(role), wanted, asker).altNames;
+    const found = allowNames(roleOf(role), wanted, requester).altNames;
     return [...found.dns, ...found.emails, ...found.ips];
   } catch {
     return undefined;
@@ -114,7 +114,7 @@ it('a common name that stands among the other names is held to the same rules', 
   const namesFor = (commonName: string) => {
     try {
       const wanted = { commonName, isCommonNameAlt: true, altNames: noAltNames };
-      const { dns, emails } = allowNames(role, wanted, asker).altNames;
+      const { dns, emails } = allowNames(role, wanted, requester).altNames;
       return [...dns, ...emails];
     } catch {
       return [];
@@ -161,7 +161,7 @@ describe('URIs', () => {
     const altNames = { ...noAltNames, uris: [uri] };
     const wanted = { commonName: '', isCommonNameAlt: false, altNames };
     try {
-      return allowNames(roleOf({ allowedUriSans }), wanted, asker).altNames.uris;
+      return allowNames(roleOf({ allowedUriSans }), wanted, requester).altNames.uris;
     } catch {
       return undefined;
     }

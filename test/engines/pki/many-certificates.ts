@@ -2,7 +2,7 @@ import { pkiEngine } from '../../../src/engines/index.ts';
 import type { CrlContext } from '../../../src/engines/pki/crl/build-crl.ts';
 import { storeCertificate } from '../../../src/engines/pki/issue-certificate.ts';
 import { revoke } from '../../../src/engines/pki/revocations.ts';
-import { newSerial, serialIn, shownSerial } from '../../../src/engines/pki/serial-number.ts';
+import { formatSerial, newSerial, serialIn } from '../../../src/engines/pki/serial-number.ts';
 import { SeededRandom } from '../../../src/lib/index.ts';
 import type { Store, View } from '../../../src/store/index.ts';
 import { type PkiVault, startPki } from './pki-fixture.ts';
@@ -78,7 +78,7 @@ export async function startManyCertificates(): Promise<ManyCertificates> {
         issued = until;
       }
     },
-    living: () => shownSerial(living),
+    living: () => formatSerial(living),
     async readsOf(run) {
       const before = counted();
       await run();

@@ -100,23 +100,26 @@ describe('holders of shares', () => {
       });
     };
     const agree = async (rekey: RekeyControls, nonce = '') => {
-      await rekey.give(stranger, { share: shares[0] ?? '', nonce });
-      return rekey.give(stranger, { share: shares[2] ?? '', nonce });
+      await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce });
+      return rekey.submitShare(stranger, { share: shares[2] ?? '', nonce });
     };
 
     it('which open after a restart, and the former ones do not', async () => {
       using rekey = desk();
       const { nonce } = await rekey.start(admin, wish);
       expect(
-        await rekey.give(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' }),
+        await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' }),
       ).toMatchObject({
         started: true,
         sharesNeeded: 2,
         sharesGiven: 1,
       });
       // A repeated share only counts once.
-      await rekey.give(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' });
-      const made = await rekey.give(stranger, { share: shares[1] ?? '', nonce: nonce ?? '' });
+      await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' });
+      const made = await rekey.submitShare(stranger, {
+        share: shares[1] ?? '',
+        nonce: nonce ?? '',
+      });
       expect(made).toMatchObject({ complete: true });
       expect(made.newShares).toHaveLength(3);
       expect(await rekey.status()).toMatchObject({ started: false });
@@ -244,11 +247,11 @@ describe('holders of shares', () => {
       const nonce = begun.nonce ?? '';
       const pad = otp === '' ? (begun.otp ?? '') : otp;
       expect(begun.otpLength).toBe(pad.length);
-      expect(await desk1.give(stranger, { share: shares[0] ?? '', nonce })).toMatchObject({
+      expect(await desk1.submitShare(stranger, { share: shares[0] ?? '', nonce })).toMatchObject({
         sharesGiven: 1,
         sharesNeeded: 2,
       });
-      const { encodedToken = '', complete } = await desk1.give(stranger, {
+      const { encodedToken = '', complete } = await desk1.submitShare(stranger, {
         share: shares[1] ?? '',
         nonce,
       });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shownConfig } from '../../../src/server/controls/shown-config.ts';
+import { describeConfig } from '../../../src/server/controls/describe-config.ts';
 import { parseNodeConfig } from '../../../src/server/index.ts';
 
 it('tells of a configuration nothing that is secret, or leads to a secret', () => {
@@ -42,7 +42,7 @@ it('tells of a configuration nothing that is secret, or leads to a secret', () =
     'for a test',
   );
   expect(JSON.stringify(config).split('canary').length).toBeGreaterThan(14);
-  const shown = shownConfig(config);
+  const shown = describeConfig(config);
   expect(JSON.stringify(shown)).not.toMatch(/canary|pin|environment/i);
   expect(shown).toMatchObject({
     name: 'n1',

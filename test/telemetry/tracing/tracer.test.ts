@@ -68,7 +68,7 @@ describe('a trace', () => {
     const askBoth = (ms: number) =>
       first.tracer.run('kv.put', undefined, () =>
         first.tracer.handOn('forward', async (parent) => {
-          first.tracer.asks(7);
+          first.tracer.noteForwarded(7);
           const commit = async () => {
             leader.clock.advance(ms);
             leader.tracer.synced(ms);

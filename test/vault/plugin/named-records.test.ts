@@ -24,7 +24,7 @@ const notes = new NamedRecords<MessageOf<typeof fields>>({
     name: { type: 'string', about: 'Its name', folded: (name) => name.toLowerCase() },
   },
   store: eachAlone(({ mount }) => mount.area(NOTE)),
-  shownFields: fields,
+  readableFields: fields,
   builtIn: { manual: { text: 'Write notes', tags: [] } },
 });
 

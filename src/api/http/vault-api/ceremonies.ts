@@ -2,7 +2,7 @@ import type { HandlerResponseOf, http } from '../../../wire/index.ts';
 import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
-import { shareIn, shownShares } from './shares.ts';
+import { shareIn, sharesJson } from './shares.ts';
 
 /** Formats a ceremony's response: without an envelope at Vault's paths, and with one at OpenBao's. */
 type AnswerForm = (body: JsonObject) => Reply;
@@ -94,7 +94,7 @@ function rekeyRoutes(base: string, reply: AnswerForm): readonly Route[] {
       if (status.complete !== true) return reply(rekeyOf(status));
       const isSealed = (status.pgpFingerprints ?? []).length > 0;
       const shares = status.newShares ?? [];
-      return reply({ ...rekeyOf(status), complete: true, ...shownShares(shares, isSealed) });
+      return reply({ ...rekeyOf(status), complete: true, ...sharesJson(shares, isSealed) });
     }),
     route('read', `${base}/verify`, async (c) => reply(proofOf(await c.invoke('seal.rekeyProof')))),
     route('write', `${base}/verify`, async (c) => {

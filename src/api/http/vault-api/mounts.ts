@@ -220,7 +220,7 @@ export function mountOf(mount: Mount): MountJson {
   const all = { ...(type === 'kv' ? { version: '2' } : {}), ...options };
   // The id of a built-in mount is its type.
   const isOwn = mount.id === type;
-  const lockout = shownLockout(mount);
+  const lockout = lockoutJson(mount);
   return {
     type: vaultTypeOf(type),
     description: textOf(mount.description),
@@ -253,7 +253,7 @@ function tuningOf(mount: Mount): JsonObject {
     max_lease_ttl: seconds(maxInForceMs),
     force_no_cache: false,
     ...explicitSettings(mount),
-    ...shownLockout(mount),
+    ...lockoutJson(mount),
     ...(Object.keys(options).length === 0 ? {} : { options }),
   };
 }
@@ -273,7 +273,7 @@ function explicitSettings(mount: Mount): JsonObject {
 }
 
 /** Returns a mount's lockout settings under Vault's names, or undefined if none is set. */
-function shownLockout(mount: Mount): JsonObject | undefined {
+function lockoutJson(mount: Mount): JsonObject | undefined {
   const { lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = mount;
   if (![lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean)) return undefined;
   return {

@@ -6,7 +6,7 @@ import { timeText } from '../fields/vault-time.ts';
 import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { ceremonyRoutes, pgpKey, pgpKeys } from './ceremonies.ts';
-import { isShare, shareIn, shownShares } from './shares.ts';
+import { isShare, shareIn, sharesJson } from './shares.ts';
 
 type SealStatus = HandlerResponseOf<'seal.status'>;
 
@@ -40,7 +40,7 @@ export interface ClientAddresses {
 export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readonly Route[] {
   const attempt = new Attempt();
   const statusOf = (status: SealStatus) => ({
-    ...shownStatus(status),
+    ...statusJson(status),
     nonce: attempt.nonce(status),
   });
   return [
@@ -81,7 +81,7 @@ async function init(c: RouteCall): Promise<Reply> {
     // As in Vault, a node with key shares is sealed again after `init`, so that unsealing proves that the shares work.
     sealAgain: isShamir,
   });
-  const { keys, keys_base64 } = shownShares(made.shares ?? [], holders.length > 0);
+  const { keys, keys_base64 } = sharesJson(made.shares ?? [], holders.length > 0);
   const encoded = isShamir
     ? { keys, keys_base64 }
     : { keys: [], keys_base64: [], recovery_keys: keys, recovery_keys_base64: keys_base64 };
@@ -119,7 +119,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
   );
 }
 
-function shownStatus(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {
+function statusJson(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {
   const isUnsealed = status.sealed !== true;
   return {
     type: status.sealType,

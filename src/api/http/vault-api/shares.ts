@@ -19,7 +19,7 @@ export function isShare(text: string): boolean {
  * Returns key shares as hex and as base 64.
  * @param isSealed whether each is already encrypted for its holder, in base 64.
  */
-export function shownShares(shares: readonly string[], isSealed = false) {
+export function sharesJson(shares: readonly string[], isSealed = false) {
   const bytes = shares.map((share) =>
     isSealed ? new Uint8Array(Buffer.from(share, 'base64')) : utf8Bytes(share),
   );

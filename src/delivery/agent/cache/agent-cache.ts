@@ -192,9 +192,9 @@ export class AgentCache implements Disposable {
   }
 
   #noteHeard(): void {
-    const shown = [...this.#heard].map(([mount, { confirmedAtMs }]) => [mount, confirmedAtMs]);
-    if (shown.length === 0) return;
-    this.#write({ ...this.#now, kind: 'heard', name: '', value: Object.fromEntries(shown) });
+    const confirmed = [...this.#heard].map(([mount, { confirmedAtMs }]) => [mount, confirmedAtMs]);
+    if (confirmed.length === 0) return;
+    this.#write({ ...this.#now, kind: 'heard', name: '', value: Object.fromEntries(confirmed) });
   }
 
   get #now() {
@@ -229,8 +229,8 @@ export class AgentCache implements Disposable {
 
   /** Returns the file of an item, under a name that does not reveal its content. */
   #fileOf(kind: StoredRecord['kind'], name: string, owner = this.#owner): string {
-    const shown = `${owner}\n${keyOfItem(kind, name)}`;
-    const mac = createHmac('sha256', this.#key).update(shown).digest('hex');
+    const ownedKey = `${owner}\n${keyOfItem(kind, name)}`;
+    const mac = createHmac('sha256', this.#key).update(ownedKey).digest('hex');
     return join(this.#options.config.path, `${mac.slice(0, 32)}.sealed`);
   }
 }

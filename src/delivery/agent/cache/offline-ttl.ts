@@ -3,6 +3,6 @@ import { readDuration } from '../../../hcl/index.ts';
 /** How long a copy of the secret may be used, according to its owner. Undefined if they have not set this. */
 export function offlineTtlIn(body: unknown): number | undefined {
   const { data } = (body ?? {}) as { readonly data?: { readonly metadata?: unknown } | null };
-  const { offline_ttl: shown } = (data?.metadata ?? {}) as { readonly offline_ttl?: unknown };
-  return shown === undefined ? undefined : (readDuration(shown) ?? 0);
+  const { offline_ttl: ttl } = (data?.metadata ?? {}) as { readonly offline_ttl?: unknown };
+  return ttl === undefined ? undefined : (readDuration(ttl) ?? 0);
 }

@@ -56,8 +56,8 @@ export class ChangeStream {
         ...(consumer === undefined ? {} : { 'x-strongroom-consumer': consumer }),
       };
       const stream = session.request(headers);
-      const note = (shown: object) => {
-        end = { ...end, ...shown };
+      const note = (fields: object) => {
+        end = { ...end, ...fields };
       };
       stream.on('response', note);
       stream.on('trailers', note);

@@ -45,8 +45,8 @@ export class FollowedChanges implements Disposable {
     changed: (revision: number) => void,
   ): FollowedSecret => {
     const options = { namespace: this.#namespace, afterRevision: revision };
-    const shown = ({ revision }: { readonly revision: number }) => changed(revision);
-    const following = this.#changes.follow(mount, path, shown, options);
+    const notify = ({ revision }: { readonly revision: number }) => changed(revision);
+    const following = this.#changes.follow(mount, path, notify, options);
     return {
       get confirmedAtMs() {
         return following.confirmedAtMs;

@@ -69,14 +69,14 @@ export function connectionOf(
 }
 
 function addressesOf(
-  shown: string | undefined,
+  fromFlag: string | undefined,
   env: Environment,
   top: ConfigBlock,
   vault: ConfigBlock | undefined,
 ): readonly string[] {
   // The variable has HOST:PORT of several nodes, as for the other commands.
   const scheme = env['STRONGROOM_INSECURE_PLAINTEXT'] ? 'http' : 'https';
-  const addresses = (shown ?? (env['STRONGROOM_ADDR'] || ADDRESS))
+  const addresses = (fromFlag ?? (env['STRONGROOM_ADDR'] || ADDRESS))
     .split(',')
     .map((one) => one.trim())
     .filter((one) => one !== '')

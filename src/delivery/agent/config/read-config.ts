@@ -32,14 +32,14 @@ export function readAgentConfig(
   const blocks = paths
     .flatMap((path) => filesAt(path, faults))
     .flatMap((file) => {
-      const shown = (why: string) => faults.push({ place: file, why, isHarmless: false });
-      const text = textAt(file, shown);
+      const addFault = (why: string) => faults.push({ place: file, why, isHarmless: false });
+      const text = textAt(file, addFault);
       if (text === undefined) return [];
       try {
         return [ConfigBlock.of(parseHcl(text), file, faults)];
       } catch (error) {
         if (!(error instanceof HclError)) throw error;
-        shown(`it does not parse: ${error.message}`);
+        addFault(`it does not parse: ${error.message}`);
         return [];
       }
     });

@@ -104,9 +104,9 @@ export class AnswerCache {
     try {
       const limit = entry === undefined ? undefined : AbortSignal.timeout(FALLBACK_AFTER_MS);
       const answer = await this.#requestOnce(key, async () => {
-        const shown = await fetchAnswer(limit);
-        if (!isUnavailableStatus(shown.status)) await this.#store(key, request, token, shown);
-        return shown;
+        const fetched = await fetchAnswer(limit);
+        if (!isUnavailableStatus(fetched.status)) await this.#store(key, request, token, fetched);
+        return fetched;
       });
       const isAnswered = entry === undefined || !isUnavailableStatus(answer.status);
       return isAnswered ? uncached(answer) : this.#whileAway(entry, request, answer);
@@ -325,7 +325,7 @@ export class AnswerCache {
   }
 }
 
-interface Shown {
+interface AnswerBody {
   readonly lease_id?: unknown;
   readonly lease_duration?: unknown;
   readonly renewable?: unknown;
@@ -343,7 +343,7 @@ function bare(path: string): string {
 }
 
 function leaseIn(body: unknown, token: string): Lease | undefined {
-  const { lease_id: id, lease_duration: seconds, renewable } = (body ?? {}) as Shown;
+  const { lease_id: id, lease_duration: seconds, renewable } = (body ?? {}) as AnswerBody;
   if (typeof id !== 'string' || id === '') return undefined;
   return { id, ttlMs: Number(seconds ?? 0) * 1_000, isRenewable: renewable === true, token };
 }

@@ -23,16 +23,16 @@ export function withoutOwnToken(
     ? isSameToken(used, own)
     : OTHER.test(path) && isNamed(body, used, own);
   if (!isAboutOwn) return answer;
-  const { data, auth, ...rest } = (answer.body ?? {}) as Shown;
-  const shown = {
+  const { data, auth, ...rest } = (answer.body ?? {}) as TokenBody;
+  const redacted = {
     ...rest,
     data: data === null || data === undefined ? null : omit(data, ['id', 'accessor']),
     auth: auth === null || auth === undefined ? null : { ...auth, client_token: '', accessor: '' },
   };
-  return { ...answer, body: shown, bytes: Buffer.from(`${stringifyExactly(shown)}\n`) };
+  return { ...answer, body: redacted, bytes: Buffer.from(`${stringifyExactly(redacted)}\n`) };
 }
 
-interface Shown {
+interface TokenBody {
   readonly data?: Readonly<Record<string, unknown>> | null;
   readonly auth?: Readonly<Record<string, unknown>> | null;
 }

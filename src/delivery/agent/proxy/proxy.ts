@@ -104,9 +104,9 @@ export class Proxy {
         : await cache.answer(request, token, send);
     if (found.ageMs !== undefined) this.#counts.shared++;
     if (isOwn && found.answer.status === 403) void session?.recheck(own);
-    const shown =
+    const answer =
       session === undefined ? found.answer : withoutOwnToken(found.answer, request, token, own);
-    this.#send(response, shown, found.ageMs, cache !== undefined);
+    this.#send(response, answer, found.ageMs, cache !== undefined);
   }
 
   #send(

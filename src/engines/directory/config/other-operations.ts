@@ -37,9 +37,9 @@ export function getConfig(): Operation {
           clientTlsCert: _cert,
           clientTlsKey: _key,
           isOutsideOnly: _outside,
-          ...shown
+          ...readable
         } = config;
-        return { ...shown, lastRotationAtMs: readRoot(c)?.rotatedAtMs ?? 0 };
+        return { ...readable, lastRotationAtMs: readRoot(c)?.rotatedAtMs ?? 0 };
       },
     },
   });

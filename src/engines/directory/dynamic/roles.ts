@@ -47,7 +47,7 @@ export const roles = engineRoles<Role>('directory', kinds.role, {
   path: '{mount}/role/{name}',
   request: { mount: mountField, name: roleField },
   names: recordNames,
-  shownFields: fields,
+  readableFields: fields,
 });
 
 /** The default template for account names, the same as in Vault. */

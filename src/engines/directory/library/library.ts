@@ -12,7 +12,7 @@ export function libraryOperations(parts: Parts): readonly Operation[] {
     putSet(parts),
     ...sets.others({
       delete: 'Deletes a library whose accounts are all free; the accounts stay',
-      shown(set) {
+      describe(set) {
         const { foundAt: _, ...settings } = set;
         return settings;
       },

@@ -39,7 +39,7 @@ export const sets = new NamedRecords<AccountSet>({
   request: { mount: mountField, name: setField },
   names: recordNames,
   store: storeOf(kinds.set),
-  shownFields: setFields,
+  readableFields: setFields,
 });
 
 /** An account that is checked out. */

@@ -163,8 +163,9 @@ function isCopy(
   source: Secret<StorageTransaction>,
   record: SecretRecord,
 ): boolean {
-  const shown = (one: SecretRecord) => JSON.stringify({ ...one, change: '', changedVersions: [] });
-  if (shown(target.requireRecord()) !== shown(record)) return false;
+  const comparable = (one: SecretRecord) =>
+    JSON.stringify({ ...one, change: '', changedVersions: [] });
+  if (comparable(target.requireRecord()) !== comparable(record)) return false;
   return record.versions.every((version) => {
     const [there, here] = [target.data(version), source.data(version)];
     return there === undefined || here === undefined ? there === here : equalBytes(there, here);

@@ -101,13 +101,13 @@ export function removeImported(
  */
 function markOf(record: SecretRecord): string {
   const { versions, customMetadata, ...rest } = record;
-  const shown = [
+  const facts = [
     [rest.updatedAtMs, rest.currentVersion],
     [rest.maxVersions, rest.casRequired, rest.deleteVersionAfterMs],
     versions.map((one) => [one.version, one.createdAtMs, one.deletedAtMs, one.destroyed]),
     Object.entries(customMetadata).sort(([a], [b]) => (a < b ? -1 : 1)),
   ];
-  return createHash('sha256').update(JSON.stringify(shown)).digest('hex');
+  return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
 }
 
 function requireUntouched(

@@ -28,13 +28,13 @@ export const getSubkeys = defineOperation({
       const version = versionOf(record, wanted);
       if (version === undefined) throw wanted === 0 ? secretNotFound() : versionNotFound();
       const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
-      const shown = { version, customMetadata: record.customMetadata, mount: mount.path };
-      if (data === undefined) return shown;
+      const metadata = { version, customMetadata: record.customMetadata, mount: mount.path };
+      if (data === undefined) return metadata;
       const form = formOf(
         JSON.parse(utf8Text(data)),
         depth === 0 ? Number.POSITIVE_INFINITY : depth,
       );
-      return { ...shown, data: utf8Bytes(JSON.stringify(form)) };
+      return { ...metadata, data: utf8Bytes(JSON.stringify(form)) };
     },
   },
 });

@@ -45,7 +45,7 @@ import {
   rotationFields,
 } from './rotation-fields.ts';
 import { firstOf, type RotationState, rotations, states, valuesOf } from './rotation-records.ts';
-import { shownState, stateFields } from './rotation-state.ts';
+import { describeState, stateFields } from './rotation-state.ts';
 import { defaultPasswordPolicy } from './secret-account.ts';
 
 const location = messages.pathRequest;
@@ -223,8 +223,8 @@ function storePendingValue(c: WriteContext, path: string, { next, answered }: Ro
   const before = dataNow(c.storage, location, c.nowMs);
   if (before === undefined || next === undefined) return;
   const { id, values } = valuesOf(next);
-  const shown = answered?.id === id ? answered.values : {};
-  const { version } = publish(c.storage, location, { id, values: { ...values, ...shown } }, c);
+  const hookValues = answered?.id === id ? answered.values : {};
+  const { version } = publish(c.storage, location, { id, values: { ...values, ...hookValues } }, c);
   writeVersion(c, path, utf8Bytes(before), version);
 }
 
@@ -296,7 +296,7 @@ function takeBackRotation(parts: RotationParts): Operation {
 async function stateNow(parts: RotationParts, c: ProcedureContext, path: string) {
   const read = (storage: StorageView) =>
     stateAt(parts, { ...requesterIn(c, storage), mount: c.mount }, path);
-  return (await c.transact(read, { answer: (shown) => shown })).result;
+  return (await c.transact(read, { answer: (result) => result })).result;
 }
 
 function runRotation(parts: RotationParts): Operation {
@@ -363,7 +363,7 @@ async function stateAt(
   path: string,
 ) {
   const status = await rotationStatus(order, c, { mount: c.mount, name: path });
-  return shownState(states.read(c, path) ?? never, status);
+  return describeState(states.read(c, path) ?? never, status);
 }
 
 function notYet(why: string): StrongroomError {

@@ -16,7 +16,7 @@ export const stateFields = {
   remedy,
 } as const satisfies MessageSpec;
 
-export function shownState(
+export function describeState(
   { former, failures = 0, rotatedAtMs, dueAtMs }: RotationState,
   status: RotationStatus,
 ) {

@@ -31,7 +31,7 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
   let isCounted = false;
   return await r.transact((at) => {
     const known = accountFor(at, directory, key);
-    if (known !== undefined) return shown(directory, known);
+    if (known !== undefined) return accountReply(directory, known);
     if (fields['onlyReturnExisting'] === true)
       throw new AcmeProblem('accountDoesNotExist', 'No account has this key');
     const binding = useBinding(at, directory, { binding: fields['externalAccountBinding'], key });
@@ -51,7 +51,7 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
     };
     writeAccount(at, { id, record });
     writeRecord(at, 'acmeAccountKey', [directory.id, key.thumbprint], { accountId: id });
-    return { ...shown(directory, { id, record }), status: 201 };
+    return { ...accountReply(directory, { id, record }), status: 201 };
   });
 }
 
@@ -82,7 +82,7 @@ export async function changeAccount(r: AcmeRequest): Promise<AcmeReply> {
   if (own.id !== r.id)
     throw new AcmeProblem('unauthorized', 'The message is signed by another account');
   const { fields } = r.sender;
-  if (fields === undefined) return shown(r.directory, own);
+  if (fields === undefined) return accountReply(r.directory, own);
   const contacts = contactsIn(fields['contact']);
   const { status } = fields;
   if (status !== undefined && status !== 'deactivated' && status !== 'valid')
@@ -95,7 +95,7 @@ export async function changeAccount(r: AcmeRequest): Promise<AcmeReply> {
       status: status ?? record.status,
     };
     writeAccount(at, { id: own.id, record: changed });
-    return shown(r.directory, { id: own.id, record: changed });
+    return accountReply(r.directory, { id: own.id, record: changed });
   });
 }
 
@@ -129,11 +129,11 @@ export async function changeKey(r: AcmeRequest): Promise<AcmeReply> {
     writeRecord(at, 'acmeAccountKey', [directory.id, key.thumbprint], { accountId: own.id });
     const changed = { id: own.id, record: { ...record, jwk: key.jwk } };
     writeAccount(at, changed);
-    return shown(directory, changed);
+    return accountReply(directory, changed);
   });
 }
 
-function shown(directory: Directory, { id, record }: Account): AcmeReply {
+function accountReply(directory: Directory, { id, record }: Account): AcmeReply {
   const url = accountUrl(directory, id);
   const { status, contacts } = record;
   return {

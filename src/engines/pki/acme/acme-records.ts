@@ -1,4 +1,4 @@
-import type { ShownProblem } from './problem.ts';
+import type { ProblemDocument } from './problem.ts';
 
 /** An ACME account: a key in one directory. */
 export interface AccountRecord {
@@ -56,7 +56,7 @@ export interface AuthorizationRecord {
   /** The type of challenge that the client has chosen. */
   readonly chosen?: ChallengeType;
   readonly validatedAtMs?: number;
-  readonly error?: ShownProblem;
+  readonly error?: ProblemDocument;
 }
 
 /** A challenge that is checked at the record's deadline. */

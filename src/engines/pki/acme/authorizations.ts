@@ -36,10 +36,10 @@ export async function authorization(r: AcmeRequest): Promise<AcmeReply> {
     throw malformed('An authorization can only be "deactivated"');
   return await r.transact((at) => {
     const found = requireAuthorization(at, accountId, id);
-    if (!isDeactivation) return shownAuthorization(directory, id, found, nowMs);
+    if (!isDeactivation) return describeAuthorization(directory, id, found, nowMs);
     const changed: AuthorizationRecord = { ...found, status: 'deactivated' };
     writeRecord(at, 'acmeAuthorization', [accountId, id], changed);
-    return shownAuthorization(directory, id, changed, nowMs);
+    return describeAuthorization(directory, id, changed, nowMs);
   });
 }
 
@@ -101,12 +101,12 @@ function reply(
   type: ChallengeType,
 ): AcmeReply {
   return {
-    json: shownChallenge(directory, id, record, type),
+    json: describeChallenge(directory, id, record, type),
     headers: { link: `<${directory.base}authorization/${id}>;rel="up"`, ...retryHeaders(record) },
   };
 }
 
-function shownAuthorization(
+function describeAuthorization(
   directory: Directory,
   id: string,
   record: AuthorizationRecord,
@@ -122,7 +122,7 @@ function shownAuthorization(
       identifier,
       status: isOver ? 'invalid' : status,
       expires: new Date(endsAtMs).toISOString(),
-      challenges: types.map((type) => shownChallenge(directory, id, record, type)),
+      challenges: types.map((type) => describeChallenge(directory, id, record, type)),
       ...(isWildcard ? { wildcard: true } : {}),
     },
   };
@@ -132,7 +132,7 @@ function shownAuthorization(
 const retryHeaders = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
   status === 'pending' && chosen !== undefined ? { 'retry-after': '1' } : {};
 
-function shownChallenge(
+function describeChallenge(
   { base }: Directory,
   id: string,
   record: AuthorizationRecord,

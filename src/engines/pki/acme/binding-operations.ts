@@ -32,7 +32,7 @@ const about = {
   createdAtMs: { type: 'uint64', httpName: 'created_on', about: 'When it was made' },
 } as const;
 
-const shownOf = ({ directoryPath: path, createdAtMs }: BindingRecord) => ({
+const describeBinding = ({ directoryPath: path, createdAtMs }: BindingRecord) => ({
   keyType: 'hs',
   acmeDirectory: `${path}/directory`,
   createdAtMs,
@@ -67,7 +67,7 @@ export const bindingOperations: readonly Operation[] = [
           ...(c.caller.identity === undefined ? {} : { madeBy: c.caller.identity.id }),
         };
         writeRecord(c, 'acmeBinding', [newId], record);
-        return { id: newId, key, ...shownOf(record) };
+        return { id: newId, key, ...describeBinding(record) };
       },
     },
   }),
@@ -101,7 +101,7 @@ export const bindingOperations: readonly Operation[] = [
         );
         const items = names.flatMap((one) => {
           const found = readRecord<BindingRecord>(c, 'acmeBinding', [one]);
-          return found === undefined ? [] : [{ id: one, ...shownOf(found) }];
+          return found === undefined ? [] : [{ id: one, ...describeBinding(found) }];
         });
         return { items, more };
       },

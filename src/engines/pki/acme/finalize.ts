@@ -16,8 +16,8 @@ import {
   nobody,
   openOrders,
   openOrdersOf,
+  orderReply,
   requireOrder,
-  shown,
   statusOf,
   writeOrder,
 } from './orders.ts';
@@ -55,7 +55,7 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
       const lifeMs = Math.min(CERTIFICATE_MS_MAX, issuer.certificate.notAfterMs - nowMs);
       const rules = within(role, mount, { lifeMs, nowMs });
       const wanted = { publicKey: request.publicKey, names, issuerRef: issuer.id };
-      return planCertificate({ ...at, mount, nowMs, asker: nobody }, rules, wanted);
+      return planCertificate({ ...at, mount, nowMs, requester: nobody }, rules, wanted);
     });
   });
   if (plan !== undefined) {
@@ -71,12 +71,12 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
         extendAccount(at, requireAccount(at, directory, account.id), plan.life.notAfterMs);
         return await run(storage);
       }, options);
-    const asker = { ...nobody, displayName: holderOf(account.id) };
-    await signPlanned({ transact, nowMs, random, mount, asker }, plan, undefined, serial);
+    const requester = { ...nobody, displayName: holderOf(account.id) };
+    await signPlanned({ transact, nowMs, random, mount, requester }, plan, undefined, serial);
     r.allowances.refund(openOrdersOf(account.id), openOrders);
   }
   return await r.transact((at) =>
-    shown(at, directory, { ...requireOrder(at, account.id, id), nowMs }),
+    orderReply(at, directory, { ...requireOrder(at, account.id, id), nowMs }),
   );
 }
 

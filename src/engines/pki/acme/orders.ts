@@ -69,7 +69,7 @@ export async function newOrder(r: AcmeRequest): Promise<AcmeReply> {
     for (const one of authorizations)
       writeRecord(at, 'acmeAuthorization', [accountId, one.id], one.record);
     writeOrder(at, accountId, id, order);
-    return { ...shown(at, directory, { accountId, id, order, nowMs }), status: 201 };
+    return { ...orderReply(at, directory, { accountId, id, order, nowMs }), status: 201 };
   });
 }
 
@@ -134,7 +134,7 @@ export function statusOf(at: ReadIn, { accountId, order }: KnownOrder, nowMs: nu
   return states.every((one) => one === 'valid' || one === 'pending') ? 'pending' : 'invalid';
 }
 
-export function shown(
+export function orderReply(
   at: ReadIn,
   { base }: Directory,
   known: KnownOrder & { readonly nowMs: number },
@@ -157,7 +157,7 @@ export function shown(
 }
 
 export function getOrder({ at, directory, sender, id, nowMs }: AcmeReadRequest): AcmeReply {
-  return shown(at, directory, { ...requireOrder(at, accountOf(sender).id, id), nowMs });
+  return orderReply(at, directory, { ...requireOrder(at, accountOf(sender).id, id), nowMs });
 }
 
 const PAGE_ORDERS = 100;

@@ -27,7 +27,7 @@ const statuses = {
 export type ProblemKind = keyof typeof statuses;
 
 /** The format for storing and returning the error of a failed challenge (RFC 7807). */
-export interface ShownProblem {
+export interface ProblemDocument {
   readonly type: string;
   readonly detail: string;
   readonly status: number;
@@ -42,7 +42,7 @@ export interface ProblemOptions {
 
 /** An error response for an ACME client. */
 export class AcmeProblem extends Error {
-  readonly document: ShownProblem;
+  readonly document: ProblemDocument;
   readonly members: Readonly<Record<string, unknown>>;
   readonly headers: Readonly<Record<string, string>>;
 
@@ -57,9 +57,9 @@ export class AcmeProblem extends Error {
 }
 
 /** The body of an error response. */
-export const problemText = (shown: ShownProblem, members: ProblemOptions['members'] = {}) => ({
+export const problemText = (problem: ProblemDocument, members: ProblemOptions['members'] = {}) => ({
   type: 'application/problem+json',
-  body: JSON.stringify({ ...shown, ...members }),
+  body: JSON.stringify({ ...problem, ...members }),
 });
 
 export const malformed = (detail: string): AcmeProblem => new AcmeProblem('malformed', detail);

@@ -77,7 +77,7 @@ export async function answerRead(
   below: string,
   answer: (request: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
 ): Promise<Answer> {
-  return await shown(c, (at) => {
+  return await replyOrProblem(c, (at) => {
     const directory = openDirectory(c, request);
     at.directory = directory;
     const url = directory.base + below;
@@ -94,7 +94,7 @@ export async function answerAnybody(
   request: DirectoryRef,
   answer: (directory: Directory) => AcmeReply,
 ): Promise<Answer> {
-  return await shown(c, (at) => {
+  return await replyOrProblem(c, (at) => {
     at.directory = openDirectory(c, request);
     return answer(at.directory);
   });
@@ -107,7 +107,7 @@ export async function answerRequest(
   answer: (request: AcmeRequest) => Promise<AcmeReply>,
 ): Promise<Answer> {
   const { mount, nowMs, random } = c;
-  return await shown(c, async (at) => {
+  return await replyOrProblem(c, async (at) => {
     const message = readSignedMessage(input.jws);
     const { result } = await c.transact((storage) => {
       const directory = openDirectory({ storage, mount }, input);
@@ -152,7 +152,7 @@ export async function answerRequest(
  * Converts errors of the request to ACME problems. Errors of the node itself are thrown, and handled like anywhere
  * else.
  */
-async function shown(
+async function replyOrProblem(
   { nowMs, random }: Pick<ReadContext, 'nowMs' | 'random'>,
   answer: (at: { directory?: Directory }) => AcmeReply | Promise<AcmeReply>,
 ): Promise<Answer> {

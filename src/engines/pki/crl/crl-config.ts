@@ -6,9 +6,9 @@ const HOUR_MS = 3_600_000;
 /** Formats a duration like "72h" or "1m30s". */
 export const shortDuration =
   (field: string) => (_: never, answer: Readonly<Record<string, unknown>>) => {
-    const shown = answer[field];
-    if (shown === undefined) return undefined;
-    const seconds = Math.round(Number(shown) / 1000);
+    const duration = answer[field];
+    if (duration === undefined) return undefined;
+    const seconds = Math.round(Number(duration) / 1000);
     const parts = [
       [Math.floor(seconds / 3600), 'h'],
       [Math.floor((seconds % 3600) / 60), 'm'],

@@ -69,7 +69,9 @@ export class OcspResponder {
         signatureNamed(crlSignature),
       );
     if (requested.nonce !== undefined) return await sign();
-    const says = [hex(key.publicKey), crlSignature, ocspExpiryMs, ...states.map(shown)].join(' ');
+    const says = [hex(key.publicKey), crlSignature, ocspExpiryMs, ...states.map(stateKey)].join(
+      ' ',
+    );
     const stored = this.#answers.get(says);
     const reuseMs = Math.min(ocspExpiryMs === 0 ? REUSE_MS_MAX : ocspExpiryMs / 2, REUSE_MS_MAX);
     if (stored !== undefined && Math.abs(nowMs - stored.madeAtMs) < reuseMs) return stored.bytes;
@@ -114,5 +116,5 @@ function stateOf(at: ReadIn, issuer: Issuer | undefined, id: CertificateId): Sin
   return { kind: 'revoked', atMs: revocation.revokedAtMs, reason: revocation.reason };
 }
 
-const shown = ({ id, state }: SingleState): string =>
+const stateKey = ({ id, state }: SingleState): string =>
   `${hex(id)} ${state.kind === 'revoked' ? state.atMs : state.kind}`;

@@ -12,7 +12,7 @@ import { mount } from '../messages.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 import type { CertificateRecord, LatestRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
-import { folderOfHour, pathOfSerial, shownSerial } from '../serial-number.ts';
+import { folderOfHour, formatSerial, pathOfSerial } from '../serial-number.ts';
 
 const WITHIN_MS = 30 * 86_400_000;
 /**
@@ -106,6 +106,6 @@ function endingOne(at: ReadIn, serial: string) {
   if (latest !== undefined && latest !== serial) return undefined;
   const der = Buffer.from(record.certificate, 'base64');
   const { notAfterMs } = readCertificate(der);
-  const shown = { names: certificateNames(der), endsAtMs: notAfterMs, holder, role };
-  return { serial: shownSerial(serial), ...shown, issuedAtMs };
+  const facts = { names: certificateNames(der), endsAtMs: notAfterMs, holder, role };
+  return { serial: formatSerial(serial), ...facts, issuedAtMs };
 }

@@ -24,7 +24,7 @@ import { chainOf } from '../plan-certificate.ts';
 import type { CertificateRecord } from '../records.ts';
 import { revocationOf, revoke } from '../revocations.ts';
 import { requireRole } from '../roles.ts';
-import { folderOfHour, pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
+import { folderOfHour, formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 import { issuing } from './issue.ts';
 
 /** The most certificates that one transaction reads while it searches for those of a device. */
@@ -90,7 +90,7 @@ type Issued = Awaited<ReturnType<typeof issueCertificate>>;
 const answerOf = ({ certificate, serial, notAfterMs }: Issued) => ({
   certificate: certificatePem(certificate),
   bag: certificateBag([certificate]),
-  serial: shownSerial(serial),
+  serial: formatSerial(serial),
   endsAtMs: notAfterMs,
 });
 
@@ -193,7 +193,7 @@ export const revokeDevice: Operation = defineOperation({
           return { found, next: more ? (names.at(-1) ?? '') : '' };
         });
         for (const { serial, crlId } of result.found) {
-          serials.push(shownSerial(serial));
+          serials.push(formatSerial(serial));
           lists.add(crlId);
         }
         after = result.next;

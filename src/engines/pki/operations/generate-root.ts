@@ -26,7 +26,7 @@ import {
   warnings,
 } from '../messages.ts';
 import { EMPTY_NAME_BYTES } from '../plan-certificate.ts';
-import { newSerial, shownSerial } from '../serial-number.ts';
+import { formatSerial, newSerial } from '../serial-number.ts';
 import { urlsConfig } from '../urls.ts';
 
 const exported = {
@@ -95,7 +95,7 @@ export const generateRoot: Operation = defineOperation({
       const answer = (keyId: string, keyName: string) => ({
         certificate: withKey(inForm(certificate, requested), requested, ofKey),
         issuingCa: inForm(certificate, requested),
-        serial: shownSerial(serial),
+        serial: formatSerial(serial),
         endsAtMs: life.notAfterMs,
         issuerId: id,
         issuerName: requested.issuerName,

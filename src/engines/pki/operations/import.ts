@@ -45,14 +45,14 @@ function importing(
         const bundle = readBundle(text, c.random, mayHaveKeys && request.certificate === '');
         const { result } = await c.transact(
           async (storage) => {
-            const shown = await storeBundle({ storage, mount: c.mount, nowMs: c.nowMs }, bundle);
-            const keyless = shown.importedIssuers.filter((id) => shown.mapping[id] === '');
+            const stored = await storeBundle({ storage, mount: c.mount, nowMs: c.nowMs }, bundle);
+            const keyless = stored.importedIssuers.filter((id) => stored.mapping[id] === '');
             return {
-              ...shown,
+              ...stored,
               warnings: keyless.map((id) => `The mount has no key for issuer ${id}`),
             };
           },
-          { answer: (shown) => shown },
+          { answer: (result) => result },
         );
         return result;
       },

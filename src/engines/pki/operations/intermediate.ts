@@ -36,7 +36,7 @@ import {
   warnings,
 } from '../messages.ts';
 import { chainOf, EMPTY_NAME_BYTES, ofIssuer } from '../plan-certificate.ts';
-import { shownSerial } from '../serial-number.ts';
+import { formatSerial } from '../serial-number.ts';
 import { issuing } from './issue.ts';
 
 const { ttlMs: _, notBefore: __, notAfter: ___, ...requestFields } = authorityFields;
@@ -187,7 +187,7 @@ export const signIntermediate: Operation = defineOperation({
           ]),
         };
       });
-      const answer = shownAs(requested);
+      const answer = formatterFor(requested);
       return answer(await signPlanned(issuing(c), plan, answer));
     },
   },
@@ -205,7 +205,7 @@ function pathLengthBelow(issuer: Issuer, requested: number | undefined): number 
 }
 
 /** The response with a certificate for another authority. */
-function shownAs(form: { readonly format: string; readonly privateKeyFormat: string }) {
+function formatterFor(form: { readonly format: string; readonly privateKeyFormat: string }) {
   return (issued: IssuedCertificate) => {
     const above = issued.chain.map((one) => inForm(one, form));
     const certificate = inForm(issued.certificate, form);
@@ -215,7 +215,7 @@ function shownAs(form: { readonly format: string; readonly privateKeyFormat: str
       certificate: form.format === 'pem_bundle' ? caChain.join('\n') : certificate,
       issuingCa: above[0] ?? '',
       caChain,
-      serial: shownSerial(issued.serial),
+      serial: formatSerial(issued.serial),
       endsAtMs: issued.notAfterMs,
       warnings: issued.warnings,
     };
@@ -288,7 +288,9 @@ export const signSelfIssued: Operation = defineOperation({
         };
       });
       const answer = (issued: IssuedCertificate) => {
-        const { certificate, issuingCa } = shownAs({ format: 'pem', privateKeyFormat: '' })(issued);
+        const { certificate, issuingCa } = formatterFor({ format: 'pem', privateKeyFormat: '' })(
+          issued,
+        );
         return { certificate, issuingCa };
       };
       return answer(await signPlanned(issuing(c), plan, answer));

@@ -27,7 +27,7 @@ import { certificateWithKey, csr, issuerRef, leafAnswer, leafFields, mount } fro
 import type { RequestedCertificate } from '../plan-certificate.ts';
 import { keyFields, type Role } from '../role-fields.ts';
 import { type NamedRole, requireRole, roles } from '../roles.ts';
-import { newSerial, shownSerial } from '../serial-number.ts';
+import { formatSerial, newSerial } from '../serial-number.ts';
 
 const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 type LeafRequest = MessageOf<typeof leafFields>;
@@ -159,8 +159,8 @@ async function roleOf(c: ProcedureContext, name: string): Promise<NamedRole> {
 /** The context for issuing to the caller. */
 export function issuing(c: ProcedureContext): IssuingContext {
   const { mount: at, nowMs, random, caller } = c;
-  const asker = { displayName: caller.record.displayName, identity: caller.identity };
-  return { transact: c.transact.bind(c), mount: at, nowMs, random, asker };
+  const requester = { displayName: caller.record.displayName, identity: caller.identity };
+  return { transact: c.transact.bind(c), mount: at, nowMs, random, requester };
 }
 
 function chosen(request: LeafRequest & { readonly issuerRef: string }, mayExceedMaxTtl: boolean) {
@@ -227,7 +227,7 @@ export function answerWith(
       certificate: request.format === 'pem_bundle' ? bundle.join('\n') : certificate,
       issuingCa: inForm(issued.chain[0] ?? issued.certificate, request),
       caChain,
-      serial: shownSerial(issued.serial),
+      serial: formatSerial(issued.serial),
       beginsAtMs: issued.notBeforeMs,
       endsAtMs: issued.notAfterMs,
       ...(generatedKey === undefined

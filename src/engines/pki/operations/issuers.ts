@@ -29,7 +29,7 @@ import { deleteRecord, type ReadIn, writeRecord } from '../mount-records.ts';
 import { chainOf } from '../plan-certificate.ts';
 import { type IssuerRecord, type IssuerUsage, issuerUsages, kinds } from '../records.ts';
 import { freeName, requireFreeName } from '../references.ts';
-import { shownSerial } from '../serial-number.ts';
+import { formatSerial } from '../serial-number.ts';
 import { noUrls, requireUrls, urlFields } from '../urls.ts';
 
 const listedIssuer = message('PkiListedIssuer', {
@@ -74,7 +74,7 @@ export const listIssuers: Operation = defineOperation({
         const { serial, subject, notAfterMs: endsAtMs } = issuer.certificate;
         const [commonName = ''] = commonNamesIn(subject);
         const own = { issuerName, isDefault: id === defaultId, keyId, commonName, endsAtMs };
-        return [{ issuerId: id, serial: shownSerial(serial), ...own }];
+        return [{ issuerId: id, serial: formatSerial(serial), ...own }];
       });
       return { issuers, more };
     },
@@ -142,7 +142,7 @@ function settingsOf({ name, urls = noUrls, ...record }: IssuerRecord) {
   };
 }
 
-function shown(at: ReadIn, issuer: Issuer) {
+function describeIssuer(at: ReadIn, issuer: Issuer) {
   return {
     issuerId: issuer.id,
     ...settingsOf(issuer.record),
@@ -165,7 +165,8 @@ export const getIssuer: Operation = defineOperation({
   response: issuerAnswer,
   run: {
     kind: 'read',
-    handle: (c, request) => shown(c, requireIssuer(c, request.issuerRef, 'pki.unknown-issuer')),
+    handle: (c, request) =>
+      describeIssuer(c, requireIssuer(c, request.issuerRef, 'pki.unknown-issuer')),
   },
 });
 
@@ -227,7 +228,7 @@ async function change(
   });
   await linkChains(c);
   scheduleCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
-  return shown(c, requireIssuer(c, id));
+  return describeIssuer(c, requireIssuer(c, id));
 }
 
 export const deleteIssuer: Operation = defineOperation({
@@ -274,7 +275,7 @@ export const readIssuerJson: Operation = defineOperation({
   run: {
     kind: 'read',
     handle(c, request) {
-      const { certificate, caChain, issuerId, issuerName } = shown(
+      const { certificate, caChain, issuerId, issuerName } = describeIssuer(
         c,
         requireIssuer(c, request.issuerRef, 'pki.unknown-issuer'),
       );

@@ -19,7 +19,7 @@ import { type ReadIn, readRecord } from '../mount-records.ts';
 import { chainOf } from '../plan-certificate.ts';
 import type { CertificateRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
-import { pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
+import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
 const serial = {
   type: 'string',
@@ -221,7 +221,7 @@ function listing(
       async handle(c, request) {
         const after = request.after === '' ? '' : (serialIn(request.after) ?? request.after);
         const { names, more } = await listedSerials(c, kind, pageOf({ ...request, after }));
-        return { keys: names.map(shownSerial), more };
+        return { keys: names.map(formatSerial), more };
       },
     },
   });

@@ -8,7 +8,7 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { type ReadCertificate, readCertificate } from '../../../x509/index.ts';
-import { shown } from '../allowed-names.ts';
+import { quotedName } from '../allowed-names.ts';
 import { crlConfig } from '../crl/crl-config.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
@@ -19,7 +19,7 @@ import { mount, sentPem, warnings } from '../messages.ts';
 import { readRecord, type WriteIn } from '../mount-records.ts';
 import type { CertificateRecord, RevocationRecord } from '../records.ts';
 import { revoke } from '../revocations.ts';
-import { pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
+import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
 const request = {
   mount,
@@ -141,7 +141,7 @@ function storedOne(at: WriteIn, text: string): FoundCertificate {
       ? undefined
       : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
   if (record === undefined)
-    throw refused(`No certificate with the number ${shown(text)} is stored`);
+    throw refused(`No certificate with the number ${quotedName(text)} is stored`);
   const read = readCertificate(Buffer.from(record.certificate, 'base64'));
   return { read, crlId: record.crlId, isNew: false };
 }
@@ -156,7 +156,7 @@ async function ownOne(at: WriteIn, read: ReadCertificate): Promise<FoundCertific
   }
   const issuer = (await allIssuers(at)).find((one) => hasSigned(one, { certificate: read }));
   if (issuer === undefined)
-    throw refused(`No issuer of this mount has signed certificate ${shownSerial(read.serial)}`);
+    throw refused(`No issuer of this mount has signed certificate ${formatSerial(read.serial)}`);
   return { read, crlId: issuer.record.crlId, isNew: true };
 }
 

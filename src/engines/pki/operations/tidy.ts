@@ -31,7 +31,7 @@ const statusFields = {
   ...tidyFields,
 } as const;
 
-function shown(at: ReadIn) {
+function describeTidy(at: ReadIn) {
   const status = tidyStatus(at);
   if (status === undefined) return { state: 'Inactive' };
   const { options, state, startedAtMs, finishedAtMs, certificates, revocations, issuers } = status;
@@ -88,7 +88,7 @@ export const tidyOperations: readonly Operation[] = [
             state: 'Cancelled',
             finishedAtMs: c.nowMs,
           });
-        return shown(c);
+        return describeTidy(c);
       },
     },
   }),
@@ -100,7 +100,7 @@ export const tidyOperations: readonly Operation[] = [
     engine: 'pki',
     request: { mount },
     response: statusFields,
-    run: { kind: 'read', handle: shown },
+    run: { kind: 'read', handle: describeTidy },
   }),
   defineOperation({
     ...auto,

@@ -1,10 +1,10 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { pemBlocks } from '../../../x509/index.ts';
 import { CONVERGENT, HKDF, NANOSECONDS, typeNumbers, type WholeKey } from './backup-form.ts';
+import { publicPem } from './describe-key.ts';
 import { ed25519Both, ed25519Public } from './ed25519.ts';
 import type { KeyRecord, VersionRecord } from './key-record.ts';
 import { isRsa, pairTypeOf } from './key-type.ts';
-import { publicPem } from './shown-key.ts';
 
 /** Marks numbers that JSON.stringify would write as strings. */
 const LONG = 'number:';
@@ -83,10 +83,10 @@ function storedVersion(key: KeyRecord, version: VersionRecord): object {
     const numbers = { ec_x: long(jwk.x), ec_y: long(jwk.y), ec_d: pkcs8 ? long(jwk.d) : null };
     return { ...common, ...numbers, public_key: publicPem(version) };
   }
-  const shown = { N: long(jwk.n), E: Number(BigInt(hexOf(jwk.e))) };
-  if (pkcs8 === undefined) return { ...common, rsa_public_key: shown };
-  const rsa = { ...shown, D: long(jwk.d), Primes: [long(jwk.p), long(jwk.q)] };
-  return { ...common, rsa_key: rsa, rsa_public_key: shown };
+  const publicPart = { N: long(jwk.n), E: Number(BigInt(hexOf(jwk.e))) };
+  if (pkcs8 === undefined) return { ...common, rsa_public_key: publicPart };
+  const rsa = { ...publicPart, D: long(jwk.d), Primes: [long(jwk.p), long(jwk.q)] };
+  return { ...common, rsa_key: rsa, rsa_public_key: publicPart };
 }
 
 function hexOf(base64url = ''): string {

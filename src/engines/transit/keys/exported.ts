@@ -1,9 +1,9 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { publicPem } from './describe-key.ts';
 import { ed25519Both, ed25519Public } from './ed25519.ts';
 import { invalid } from './faults.ts';
 import type { KeyRecord, VersionRecord } from './key-record.ts';
 import { can, cipherOf, isRsa, type KeyType, pairTypeOf } from './key-type.ts';
-import { publicPem } from './shown-key.ts';
 
 export const exportable = ['encryption-key', 'signing-key', 'hmac-key', 'public-key'] as const;
 export type Exportable = (typeof exportable)[number];

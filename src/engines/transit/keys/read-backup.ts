@@ -130,8 +130,8 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
   }
   if (keyPairTypeOf(opened) !== type) throw unusable('one of its versions is of another type');
   const isPrivate = opened.type === 'private';
-  const shown = isPrivate ? createPublicKey(opened) : opened;
-  const publicKey = shown.export({ type: 'spki', format: 'der' }).toString('base64');
+  const publicPart = isPrivate ? createPublicKey(opened) : opened;
+  const publicKey = publicPart.export({ type: 'spki', format: 'der' }).toString('base64');
   if (!isPrivate) return { ...common, publicKey };
   const key = opened.export({ type: 'pkcs8', format: 'der' }).toString('base64');
   return { ...common, key, publicKey };
@@ -143,12 +143,12 @@ function openedPair(type: KeyType, stored: StoredVersion): KeyObject {
   return isRsa(type) ? openedRsa(stored) : openedEcdsa(type, stored);
 }
 
-function openedEd25519({ key, public_key: shown }: StoredVersion): KeyObject {
+function openedEd25519({ key, public_key: publicKey }: StoredVersion): KeyObject {
   if (key !== '') {
     const seed = Buffer.from(key, 'base64').subarray(0, 32);
     return createPrivateKey({ key: ed25519Pkcs8(seed), format: 'der', type: 'pkcs8' });
   }
-  const x = Buffer.from(shown, 'base64').toString('base64url');
+  const x = Buffer.from(publicKey, 'base64').toString('base64url');
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
 }
 
@@ -172,8 +172,13 @@ function openedEcdsa(type: KeyType, { ec_x: x, ec_y: y, ec_d: d }: StoredVersion
   return createPrivateKey({ key: { ...point, d: url(d, length) }, format: 'jwk' });
 }
 
-function openedRsa({ rsa_key: whole, rsa_public_key: shown }: StoredVersion): KeyObject {
-  const { N: n = 0n, E: e = 0n, D: d = 0n, Primes: [p = 0n, q = 0n] = [] } = whole ?? shown ?? {};
+function openedRsa({ rsa_key: whole, rsa_public_key: publicPart }: StoredVersion): KeyObject {
+  const {
+    N: n = 0n,
+    E: e = 0n,
+    D: d = 0n,
+    Primes: [p = 0n, q = 0n] = [],
+  } = whole ?? publicPart ?? {};
   const publicKey = { kty: 'RSA', n: url(n), e: url(e) };
   if (d === 0n) return createPublicKey({ key: publicKey, format: 'jwk' });
   const [dp, dq] = [d % (p - 1n), d % (q - 1n)];

@@ -4,12 +4,12 @@ import {
   type Operation,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { describeChangedKey, keyResponse } from '../keys/describe-key.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import { type KeyRecord, VERSION } from '../keys/key-record.ts';
 import { addManagedVersion, managedFields } from '../keys/managed-key.ts';
 import { requireEffect, requirePeriod } from '../keys/new-key-record.ts';
 import { rotated } from '../keys/new-version.ts';
-import { keyResponse, shownChanged } from '../keys/shown-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 import { keys } from './keys.ts';
 
@@ -54,7 +54,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
           key.isManaged === true
             ? addManagedVersion(c, managed, name, key, request)
             : await rotated(c, name, key);
-        return await shownChanged(c, name, changedKey);
+        return await describeChangedKey(c, name, changedKey);
       },
     },
   }),
@@ -113,7 +113,7 @@ function requireKey(c: WriteContext, name: string): KeyRecord {
 async function changed(c: WriteContext, name: string, change: (key: KeyRecord) => KeyRecord) {
   const key = change(requireKey(c, name));
   keys.write(c, name, key);
-  return await shownChanged(c, name, key);
+  return await describeChangedKey(c, name, key);
 }
 
 /** @throws StrongroomError `transit.refused` */

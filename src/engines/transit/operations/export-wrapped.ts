@@ -45,7 +45,7 @@ export function exportWrappedOperation(): Operation {
           throw invalid('a key is wrapped for an RSA key, and the destination is another one');
         const target = destination.forMaking(0).version.publicKey;
         const options = { hash: wrappingHash(request.hash), random: c.random };
-        const shown = versionsRequested(key, request.version).map((number) => {
+        const byVersion = versionsRequested(key, request.version).map((number) => {
           const bytes = bytesToWrap(key, readVersion(c, request.name, number)?.key);
           try {
             return [number, wrappedFor(target, bytes, options).toString('base64')] as const;
@@ -53,7 +53,7 @@ export function exportWrappedOperation(): Operation {
             bytes.fill(0);
           }
         });
-        return { name: request.name, type: key.type, keys: Object.fromEntries(shown) };
+        return { name: request.name, type: key.type, keys: Object.fromEntries(byVersion) };
       },
     },
   });

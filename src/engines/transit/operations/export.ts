@@ -49,11 +49,11 @@ export function exportOperation(): Operation {
         if (part !== 'public-key' && key.isExportable !== true)
           throw refused('export', 'private key material is not exportable');
         requireExportable(key.type, part);
-        const shown = versionsRequested(key, request.version).map((number) => [
+        const byVersion = versionsRequested(key, request.version).map((number) => [
           number,
           versionOf(c, { ...request, key, part, format }, number),
         ]);
-        return { name: request.name, type: key.type, keys: Object.fromEntries(shown) };
+        return { name: request.name, type: key.type, keys: Object.fromEntries(byVersion) };
       },
     },
   });

@@ -5,12 +5,12 @@ import {
   NamedRecords,
   type Operation,
 } from '../../../vault/index.ts';
+import { describeChangedKey, describeKey, keyResponse } from '../keys/describe-key.ts';
 import { refused } from '../keys/faults.ts';
 import { KEY, type KeyRecord, VERSION, writeKey } from '../keys/key-record.ts';
 import { addManagedKey, MANAGED, managedFields } from '../keys/managed-key.ts';
 import { keySettingFields, newKeyRecord } from '../keys/new-key-record.ts';
 import { addKey } from '../keys/new-version.ts';
-import { keyResponse, shownChanged, shownKey } from '../keys/shown-key.ts';
 import { context, ENGINE, keyFields } from '../messages.ts';
 
 /** The keys of a mount, by name. */
@@ -20,7 +20,7 @@ export const keys = new NamedRecords<KeyRecord>({
   path: '{mount}/keys/{name}',
   request: keyFields,
   store: { ...eachAlone<KeyRecord, 'mount'>(({ mount }) => mount.area(KEY)), put: writeKey },
-  shownFields: keyResponse,
+  readableFields: keyResponse,
 });
 
 export function keyOperations(managed: ManagedKeys): readonly Operation[] {
@@ -57,10 +57,10 @@ function create(managed: ManagedKeys): Operation {
             request.type === MANAGED
               ? addManagedKey(c, managed, name, request)
               : await addKey(c, name, newKeyRecord(request, request.keySize));
-          return await shownChanged(c, name, key);
+          return await describeChangedKey(c, name, key);
         }
         const warnings = [`key ${name} already existed, and is unchanged`];
-        return { ...(await shownChanged(c, name, known)), warnings };
+        return { ...(await describeChangedKey(c, name, known)), warnings };
       },
     },
   });
@@ -78,7 +78,7 @@ function read(): Operation {
     run: {
       kind: 'read',
       handle: (c, request) =>
-        shownKey(c, request.name, keys.require(c, request.name), request.context),
+        describeKey(c, request.name, keys.require(c, request.name), request.context),
     },
   });
 }

@@ -9,12 +9,12 @@ import type { ListedPage } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { isLiving, livingPage } from '../../tokens/living-tokens.ts';
 import { readToken } from '../../tokens/token-store.ts';
+import { describeLease, endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, type LeaseRange, leaseNotFound, rangesBelow } from '../find-leases.ts';
 import * as messages from '../lease-messages.ts';
 import type { LeaseParts } from '../lease-parts.ts';
 import { lostLeases } from '../lost-leases.ts';
-import { endOfLease, shownLease } from '../shown-lease.ts';
 import {
   type StuckLease,
   stuckLeases,
@@ -48,7 +48,7 @@ function lookup({ authenticator }: LeaseParts): Operation {
           const away = waitsFor && readUnreachable(storage, found.at.mount, waitsFor);
           return {
             leaseId,
-            ...shownLease(found.record, endsAtMs, nowMs),
+            ...describeLease(found.record, endsAtMs, nowMs),
             ...(away ? { failures: away.tries, why: away.why } : {}),
           };
         }

@@ -4,12 +4,12 @@ import type { ProcedureContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { asDuty } from '../../plugin/duty-context.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
+import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
 import * as messages from '../lease-messages.ts';
 import type { LeaseParts } from '../lease-parts.ts';
 import { idOf, putLease, readLease } from '../lease-store.ts';
-import { endOfLease } from '../shown-lease.ts';
 
 /** Renews the lease in the engine first, so that the vault never reports a lease as valid after it has ended there. */
 export function renewOperation(parts: LeaseParts): Operation {

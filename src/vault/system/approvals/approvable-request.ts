@@ -87,7 +87,7 @@ export const participantFields = {
 } as const satisfies MessageSpec;
 
 /** The progress of a request, as responses show it. */
-export function shownProgress({ asked, approved, usedAtMs, reviewed }: ApprovableRequest) {
+export function describeProgress({ asked, approved, usedAtMs, reviewed }: ApprovableRequest) {
   return {
     asked,
     approved,

@@ -30,7 +30,7 @@ const factor = message('ApprovalFactor', {
   isMet: { type: 'bool', about: 'Whether enough members have approved' },
 });
 
-const shownRequest = {
+const requestFields = {
   accessor,
   state: { type: 'string', about: 'waiting, approved, expired, refused, to-review or reviewed' },
   operation,
@@ -78,13 +78,13 @@ export const askResponse = {
 } as const satisfies MessageSpec;
 
 export const one = message('ApprovalRequest', { accessor });
-export const shown = message('ApprovalResponse', { revision, ...shownRequest });
+export const approvalResponse = message('ApprovalResponse', { revision, ...requestFields });
 export const listRequest = pageFields satisfies MessageSpec;
 export const listResponse = {
   revision,
   keys: { type: { list: 'string' }, about: 'The accessors of the requests' },
   requests: {
-    type: { list: { message: message('ApprovalAsked', shownRequest) } },
+    type: { list: { message: message('ApprovalAsked', requestFields) } },
     about: 'The requests without their details, which may be long',
   },
   more: moreField,

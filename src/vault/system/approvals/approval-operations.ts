@@ -16,7 +16,7 @@ import {
 } from './approval-request.ts';
 import { approvalSteps } from './approval-steps.ts';
 import { askOperation } from './ask-operation.ts';
-import { requireApprovalRequest, shownOf } from './shown-request.ts';
+import { describeRequest, requireApprovalRequest } from './describe-request.ts';
 
 /** The most requests in one list, because each result may be as large as the request that needs approval. */
 const LISTED_MAX = 100;
@@ -68,7 +68,7 @@ function steps(parts: ApprovalParts): readonly Operation[] {
       review: `${BELOW}/review`,
     },
     request: messages.one,
-    response: messages.shown,
+    response: messages.approvalResponse,
     find(c, { accessor: input }) {
       const { storage, nowMs } = c;
       const accessor = String(input);
@@ -83,7 +83,7 @@ function steps(parts: ApprovalParts): readonly Operation[] {
           writeApprovalRequest(storage, home, accessor, stored, endsAtMs);
           noteStep(storage, home, step, accessor, stored, nowMs);
         },
-        response: (request) => shownOf(parts, home, accessor, request, nowMs),
+        response: (request) => describeRequest(parts, home, accessor, request, nowMs),
         objection(step, { entityId }) {
           const who = find(entityId);
           const isWanted =
@@ -105,12 +105,12 @@ function get(parts: ApprovalParts): Operation {
     // Vault's policies use the same capability.
     capability: 'update',
     request: messages.one,
-    response: messages.shown,
+    response: messages.approvalResponse,
     run: {
       kind: 'read',
       handle(c, { accessor }) {
         const { approval, home } = requireApprovalRequest(c, accessor);
-        return shownOf(parts, home, accessor, approval, c.nowMs);
+        return describeRequest(parts, home, accessor, approval, c.nowMs);
       },
     },
   });
@@ -135,7 +135,7 @@ function list(parts: ApprovalParts): Operation {
           const found = readApprovalRequest(storage, uuid, accessor);
           return found === undefined
             ? []
-            : [{ ...shownOf(parts, uuid, accessor, found, nowMs), details: '' }];
+            : [{ ...describeRequest(parts, uuid, accessor, found, nowMs), details: '' }];
         });
         return { keys: names, requests, more };
       },

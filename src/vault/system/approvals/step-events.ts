@@ -71,13 +71,13 @@ export class StepNotifier<Event extends StepEvent> {
     { storage, mount }: { readonly storage: StorageTransaction; readonly mount: RecordsOwner },
     event: Step,
     { reason, asked, approved }: ApprovableRequest,
-    shown: Omit<Event, Exclude<keyof StepEvent, 'id' | 'atMs'>>,
+    details: Omit<Event, Exclude<keyof StepEvent, 'id' | 'atMs'>>,
   ): void {
     const approvedBy = approved.map(({ name }) => name);
-    const events = { event, reason, askedBy: asked.name, approvedBy, ...shown };
-    const path = [`${shown.id}-${event}-${approvedBy.length}`];
+    const events = { event, reason, askedBy: asked.name, approvedBy, ...details };
+    const path = [`${details.id}-${event}-${approvedBy.length}`];
     storage.put(mount.area(this.#kinds.step), path, encodeRecord(events), {
-      expiresAtMs: shown.atMs,
+      expiresAtMs: details.atMs,
     });
   }
 
@@ -104,10 +104,10 @@ export class StepNotifier<Event extends StepEvent> {
               expiresAtMs,
             });
           } else storage.delete(area, path);
-          const shown = encodeRecord({ ...events, atMs: c.nowMs });
+          const record = encodeRecord({ ...events, atMs: c.nowMs });
           const notices = c.mount.area(this.#kinds.notice);
           for (const one of receivers)
-            storage.put(notices, [one, ...path], shown, { expiresAtMs: c.nowMs });
+            storage.put(notices, [one, ...path], record, { expiresAtMs: c.nowMs });
           return true;
         });
         if (isNotified === true) count(events.event);

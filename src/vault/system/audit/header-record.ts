@@ -21,9 +21,9 @@ export function auditedHeadersOf(
 ): Readonly<Record<string, string>> | undefined {
   const record = records.read(auditedHeaders.kind, '');
   if (record === undefined) return undefined;
-  const shown = record.headers.flatMap(({ name, hmac }): [string, string][] => {
+  const entries = record.headers.flatMap(({ name, hmac }): [string, string][] => {
     const value = valueOf(name);
     return value === undefined ? [] : [[name, hmac ? hash(value) : value]];
   });
-  return shown.length === 0 ? undefined : Object.fromEntries(shown);
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }

@@ -21,7 +21,7 @@ import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf } from '../../plugin/message.ts';
 import { pageOfItems } from '../../plugin/page-of-items.ts';
-import { shownAlias } from './entity-operations.ts';
+import { describeAlias } from './entity-operations.ts';
 import * as messages from './identity-messages.ts';
 import { checkTexts, invalid, notFound, requireRightTo } from './identity-settings.ts';
 import { mountOfAccessor, mountOfIssuer } from './mount-of-accessor.ts';
@@ -64,7 +64,7 @@ export function aliasOperations(): readonly Operation[] {
         handle(c, { id }) {
           const found = aliasOf(c, id);
           if (found === undefined) throw notFound();
-          return shownAlias(found.alias, found.entity.id);
+          return describeAlias(found.alias, found.entity.id);
         },
       },
     }),

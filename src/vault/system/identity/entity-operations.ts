@@ -37,7 +37,7 @@ export function entityOperations(): readonly Operation[] {
       idOfName: entityIdOfName,
       read: readEntity,
       put: changeEntity,
-      shown: shownEntity,
+      describe: describeEntity,
       drop({ storage, namespace }, found, { id }) {
         // The id of a merged entity leads to the entity that remains, which must not be deleted with it.
         if (id === '' || id === found.id) dropEntity(storage, namespace.uuid, found);
@@ -87,7 +87,7 @@ function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEnt
   return { id: record.id, name: record.name, isNew: before === undefined };
 }
 
-export function shownEntity({ storage, namespace }: ReadContext, record: EntityRecord) {
+export function describeEntity({ storage, namespace }: ReadContext, record: EntityRecord) {
   const { aliases, groups: _, agent: __, agentUntilMs: ___, ...fields } = record;
   const groupOf = (id: string) => readGroup(storage, namespace.uuid, id);
   const found = directGroups(record, groupOf);
@@ -96,13 +96,13 @@ export function shownEntity({ storage, namespace }: ReadContext, record: EntityR
   return {
     ...fields,
     namespaceId: namespaceId(namespace),
-    aliases: aliases.map((alias) => shownAlias(alias, record.id)),
+    aliases: aliases.map((alias) => describeAlias(alias, record.id)),
     directGroupIds: direct,
     inheritedGroupIds: all.filter((id) => !direct.includes(id)),
   };
 }
 
-export function shownAlias({ mount, mergedFrom = [], ...alias }: AliasRecord, entityId: string) {
+export function describeAlias({ mount, mergedFrom = [], ...alias }: AliasRecord, entityId: string) {
   return {
     ...alias,
     entityId,

@@ -32,7 +32,7 @@ const rules = new NamedRecords<FactorRule, 'namespace'>({
       putRules(storage, namespace.uuid, sorted);
     },
   }),
-  shownFields: messages.rule,
+  readableFields: messages.rule,
   answers: { put: messages.change, delete: messages.change },
 });
 

@@ -53,7 +53,7 @@ export function groupAliasOperations(): readonly Operation[] {
         handle(c, { id }) {
           const group = groupOfAliasId(c, id);
           if (group?.alias === undefined) throw notFound();
-          return shownGroupAlias(group.alias, group.id);
+          return describeGroupAlias(group.alias, group.id);
         },
       },
     }),
@@ -158,7 +158,7 @@ export function groupOfAliasId(c: ReadContext, id: string): GroupRecord | undefi
   return owner === undefined ? undefined : readGroup(c.storage, c.namespace.uuid, owner);
 }
 
-export function shownGroupAlias({ mount, ...alias }: GroupAlias, groupId: string) {
+export function describeGroupAlias({ mount, ...alias }: GroupAlias, groupId: string) {
   return {
     ...alias,
     groupId,

@@ -5,7 +5,7 @@ import { type GroupRecord, identityKind } from '../../identity/identity-records.
 import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf } from '../../plugin/message.ts';
-import { shownGroupAlias } from './group-alias-operations.ts';
+import { describeGroupAlias } from './group-alias-operations.ts';
 import * as messages from './identity-messages.ts';
 import { identityOperations } from './identity-operations.ts';
 import { checkIdentityName, invalid, settingsOf } from './identity-settings.ts';
@@ -32,7 +32,7 @@ export function groupOperations(): readonly Operation[] {
     idOfName: groupIdOfName,
     read: readGroup,
     put: changeGroup,
-    shown: shownGroup,
+    describe: describeGroup,
     drop: ({ storage, namespace }, found) => dropGroup(storage, namespace.uuid, found),
     aliasesOf: ({ alias }) => (alias === undefined ? [] : [alias]),
     listed: ({ parents }) => ({ parentGroups: parents.length }),
@@ -81,7 +81,7 @@ function hasAny(...lists: readonly ({ readonly items: readonly string[] } | unde
   return lists.some((list) => list !== undefined && list.items.length > 0);
 }
 
-export async function shownGroup({ storage, namespace }: ReadContext, record: GroupRecord) {
+export async function describeGroup({ storage, namespace }: ReadContext, record: GroupRecord) {
   const { alias, memberGroups, parents, ...fields } = record;
   return {
     ...fields,
@@ -89,6 +89,6 @@ export async function shownGroup({ storage, namespace }: ReadContext, record: Gr
     memberEntityIds: await membersOf(storage, namespace.uuid, record.id, LISTED_MEMBERS_MAX),
     memberGroupIds: memberGroups,
     parentGroupIds: parents,
-    ...(alias === undefined ? {} : { alias: shownGroupAlias(alias, record.id) }),
+    ...(alias === undefined ? {} : { alias: describeGroupAlias(alias, record.id) }),
   };
 }

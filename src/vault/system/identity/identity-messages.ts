@@ -289,14 +289,14 @@ export const group = message('GroupResponse', {
   memberEntityIds: {
     ...ids('Its direct members; at most 10,000 are shown'),
     // Clients compare this with their own settings, and those of an external group have no members.
-    toHttp: (shown: readonly string[], { type }: Payload) =>
-      type === 'external' && shown.length === 0 ? null : shown,
+    toHttp: (value: readonly string[], { type }: Payload) =>
+      type === 'external' && value.length === 0 ? null : value,
   },
   memberGroupIds: idsAs('member_group_ids', 'Groups whose members are its members too'),
   parentGroupIds: idsAs('parent_group_ids', 'Groups that it is a member of'),
   alias: {
     type: { message: groupAlias },
-    toHttp: (shown?: object) => shown ?? {},
+    toHttp: (value?: object) => value ?? {},
     about: 'The alias of an external group',
   },
   namespaceId,

@@ -38,7 +38,7 @@ interface IdentityRecords<Stored extends IdentityRecord, Request extends Message
   idOfName(storage: StorageView, namespace: Uuid, name: string): string | undefined;
   read(storage: StorageView, namespace: Uuid, id: string): Stored | undefined;
   put(c: WriteContext, request: MessageOf<Request>): object | Promise<object>;
-  shown(c: ReadContext, stored: Stored): object | Promise<object>;
+  describe(c: ReadContext, stored: Stored): object | Promise<object>;
   drop(c: WriteContext, stored: Stored, request: IdentityRecord): void | Promise<void>;
   /** A record's aliases in auth methods. */
   aliasesOf(stored: Stored): readonly Pick<AliasRecord, 'id' | 'name' | 'mount'>[];
@@ -108,7 +108,7 @@ export function identityOperations<
         handle(c, request) {
           const found = find(c, request);
           if (found === undefined) throw notFound();
-          return of.shown(c, found);
+          return of.describe(c, found);
         },
       },
     }),

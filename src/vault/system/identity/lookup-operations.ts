@@ -6,9 +6,9 @@ import type { ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf } from '../../plugin/message.ts';
 import { aliasOf } from './alias-operations.ts';
-import { shownEntity } from './entity-operations.ts';
+import { describeEntity } from './entity-operations.ts';
 import { groupOfAliasId } from './group-alias-operations.ts';
-import { shownGroup } from './group-operations.ts';
+import { describeGroup } from './group-operations.ts';
 import * as messages from './identity-messages.ts';
 import { invalid, notFound } from './identity-settings.ts';
 import { findMountOfAccessor } from './mount-of-accessor.ts';
@@ -38,7 +38,7 @@ export function lookupOperations(): readonly Operation[] {
           });
           const found = id === undefined ? undefined : readEntity(c.storage, at, id);
           if (found === undefined) throw notFound();
-          return shownEntity(c, found);
+          return describeEntity(c, found);
         },
       },
     }),
@@ -61,7 +61,7 @@ export function lookupOperations(): readonly Operation[] {
           });
           const found = id === undefined ? undefined : readGroup(c.storage, at, id);
           if (found === undefined) throw notFound();
-          return shownGroup(c, found);
+          return describeGroup(c, found);
         },
       },
     }),

@@ -43,7 +43,7 @@ export function lockoutOperations(): readonly Operation[] {
       },
       run: {
         kind: 'read',
-        handle: ({ storage, namespace, nowMs }) => shownBy(storage, namespace, nowMs),
+        handle: ({ storage, namespace, nowMs }) => lockedUsersOf(storage, namespace, nowMs),
       },
     }),
     defineOperation({
@@ -70,7 +70,7 @@ export function lockoutOperations(): readonly Operation[] {
   ];
 }
 
-async function shownBy(storage: StorageView, namespace: NamespaceRef, nowMs: number) {
+async function lockedUsersOf(storage: StorageView, namespace: NamespaceRef, nowMs: number) {
   const names = [];
   const mountAccessors = [];
   for (const mount of await authMethods(storage, namespace)) {

@@ -25,7 +25,7 @@ export const profiles = new NamedRecords<OAuthProfile, 'namespace'>({
   path: `${PROFILES_PATH}/{name}`,
   request: { name: messages.name },
   store: eachAlone(({ namespace }) => profileArea(namespace.uuid)),
-  shownFields: messages.profile,
+  readableFields: messages.profile,
   answers: { put: messages.change, delete: messages.change },
   http: { fixed: { local: { is: false, why: 'every node stores everything' } } },
 });
@@ -65,13 +65,13 @@ export function profileOperations(
     ...profiles.others({
       get: 'Shows the profile of a trusted OAuth issuer',
       delete: 'Deletes the profile of an OAuth issuer, whose tokens are refused from then on',
-      shown,
+      describe: describeProfile,
       dropped: (c, _, profile) => dropIssuer(c, profile),
     }),
   ];
 }
 
-function shown(profile: OAuthProfile) {
+function describeProfile(profile: OAuthProfile) {
   const { changes: _, isOutsideOnly: _isOutsideOnly, ...fields } = profile;
   return { ...fields, mountAccessor: mountOfProfile(profile).accessor };
 }

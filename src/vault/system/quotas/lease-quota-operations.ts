@@ -19,7 +19,7 @@ const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
       putQuotas(storage, { ...readQuotas(storage), leases });
     },
   }),
-  shownFields: messages.leaseQuota,
+  readableFields: messages.leaseQuota,
   listedAs: 'names',
   answers: { put: messages.change, delete: messages.change },
   notFound: 'cluster.quota-not-found',
@@ -51,7 +51,13 @@ export function leaseQuotaOperations(): readonly Operation[] {
     ...leaseQuotas.others({
       get: 'Shows the maximum number of leases and tokens',
       delete: 'Deletes a limit on leases, if it exists',
-      shown: ({ name, path, role, max, inheritable }) => ({ name, path, role, max, inheritable }),
+      describe: ({ name, path, role, max, inheritable }) => ({
+        name,
+        path,
+        role,
+        max,
+        inheritable,
+      }),
     }),
   ];
 }

@@ -59,7 +59,7 @@ export const rateChange = {
 const isInherited = {
   type: 'bool',
   // Some clients compare the whole response with Vault's, so additional fields appear only if they are set.
-  toHttp: (shown: boolean, { path }: Payload) => (shown && path !== '' ? true : undefined),
+  toHttp: (value: boolean, { path }: Payload) => (value && path !== '' ? true : undefined),
   about: 'Also limit the namespaces below',
 } as const;
 export const rateQuota = message(
@@ -73,7 +73,7 @@ export const rateQuota = message(
     rate,
     intervalMs,
     blockMs,
-    groupBy: { ...groupBy, toHttp: (shown: string) => (shown === 'ip' ? undefined : shown) },
+    groupBy: { ...groupBy, toHttp: (value: string) => (value === 'ip' ? undefined : value) },
     inheritable: isInherited,
   },
   () => ({ type: 'rate-limit' }),

@@ -35,7 +35,7 @@ const rateQuotas = new NamedRecords<RateQuota, 'namespace'>({
       putQuotas(storage, { ...readQuotas(storage), rates });
     },
   }),
-  shownFields: messages.rateQuota,
+  readableFields: messages.rateQuota,
   listedAs: 'names',
   answers: { put: messages.change, delete: messages.change },
   notFound: 'cluster.quota-not-found',
@@ -53,7 +53,7 @@ function rateOperations(): readonly Operation[] {
     ...rateQuotas.others({
       get: 'Shows a rate limit',
       delete: 'Deletes a rate limit, if it exists',
-      shown(quota) {
+      describe(quota) {
         const { rate, namespace: _, ...rest } = quota;
         return { ...rest, rate: String(rate) };
       },

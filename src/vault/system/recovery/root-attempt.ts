@@ -3,7 +3,7 @@ import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message, type ReplyOf } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
-import { cancelRequest, giveRequest } from '../seal/rekey-messages.ts';
+import { cancelRequest, shareRequest } from '../seal/rekey-messages.ts';
 
 const rootAttempt = message('RootAttempt', {
   revision,
@@ -40,7 +40,7 @@ export interface RootAttemptControls {
   status(): Status;
   start(context: CallContext, request: MessageOf<typeof startRequest>): Status;
   cancel(context: CallContext, request: MessageOf<typeof cancelRequest>): Status;
-  give(context: CallContext, request: MessageOf<typeof giveRequest>): Status;
+  submitShare(context: CallContext, request: MessageOf<typeof shareRequest>): Status;
 }
 
 const ceremony = { access: 'anonymous', repeat: 'never', response: rootAttempt } as const;
@@ -81,8 +81,12 @@ export function rootAttemptOperations(attempt: () => RootAttemptControls): reado
       summary: 'Submits a key share for a new root token; the last one returns the encoded token',
       pathTemplate: 'sys/generate-root/update',
       capability: 'update',
-      request: giveRequest,
-      run: { kind: 'node', at: 'leader', handle: (c, request) => attempt().give(c, request) },
+      request: shareRequest,
+      run: {
+        kind: 'node',
+        at: 'leader',
+        handle: (c, request) => attempt().submitShare(c, request),
+      },
     }),
   ];
 }

@@ -4,14 +4,14 @@ import type * as messages from './rekey-messages.ts';
 
 type Status = ReplyOf<typeof messages.rekeyStatus>;
 type Cancel = MessageOf<typeof messages.cancelRequest>;
-type ShareRequest = MessageOf<typeof messages.giveRequest>;
+type ShareRequest = MessageOf<typeof messages.shareRequest>;
 
 /** The functions behind the operations `seal.rekey*`, with which share holders create new shares together. */
 export interface RekeyControls {
   status(): Status;
   start(context: CallContext, request: MessageOf<typeof messages.startRekeyRequest>): Status;
   cancel(context: CallContext, request: Cancel): Status;
-  give(context: CallContext, request: ShareRequest): Status;
+  submitShare(context: CallContext, request: ShareRequest): Status;
   proof(): Status;
   prove(context: CallContext, request: ShareRequest): Status;
   restartProof(context: CallContext, request: Cancel): Status;

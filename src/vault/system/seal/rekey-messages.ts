@@ -60,7 +60,7 @@ export const startRekeyRequest = {
 export const cancelRequest = message('CancelAttemptRequest', {
   nonce: { ...nonce, about: 'The nonce of the attempt, if you have no token with permission' },
 });
-export const giveRequest = message('GiveShareRequest', { share, nonce });
+export const shareRequest = message('GiveShareRequest', { share, nonce });
 export const rekeyBackupRequest = {} as const satisfies MessageSpec;
 export const rekeyBackupResponse = {
   nonce,

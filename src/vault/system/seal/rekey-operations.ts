@@ -59,8 +59,8 @@ export function rekeyOperations(rekey: () => RekeyControls): readonly Operation[
       name: 'seal.rekey',
       summary: 'Submits a current key share for new shares; the last one returns the new shares',
       pathTemplate: 'sys/rekey/update',
-      request: messages.giveRequest,
-      run: { kind: 'node', at: 'leader', handle: (c, request) => rekey().give(c, request) },
+      request: messages.shareRequest,
+      run: { kind: 'node', at: 'leader', handle: (c, request) => rekey().submitShare(c, request) },
     }),
     defineOperation({
       ...readDeclaration,
@@ -74,7 +74,7 @@ export function rekeyOperations(rekey: () => RekeyControls): readonly Operation[
       name: 'seal.proveRekey',
       summary: 'Confirms a new key share; when enough are confirmed, the old ones become invalid',
       pathTemplate: 'sys/rekey/verify',
-      request: messages.giveRequest,
+      request: messages.shareRequest,
       run: { kind: 'node', at: 'leader', handle: (c, request) => rekey().prove(c, request) },
     }),
     defineOperation({

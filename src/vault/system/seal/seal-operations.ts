@@ -32,7 +32,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin 
 }
 
 /** Hides a seal's faults from untrusted callers, because they name files, tokens and modules. */
-function shownTo(context: CallContext, status: SealStatus): SealStatus {
+function visibleTo(context: CallContext, status: SealStatus): SealStatus {
   if (context.isTrusted()) return status;
   const reason = (status.reason ?? '') === '' ? '' : WITHHELD;
   return { ...status, reason, slots: [], nodes: [], caKey: '' };
@@ -52,7 +52,7 @@ function openOperations(seal: SealControls): readonly Operation[] {
       run: {
         kind: 'node',
         at: 'here',
-        handle: async (context) => shownTo(context, await seal.status(context)),
+        handle: async (context) => visibleTo(context, await seal.status(context)),
       },
     }),
     defineOperation({
@@ -82,7 +82,7 @@ function openOperations(seal: SealControls): readonly Operation[] {
       run: {
         kind: 'node',
         at: 'here',
-        handle: async (context, request) => shownTo(context, await seal.unseal(context, request)),
+        handle: async (context, request) => visibleTo(context, await seal.unseal(context, request)),
       },
     }),
   ];

@@ -57,7 +57,7 @@ const ran = {
     about: "For approved requests: the request message in protobuf's JSON",
   },
 } as const;
-const shown = message('WrappingToldResponse', {
+const lookupResponse = message('WrappingToldResponse', {
   revision,
   token: { ...token, about: 'The token that opens the answer once; empty for a lookup' },
   ttlMs,
@@ -125,7 +125,7 @@ function wrap({ newToken }: WrappingParts): Operation {
     capability: 'update',
     addsData: true,
     request: { body, ttlMs, path },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'write',
       handle({ storage, namespace, nowMs }, request) {
@@ -183,7 +183,7 @@ function lookup(parts: WrappingParts, approvals: ApprovalParts): Operation {
     pathTemplate: 'sys/wrapping/lookup',
     ...anonymous,
     request: { token },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'node',
       at: 'leader',
@@ -272,7 +272,7 @@ function rewrap(parts: WrappingParts): Operation {
     pathTemplate: 'sys/wrapping/rewrap',
     ...anonymous,
     request: { token },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'node',
       at: 'leader',

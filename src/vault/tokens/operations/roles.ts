@@ -45,7 +45,7 @@ export function roleOperations(): readonly Operation[] {
     ...tokenRoles.others({
       get: 'Shows a role for tokens',
       delete: 'Deletes a role; its tokens can no longer be renewed',
-      shown: (role, _, name) => ({ name, ...role }),
+      describe: (role, _, name) => ({ name, ...role }),
     }),
   ];
 }

@@ -91,7 +91,7 @@ export async function rotationStatus(
   of: RotationRef,
 ): Promise<RotationStatus> {
   const found = order.stateOf(c.storage, of);
-  const { waitsFor, because, remedy, isWaiting } = await shownWaiting(order, c, of);
+  const { waitsFor, because, remedy, isWaiting } = await describeWaiting(order, c, of);
   const phase = phaseOf(found, isWaiting);
   const why = found?.account.why ?? found?.trial?.why ?? found?.trial?.found ?? because;
   const own = phase === 'failed' ? remedyOfFailure(found?.account.dueAtMs ?? 0) : '';
@@ -99,7 +99,11 @@ export async function rotationStatus(
 }
 
 /** Returns a rotation's position and state in the order, as `orderFields` declares them. */
-export async function shownOrder(order: RotationOrder, c: RequesterInTransaction, of: RotationRef) {
+export async function describeOrder(
+  order: RotationOrder,
+  c: RequesterInTransaction,
+  of: RotationRef,
+) {
   const after = await namedAfter(order, c.storage, of);
   return {
     ...(await rotationStatus(order, c, of)),
@@ -116,7 +120,7 @@ function phaseOf(found: OrderedRotation | undefined, isWaiting: boolean): string
   return isWaiting ? 'waiting' : 'resting';
 }
 
-export interface ShownWaiting {
+export interface WaitingDescription {
   readonly waitsFor: string;
   readonly remedy: string;
   /** Why the rotation waits, or never gets its turn; "" if nothing blocks it. */
@@ -125,13 +129,13 @@ export interface ShownWaiting {
 }
 
 /** Describes what a rotation waits for, as far as the caller may see it. */
-export async function shownWaiting(
+export async function describeWaiting(
   order: RotationOrder,
   c: RequesterInTransaction,
   of: RotationRef,
-): Promise<ShownWaiting> {
+): Promise<WaitingDescription> {
   const obstacle = order.obstacleOf(c.storage, of, c.nowMs);
-  if (obstacle === undefined) return await shownGone(order, c.storage, of);
+  if (obstacle === undefined) return await describeGone(order, c.storage, of);
   const { kind, found } = obstacle;
   const { ref, name } = await named(order, c.storage, of, obstacle.ref);
   const isOwn = name === obstacle.ref.name;
@@ -158,7 +162,7 @@ export async function requirePredecessorsRotated(
   of: RotationRef,
   refused: (why: string) => StrongroomError,
 ): Promise<void> {
-  const { isWaiting, because } = await shownWaiting(order, c, of);
+  const { isWaiting, because } = await describeWaiting(order, c, of);
   if (isWaiting)
     throw refused(
       `Cannot change it yet: another one comes before it, and is not done: ${because}; "strongroom rotation state" names it, and what helps`,
@@ -170,11 +174,11 @@ function reasonOf(kind: Obstacle['kind'], why: string | undefined): string {
 }
 
 /** Reports preceding rotations that no longer exist and so never pass on the turn. */
-async function shownGone(
+async function describeGone(
   order: RotationOrder,
   storage: StorageView,
   of: RotationRef,
-): Promise<ShownWaiting> {
+): Promise<WaitingDescription> {
   const all = await namedAfter(order, storage, of);
   const gone = all.filter(({ isGone }) => isGone).length;
   const nothing = { waitsFor: '', remedy: '', because: '', isWaiting: false };

@@ -73,41 +73,41 @@ export const keyResponse = message('TransitKey', {
   warnings: warningsField,
 });
 
-type ShownKey = Partial<MessageOf<typeof keyResponse>>;
+type KeyDescription = Partial<MessageOf<typeof keyResponse>>;
 type Versions = readonly MessageOf<typeof version>[];
 
 /** How many versions of a key are read before other work gets a turn on the event loop. */
 const AT_ONCE = 256;
 
 /** Describes a key for a response. For a derived Ed25519 key, it has the public key of the context `by`. */
-export async function shownKey(
+export async function describeKey(
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,
   key: KeyRecord,
   by: Uint8Array = new Uint8Array(),
-): Promise<ShownKey> {
-  return await shownFrom(key.minDecryption, c, name, key, by);
+): Promise<KeyDescription> {
+  return await describeFrom(key.minDecryption, c, name, key, by);
 }
 
 const CHANGED_VERSIONS_MAX = 32;
 
 /** Describes a changed key with only its latest versions, because all may be more than a transaction can read. */
-export async function shownChanged(
+export async function describeChangedKey(
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,
   key: KeyRecord,
-): Promise<ShownKey> {
+): Promise<KeyDescription> {
   const first = Math.max(key.minDecryption, key.latest - CHANGED_VERSIONS_MAX + 1);
-  return await shownFrom(first, c, name, key, new Uint8Array());
+  return await describeFrom(first, c, name, key, new Uint8Array());
 }
 
-async function shownFrom(
+async function describeFrom(
   first: number,
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,
   key: KeyRecord,
   by: Uint8Array,
-): Promise<ShownKey> {
+): Promise<KeyDescription> {
   const versions: Versions[number][] = [];
   for (let number = first; number <= key.latest; number++) {
     if (versions.length % AT_ONCE === AT_ONCE - 1) await nextTurn();
@@ -117,10 +117,10 @@ async function shownFrom(
     const { atMs: createdAtMs, certificates: certificateChain = '' } = record;
     versions.push({ version: number, createdAtMs, publicKey, certificateChain });
   }
-  return { ...shownSettings(name, key), versions };
+  return { ...describeSettings(name, key), versions };
 }
 
-function shownSettings(name: string, key: KeyRecord): ShownKey {
+function describeSettings(name: string, key: KeyRecord): KeyDescription {
   const { type, isDerived = false, isImported = false } = key;
   return {
     name,
@@ -148,8 +148,8 @@ function shownSettings(name: string, key: KeyRecord): ShownKey {
   };
 }
 
-function momentOf(shown: readonly [atMs: number, version: number] | undefined) {
-  return shown && { happenedAtMs: shown[0], version: shown[1] };
+function momentOf(moment: readonly [atMs: number, version: number] | undefined) {
+  return moment && { happenedAtMs: moment[0], version: moment[1] };
 }
 
 function publicKeyText(key: KeyRecord, record: VersionRecord, by: Uint8Array): string {
@@ -170,18 +170,20 @@ export function publicPem({ publicKey = '' }: VersionRecord): string {
 /** Formats a key's versions as Vault does, which for symmetric keys shows only the creation time of each. */
 function versionsByNumber(type: KeyType, versions: Versions) {
   const isPair = type === 'ed25519' || versions.some(({ publicKey }) => publicKey !== '');
-  const shown = versions.map(({ version: number, createdAtMs, publicKey, certificateChain }) => [
-    number,
-    isPair
-      ? {
-          name: nameOfPair(type),
-          public_key: publicKey,
-          certificate_chain: certificateChain,
-          creation_time: new Date(createdAtMs).toISOString(),
-        }
-      : Math.floor(createdAtMs / 1000),
-  ]);
-  return Object.fromEntries(shown);
+  const described = versions.map(
+    ({ version: number, createdAtMs, publicKey, certificateChain }) => [
+      number,
+      isPair
+        ? {
+            name: nameOfPair(type),
+            public_key: publicKey,
+            certificate_chain: certificateChain,
+            creation_time: new Date(createdAtMs).toISOString(),
+          }
+        : Math.floor(createdAtMs / 1000),
+    ],
+  );
+  return Object.fromEntries(described);
 }
 
 function nameOfPair(type: KeyType): string {

@@ -2,7 +2,7 @@ import type { Uuid } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
 import type { ReadContext } from '../../plugin/contexts.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
-import { shownProgress } from './approvable-request.ts';
+import { describeProgress } from './approvable-request.ts';
 import { type ApprovalParts, finderIn } from './approval-parts.ts';
 import {
   type ApprovalRequest,
@@ -37,7 +37,7 @@ export function requireApprovalRequest(
   );
 }
 
-export function shownOf(
+export function describeRequest(
   parts: ApprovalParts,
   home: Uuid,
   accessor: string,
@@ -55,7 +55,7 @@ export function shownOf(
     path,
     details,
     reason,
-    ...shownProgress(approval),
+    ...describeProgress(approval),
     factors: approval.factors.map((factor) => ({
       name: factor.name,
       groups: [...factor.groupNames, ...factor.groupIds],

@@ -1,7 +1,7 @@
 import type { ClusterControls } from '../../vault/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
-type ShownConfig = Awaited<ReturnType<ClusterControls['nodeItself']['configuration']>>;
+type ConfigDescription = Awaited<ReturnType<ClusterControls['nodeItself']['configuration']>>;
 
 /** Groups of settings that contain only numbers and switches. */
 const GROUPS = ['raft', 'replica', 'integrity', 'limits'] as const;
@@ -11,7 +11,7 @@ const GROUPS = ['raft', 'replica', 'integrity', 'limits'] as const;
  * stays hidden. Webhook addresses are often secret, and so may be the environment of a PKCS#11 module. Where PINs and
  * tokens come from is never shown.
  */
-export function shownConfig(config: NodeConfig): ShownConfig {
+export function describeConfig(config: NodeConfig): ConfigDescription {
   const settings = GROUPS.flatMap((group) =>
     Object.entries(config[group])
       .filter(([, value]) => typeof value === 'number' || typeof value === 'boolean')

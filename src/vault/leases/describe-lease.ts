@@ -20,7 +20,7 @@ export function endOfLease(
 }
 
 /** The fields that a lookup of a lease returns. */
-export function shownLease(record: LeaseRecord, expiresAtMs: number, nowMs: number) {
+export function describeLease(record: LeaseRecord, expiresAtMs: number, nowMs: number) {
   return {
     issuedAtMs: record.issuedAtMs,
     expiresAtMs,
