@@ -35,7 +35,7 @@ export function answeringTable(
   return {
     isAttended: false,
     show: ({ place, title }) => print(`${place}: ${title}\n`),
-    tell: (facts) => {
+    report: (facts) => {
       for (const [label, text] of facts) print(`  ${label}: ${text}\n`);
     },
     confirm: async () => ({ kind: 'as-expected' }),

@@ -125,7 +125,7 @@ async function lead(parts: CeremonyParts, writer: TranscriptWriter, script: Scri
     await firstToken(),
   );
   folder.releaseReserve();
-  table.tell([
+  table.report([
     ['The cluster', 'has written down that it is of this ceremony'],
     ['Transcript', folder.transcript],
     ['Its words', spoken(head)],

@@ -25,7 +25,7 @@ export async function signRound(
   const { head: over, people } = writer;
   const matter = writer.matter(script, purpose);
   const signatures: Signature[] = [];
-  table.tell([['All sign the transcript that these words identify', writer.headAloud]]);
+  table.report([['All sign the transcript that these words identify', writer.headAloud]]);
   for (const person of people) {
     using attendee = await table.call(person, reasons[purpose]);
     if (attendee === undefined) continue;

@@ -26,7 +26,7 @@ export interface Table {
   readonly isAttended: boolean;
   show(scene: Scene): void;
   /** Shows facts to compare or to read aloud. */
-  tell(facts: readonly (readonly [label: string, text: string])[]): void;
+  report(facts: readonly (readonly [label: string, text: string])[]): void;
   /** Asks whether the result is as expected. */
   confirm(by: RoleName, question: string): Promise<Answer>;
   /** Reads a secret that one person types, without showing it. */

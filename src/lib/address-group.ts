@@ -36,7 +36,7 @@ export function addressGroupOfPeer(peer: string): string {
 }
 
 /** A client's address that another node reports but cannot prove to have seen: `node-3/192.0.2.1:5`. */
-export function shownAddress(node: number, peer: string): string {
+export function reportedAddress(node: number, peer: string): string {
   return `node-${node}${REPORTED_SEPARATOR}${peer}`;
 }
 

@@ -2,8 +2,8 @@ export {
   addressGroup,
   addressGroupOfPeer,
   addressShare,
+  reportedAddress,
   requireSeen,
-  shownAddress,
 } from './address-group.ts';
 export { type Backoff, backoffMs, spreadBackoffMs } from './backoff.ts';
 export { base32, fromBase32 } from './base32.ts';

@@ -34,7 +34,7 @@ export type { Copied, CopiedValue } from './plugin/copied.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { asDuty } from './plugin/duty-context.ts';
-export { httpNames, isDuration, SWITCHED_OFF_MS, shownName } from './plugin/http-names.ts';
+export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export { IDLE_METHODS } from './plugin/idle-methods.ts';
 export type { InForce } from './plugin/in-force.ts';
 export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';

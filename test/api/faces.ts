@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { connect } from '../../src/client/index.ts';
 import { type Payload, utf8Text } from '../../src/lib/index.ts';
 import type { Operation } from '../../src/vault/index.ts';
-import { shownName } from '../../src/vault/plugin/http-names.ts';
+import { defaultHttpName } from '../../src/vault/plugin/http-names.ts';
 import { messageJson } from '../../src/vault/plugin/message-json.ts';
 import { type AnyMethod, anyMethods, decodeMessage, encodeMessage } from '../../src/wire/index.ts';
 import type { VaultFixture } from '../harness/vault.ts';
@@ -70,7 +70,10 @@ export async function openFaces(vault: VaultFixture, approver: string): Promise<
     async http({ operation, payload, path, token }) {
       const method = METHODS[operation.capability] ?? 'POST';
       const fields = Object.fromEntries(
-        Object.entries(payload).map(([name, value]) => [shownName(name), shownValue(name, value)]),
+        Object.entries(payload).map(([name, value]) => [
+          defaultHttpName(name),
+          shownValue(name, value),
+        ]),
       );
       const hasBody = method === 'POST' || method === 'PATCH';
       const query = hasBody

@@ -2,9 +2,9 @@ import {
   type Cancellation,
   type Clock,
   hasCode,
+  reportedAddress,
   requireSeen,
   type StrongroomError,
-  shownAddress,
 } from '../../lib/index.ts';
 import type { Logger } from '../../telemetry/index.ts';
 import type { Vault, VaultRequest } from '../../vault/index.ts';
@@ -88,7 +88,7 @@ async function answerUnseen(
   vaultRequest: VaultRequest,
 ) {
   const { wrapMs, clientCertificates: _, ...request } = vaultRequest;
-  const remoteAddress = shownAddress(node, request.remoteAddress);
+  const remoteAddress = reportedAddress(node, request.remoteAddress);
   try {
     return await vault.handle({ ...request, remoteAddress });
   } catch (error) {

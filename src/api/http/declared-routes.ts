@@ -1,9 +1,9 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
-import { authAnswer, httpNames, type OperationFace, shownName } from '../../vault/index.ts';
+import { authAnswer, defaultHttpName, httpNames, type OperationFace } from '../../vault/index.ts';
 import { unsupported } from './failure.ts';
 import { answerFormatter } from './fields/declared-answer.ts';
 import { isNumber, requestReader } from './fields/declared-request.ts';
-import { refuserOfOthers, shownSettings } from './fields/fixed-settings.ts';
+import { fixedValues, refuserOfOthers } from './fields/fixed-settings.ts';
 import type { Json, JsonObject } from './fields/json.ts';
 import { seconds } from './fields/vault-time.ts';
 import { allItems, allNames, pageIn } from './pages.ts';
@@ -136,7 +136,7 @@ function lister({ name, request, response, http }: OperationFace): Answerer {
     if (keyedBy === '') return { data: { keys: items.map(format) } };
     const info = items.map((one): [string, JsonObject] => {
       const formatted = format(one);
-      const keyValue = formatted[shownName(keyedBy)];
+      const keyValue = formatted[defaultHttpName(keyedBy)];
       const key = typeof keyValue === 'string' ? keyValue : keyOf(one);
       return [isOneFolder ? nameInFolder(key) : key, formatted];
     });
@@ -186,10 +186,10 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
   const isLeased = 'leaseTtlMs' in response;
   const around = isLeased ? AROUND_LEASED : AROUND;
   const isEmpty = Object.keys(response).every((field) => around.has(field));
-  const { tells = isEmpty ? 'nothing' : 'data' } = http ?? {};
+  const { responseForm = isEmpty ? 'nothing' : 'data' } = http ?? {};
   const format = answerFormatter(response, around);
   const older = olderNames(response);
-  const fixed = shownSettings(http?.fixed ?? {});
+  const fixed = fixedValues(http?.fixed ?? {});
   const own = Object.entries(response).filter(([field]) => !around.has(field));
   const areLeftOut = own.every(([, { httpUnset }]) => httpUnset === 'left-out');
   return (answer) => {
@@ -198,16 +198,16 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
     // Warnings go into a header where Vault returns no body, because clients expect the status 204.
     const alone = http?.warnsInBody === true ? warned : warned && { headerWarnings: warnings };
     const lease = isLeased ? leaseIn(answer) : undefined;
-    if (tells === 'begun') return { ...TIDIED, ...warned };
-    if (tells === 'if-new' && answer['isNew'] !== true) return alone;
-    if (tells === 'nothing') return lease === undefined ? alone : { ...lease, ...warned };
+    if (responseForm === 'begun') return { ...TIDIED, ...warned };
+    if (responseForm === 'if-new' && answer['isNew'] !== true) return alone;
+    if (responseForm === 'nothing') return lease === undefined ? alone : { ...lease, ...warned };
     if (!Object.keys(answer).some((field) => !around.has(field))) return alone;
     const formatted = format(answer);
     // A response from another process has default values in its unset fields, so it may turn out empty only here.
     if (Object.keys(formatted).length === 0 && areLeftOut) return alone;
     const data = { ...formatted, ...older(formatted), ...fixed };
-    if (tells === 'bare') return { bare: data };
-    return { data, isDoubled: tells === 'twice', ...lease, ...warned };
+    if (responseForm === 'bare') return { bare: data };
+    return { data, isDoubled: responseForm === 'twice', ...lease, ...warned };
   };
 }
 

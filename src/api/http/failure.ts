@@ -1,5 +1,5 @@
 import { type ErrorCode, StrongroomError } from '../../lib/index.ts';
-import { withShownNames } from './fields/field-names.ts';
+import { withHttpNames } from './fields/field-names.ts';
 import type { Json } from './fields/json.ts';
 import { HttpFault } from './message.ts';
 
@@ -131,7 +131,7 @@ function textOf(failure: StrongroomError, path: string): string {
   if (isTokenInvalid(failure)) return 'permission denied';
   const { code, message } = failure;
   const preflight = code === 'auth.permission-denied' ? PREFLIGHT.exec(path)?.[1] : undefined;
-  if (preflight === undefined) return texts[code] ?? withShownNames(message);
+  if (preflight === undefined) return texts[code] ?? withHttpNames(message);
   return `preflight capability check returned 403, please ensure client's policies grant access to path "${preflight}/"`;
 }
 

@@ -53,7 +53,7 @@ function tidy(): Operation {
     pathTemplate: 'auth/{mount}/tidy/secret-id',
     capability: 'update',
     auth,
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: messages.tidyRequest,
     response: messages.change,
     run: { kind: 'write', handle: () => ({}) },

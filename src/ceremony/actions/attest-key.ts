@@ -21,13 +21,13 @@ const ATTESTATION_BYTES_MAX = 64 * 1024;
 export const attestKey: Action<'attest-key'> = async (work) => {
   const { step, table } = work;
   const key = step.slot.startsWith(ENGINE_HSM) ? authorityKeyOf(work) : await kekOf(work);
-  table.tell([
+  table.report([
     [`Key of slot ${step.slot}`, key.label],
     ['Fingerprint', grouped(key.fingerprint)],
   ]);
   const evidence: AttestedKey = { ...key, attestation: await attestationOf(work) };
   const { proved, unchecked, faults } = checkAttestation(evidence, []);
-  table.tell([
+  table.report([
     ['Attestation', evidence.attestation === null ? 'none' : grouped(evidence.attestation.sha256)],
     ...proved.map((text) => ['Holds', text] as const),
     ...unchecked.map((text) => ['Not checked', text] as const),
@@ -73,7 +73,7 @@ async function attestationOf(work: Work): Promise<AttestedKey['attestation']> {
       return read(file);
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
-      table.tell([['That will not do', error.message]]);
+      table.report([['That will not do', error.message]]);
     }
   }
 }

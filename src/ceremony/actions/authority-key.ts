@@ -42,7 +42,7 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const managed = { name: step.key, library, keyLabel: step.key, keyId: id };
   await environment.call('hsm.putKey', managed, await firstToken());
   const fingerprint = fingerprintOf(pair);
-  table.tell([
+  table.report([
     [`Key ${step.key}`, `is in token "${hsm.token.label}", and the vault may sign with it`],
     ['Type', pair.type],
     ['Fingerprint', grouped(fingerprint)],
@@ -83,7 +83,7 @@ export const inspectAuthorityKey: Action<'inspect-authority-key'> = async (work)
       .filter(({ refused }) => refused === wasRefused)
       .map(({ check }) => check)
       .join(', ') || 'nothing';
-  table.tell([
+  table.report([
     [`Key ${key} of an authority`, `${evidence.type}, id ${evidence.id || 'none'}`],
     ['Fingerprint', grouped(evidence.fingerprint)],
     ['Aloud', spoken(evidence.fingerprint)],

@@ -36,7 +36,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
   if (!isSet) await withToken(work, slot, (token) => token.changePin(pin));
   const serial = await withToken(work, slot, async (token) => token.info.serial, next);
   const file = await work.environment.putPin(slot.name, pin);
-  work.table.tell([
+  work.table.report([
     [`Token of slot ${slot.name}`, 'has a new PIN, and has taken it'],
     ['On this machine', file === undefined ? 'no file holds the PIN' : `it is in ${file}`],
     ['For every other node', `strongroom ceremony open ${work.folder.path}, by ${officer.name}`],

@@ -14,6 +14,6 @@ export const checkClock: Action<'check-clock'> = async ({ clock, table, records 
     );
   }
   const shown = new Date(now).toISOString();
-  table.tell([['This machine shows', `${shown.slice(0, 10)}, ${shown.slice(11, 16)} UTC`]]);
+  table.report([['This machine shows', `${shown.slice(0, 10)}, ${shown.slice(11, 16)} UTC`]]);
   return { shown };
 };

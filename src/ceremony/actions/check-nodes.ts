@@ -14,7 +14,7 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
     const isReady = nodes.length > 0 && nodes.every(isWell);
     if (isReady || poll === POLLS_MAX) {
       const facts = await work.environment.sealFacts();
-      work.table.tell(
+      work.table.report(
         nodes.map(({ node, restartReady, closed, reason }) => [
           `Node ${node}`,
           isWell({ restartReady, closed })

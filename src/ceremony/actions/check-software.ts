@@ -16,7 +16,7 @@ export const checkSoftware: Action<'check-software'> = async (work) => {
     sha256: digestOfFile(token.module),
   }));
   const program = programVersion();
-  work.table.tell([
+  work.table.report([
     ['Strongroom', program],
     ['Node.js', process.version],
     ...modules.map(

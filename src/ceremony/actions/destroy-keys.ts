@@ -24,7 +24,7 @@ export const destroyKeys: Action<'destroy-keys'> = async (work) => {
     for (const label of destroyed) await token.destroyKek(label);
     return { serial: token.info.serial, destroyed, left: await labels() };
   });
-  work.table.tell([
+  work.table.report([
     [`Destroyed in the token of slot ${slot.name}`, found.destroyed.join(', ') || 'nothing'],
     ['Left there', found.left.join(', ') || 'nothing'],
   ]);

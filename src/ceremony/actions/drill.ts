@@ -13,7 +13,7 @@ export const drill: Action<'drill'> = async ({ environment, firstToken, table })
   const { sealed } = before.manuallySealed
     ? before
     : await environment.call('seal.seal', {}, token);
-  table.tell([['The cluster', sealed ? 'is sealed' : 'did not seal']]);
+  table.report([['The cluster', sealed ? 'is sealed' : 'did not seal']]);
   for (let tried = 1; ; tried++) {
     const status = await environment
       .call('seal.unseal', { auto: true }, token)
@@ -23,7 +23,7 @@ export const drill: Action<'drill'> = async ({ environment, firstToken, table })
       });
     const unsealed = status?.sealed === false;
     if (unsealed || tried === TRIES_MAX) {
-      table.tell([['The HSM', unsealed ? 'has opened it again' : 'did not open it again']]);
+      table.report([['The HSM', unsealed ? 'has opened it again' : 'did not open it again']]);
       return { sealed, unsealed };
     }
     await pause(TRY_MS);

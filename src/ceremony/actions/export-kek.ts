@@ -51,7 +51,7 @@ export const exportKek: Action<'export-kek'> = async (work) => {
   const serialOf = (slot: Pkcs11SlotConfig) =>
     withToken(work, slot, async (token) => token.info.serial);
   const evidence = { serial: await serialOf(from), toSerial: await serialOf(to) };
-  table.tell([
+  table.report([
     ['The new key', `is in the tokens of slots ${from.name} and ${to.name}, and leaves neither`],
     ['Fingerprint in both', grouped(fingerprint)],
   ]);

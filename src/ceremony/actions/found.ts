@@ -24,7 +24,7 @@ export const found: Action<'found'> = async (work) => {
   if (initialized && stored.length === 0) throw alreadyFounded();
   const boxes = initialized ? stored : await foundNow(work, holder, slot?.name);
   const facts = await environment.sealFacts();
-  work.table.tell([
+  work.table.report([
     ['Cluster', facts?.clusterId ?? ''],
     ['The first token', `is sealed to ${holder.name}`],
   ]);

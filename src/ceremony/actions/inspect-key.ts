@@ -42,7 +42,7 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
       };
     });
     keys.push(key);
-    work.table.tell([
+    work.table.report([
       [`Key of slot ${key.slot}`, key.label],
       ['Fingerprint', grouped(key.fingerprint)],
       ['Aloud', spoken(key.fingerprint)],
@@ -51,7 +51,7 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
       ['Faults', faultsOfKey(key).join(', ') || 'none'],
     ]);
   }
-  work.table.tell([['Root key, by name', grouped(facts.rootId)]]);
+  work.table.report([['Root key, by name', grouped(facts.rootId)]]);
   return { rootId: facts.rootId, keys };
 };
 

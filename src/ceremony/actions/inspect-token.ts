@@ -42,7 +42,7 @@ async function managedLabels(work: Work, slot: string): Promise<readonly string[
 
 function printTokens({ table }: Work, tokens: readonly TokenEvidence[]): void {
   for (const one of tokens) {
-    table.tell([
+    table.report([
       [`Token of slot ${one.slot}`, one.label],
       ['Serial', one.serial],
       ['Device', `${one.manufacturer}, ${one.model}, firmware ${one.firmware}`],

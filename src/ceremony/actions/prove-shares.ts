@@ -49,7 +49,7 @@ async function prove(
   const matter = { ...matterOf(script, records, 'holds', box), records };
   const proof = await attendee.prove(matter, shareToProve(set, index, sealed));
   if (proof === undefined) throw isNeeded(custodian, why);
-  work.table.tell([[custodian.name, `has opened share ${index} of set ${set.id}`]]);
+  work.table.report([[custodian.name, `has opened share ${index} of set ${set.id}`]]);
   const { key: _key, ...signature } = proof;
   return { name: custodian.name, index, box, ...signature };
 }

@@ -18,7 +18,7 @@ export const addSlot: Action<'add-slot'> = async (work) => {
   const { [slot]: serial } = await serialsNow(work, [slot]);
   if (!exists)
     await environment.call('seal.addSlot', { name: slot, kind, tokenSerial: serial ?? '' });
-  table.tell([[`Slot ${slot}`, 'unseals the cluster from now on']]);
+  table.report([[`Slot ${slot}`, 'unseals the cluster from now on']]);
   return { slot, kind, ...(serial === undefined ? {} : { serial }) };
 };
 
@@ -27,7 +27,7 @@ export const removeSlot: Action<'remove-slot'> = async ({ environment, step, tab
   const before = await factsNow(environment);
   const exists = before.slots.some(({ name }) => name === slot);
   if (exists) await environment.call('seal.removeSlot', { name: slot });
-  table.tell([[`Slot ${slot}`, 'no longer unseals the cluster']]);
+  table.report([[`Slot ${slot}`, 'no longer unseals the cluster']]);
   return { slot };
 };
 
@@ -42,7 +42,9 @@ export const rotateKek: Action<'rotate-kek'> = async (work) => {
     await environment.call('seal.rotateKek', { slot: step.slot, tokenSerial: serial ?? '' });
   }
   const after = slotIn(await factsNow(environment), step.slot).kekFingerprint;
-  table.tell([[`Slot ${step.slot}`, 'has a new key in its HSM; the previous one is still there']]);
+  table.report([
+    [`Slot ${step.slot}`, 'has a new key in its HSM; the previous one is still there'],
+  ]);
   return { slot: step.slot, before, after, ...(serial === undefined ? {} : { serial }) };
 };
 
@@ -54,7 +56,7 @@ export const rotateRoot: Action<'rotate-root'> = async (work) => {
   const before = lastSeen(work)?.rootId ?? rootId;
   if (rootId === before) await environment.call('seal.rotateRoot', {});
   const after = (await factsNow(environment)).rootId;
-  table.tell([['The root key', 'is a new one']]);
+  table.report([['The root key', 'is a new one']]);
   return { before, after };
 };
 
@@ -77,7 +79,7 @@ export const newShares: Action<'new-shares'> = async (work) => {
     folder.releaseReserve();
     folder.saveBoxes(boxes);
   }
-  table.tell([[`Slot ${slot}`, 'has new shares; those of the previous set are void']]);
+  table.report([[`Slot ${slot}`, 'has new shares; those of the previous set are void']]);
   return { shares: sharesIn(folder.boxes(), await factsNow(environment)) };
 };
 

@@ -43,7 +43,7 @@ function corsOperations(): readonly Operation[] {
       name: 'cors.get',
       summary: 'Shows the web sites that may call the API',
       capability: 'read',
-      http: { tells: 'twice' },
+      http: { responseForm: 'twice' },
       request: empty,
       response: getResponse,
       run: {

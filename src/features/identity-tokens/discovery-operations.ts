@@ -30,7 +30,7 @@ export function discoveryOperations(parts: DiscoveryParts): readonly Operation[]
       name: 'issuer.discovery',
       summary: 'Returns the OpenID configuration of the issuer of identity tokens',
       pathTemplate: `${PATH}/.well-known/openid-configuration`,
-      http: { tells: 'bare' },
+      http: { responseForm: 'bare' },
       response: messages.discoveryResponse,
       run: {
         kind: 'node',

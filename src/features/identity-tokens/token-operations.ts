@@ -54,7 +54,7 @@ export function tokenOperations(address: ClusterAddress): readonly Operation[] {
       summary: 'Checks an identity token',
       pathTemplate: 'identity/oidc/introspect',
       capability: 'update',
-      http: { tells: 'bare' },
+      http: { responseForm: 'bare' },
       request: messages.introspectRequest,
       response: messages.introspectResponse,
       run: {

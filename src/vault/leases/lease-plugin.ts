@@ -94,7 +94,7 @@ function tidy({ wake }: LeaseParts): Operation {
     summary: 'Removes expired leases now; this also happens automatically',
     pathTemplate: 'sys/leases/tidy',
     capability: 'update',
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: messages.tidyRequest,
     response: messages.changeResponse,
     run: {

@@ -10,7 +10,7 @@ export function reloadOperation(): Operation {
     pathTemplate: 'sys/plugins/reload/backend',
     capability: 'update',
     needsSudo: () => true,
-    http: { tells: 'nothing' },
+    http: { responseForm: 'nothing' },
     request: {
       plugin: { type: 'string', max: 128, about: 'A type of engine or auth method' },
       mounts: { type: { list: 'string' }, max: 1000, about: 'Or paths of mounts' },

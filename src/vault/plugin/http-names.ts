@@ -1,7 +1,7 @@
 import type { FieldSpec } from './operation.ts';
 
 /** The name of a field in Vault's API: `tokenTtlMs` is `token_ttl`, and `creationAtMs` is `creation_time`. */
-export function shownName(name: string): string {
+export function defaultHttpName(name: string): string {
   return name
     .replace(/AtMs$/, 'Time')
     .replace(/Ms$/, '')
@@ -10,7 +10,7 @@ export function shownName(name: string): string {
 
 /** The names that requests over Vault's API can use for a field. Answers use the first. */
 export function httpNames(field: string, spec: FieldSpec): readonly string[] {
-  const { httpName = shownName(field) } = spec;
+  const { httpName = defaultHttpName(field) } = spec;
   return typeof httpName === 'string' ? [httpName] : httpName;
 }
 

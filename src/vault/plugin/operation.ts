@@ -125,7 +125,7 @@ export interface HttpForm {
    * fields only if something was created, `bare` has no envelope, and `twice` repeats the fields outside `data` for
    * older clients.
    */
-  readonly tells?: 'nothing' | 'begun' | 'if-new' | 'bare' | 'twice';
+  readonly responseForm?: 'nothing' | 'begun' | 'if-new' | 'bare' | 'twice';
   /** An answer that has nothing but warnings has them in its body, as in Vault. By default they are in a header. */
   readonly warnsInBody?: boolean;
   /** The field of type `bytes` that gets the whole body of the request, as it was sent. */

@@ -51,6 +51,6 @@ function sameAs(sent: unknown, wanted: unknown): boolean {
 }
 
 /** Returns the values of fixed settings, for a response. */
-export function shownSettings(settings: FixedSettings): JsonObject {
+export function fixedValues(settings: FixedSettings): JsonObject {
   return Object.fromEntries(Object.entries(settings).map(([name, { is }]) => [name, is as Json]));
 }

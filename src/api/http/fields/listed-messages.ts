@@ -1,5 +1,5 @@
 import { bytesOfBase64, type Payload } from '../../../lib/index.ts';
-import { type FieldSpec, type MessageSpec, shownName } from '../../../vault/index.ts';
+import { defaultHttpName, type FieldSpec, type MessageSpec } from '../../../vault/index.ts';
 import { HttpFault } from '../message.ts';
 
 /**
@@ -10,7 +10,7 @@ import { HttpFault } from '../message.ts';
 export function itemsReader(name: string, message: MessageSpec): (sent: unknown) => unknown {
   const isEachAlone = 'unreadable' in message;
   const fields = Object.entries(message).flatMap(
-    ([field, { type, fromHttp = asSent, httpName = shownName(field) }]) =>
+    ([field, { type, fromHttp = asSent, httpName = defaultHttpName(field) }]) =>
       typeof httpName === 'string' ? [{ field, type, fromHttp, name: httpName }] : [],
   );
   const itemOf = (sent: unknown): Payload => {

@@ -117,7 +117,7 @@ function printNextSteps(folder: CeremonyFolder, table: Table): void {
     : endOf(records) === undefined
       ? `strongroom ceremony resume ${shellWord(folder.path)} -c FILE`
       : 'hold another ceremony';
-  table.tell([
+  table.report([
     ['Kept until here', folder.transcript],
     ['The witness writes down', folder.words()],
     ['To go on', way],

@@ -57,7 +57,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   return {
     isAttended: true,
     show: (scene) => screen.scene(scene),
-    tell: (facts) => screen.facts(facts),
+    report: (facts) => screen.facts(facts),
     async confirm(by) {
       for (;;) {
         const answer = await ask(

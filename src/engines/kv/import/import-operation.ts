@@ -47,7 +47,7 @@ export const importOperation = defineOperation({
   needsSudo: () => true,
   engine: 'kv',
   addsData: true,
-  http: { tells: 'nothing' },
+  http: { responseForm: 'nothing' },
   request,
   response: message('KvImportResponse', { revision: metadataResponse.revision }),
   run: {

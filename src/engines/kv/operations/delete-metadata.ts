@@ -12,7 +12,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
     pathTemplate: '{mount}/metadata/{path}',
     capability: 'delete',
     engine: 'kv',
-    http: { tells: 'nothing' },
+    http: { responseForm: 'nothing' },
     request: messages.deleteRequest,
     response: messages.changeResponse,
     run: {

@@ -8,7 +8,7 @@ export const deleteCurrent = defineOperation({
   pathTemplate: '{mount}/data/{path}',
   capability: 'delete',
   engine: 'kv',
-  http: { tells: 'nothing' },
+  http: { responseForm: 'nothing' },
   request: messages.deleteRequest,
   response: messages.changeResponse,
   run: {

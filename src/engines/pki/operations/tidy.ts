@@ -54,7 +54,7 @@ export const tidyOperations: readonly Operation[] = [
     pathTemplate: '{mount}/tidy',
     capability: 'update',
     engine: 'pki',
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: { mount, ...changeOf(tidyFields) },
     response: { revision, warnings },
     run: {

@@ -87,7 +87,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
       capability: 'update',
       rootNamespaceOnly: true,
       repeat: 'always',
-      http: { alsoAt: ['sys/audit-hash/{sink}'], tells: 'twice' },
+      http: { alsoAt: ['sys/audit-hash/{sink}'], responseForm: 'twice' },
       request: messages.auditHashRequest,
       response: messages.auditHashResponse,
       run: { kind: 'node', at: 'here', handle: (context, request) => audit.hash(context, request) },

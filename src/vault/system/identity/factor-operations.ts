@@ -44,7 +44,7 @@ function methodOperations(): readonly Operation[] {
     });
   return [
     put('mfa.putMethod', METHODS),
-    put('mfa.putMethodById', `${METHODS}/{id}`, { tells: 'nothing' }),
+    put('mfa.putMethodById', `${METHODS}/{id}`, { responseForm: 'nothing' }),
     defineOperation({
       name: 'mfa.getMethod',
       summary: 'Shows the settings of a one-time password method',

@@ -78,7 +78,7 @@ export function identityOperations<
       knownAs,
       capability: 'update',
       addsData: true,
-      http: { tells: 'if-new' },
+      http: { responseForm: 'if-new' },
       request: of.request as MessageSpec,
       response: of.writeResponse,
       run: {

@@ -71,7 +71,7 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
       summary: 'Revokes the calling token and all its children',
       pathTemplate: 'auth/token/revoke-self',
       capability: 'update',
-      http: { tells: 'nothing' },
+      http: { responseForm: 'nothing' },
       request: messages.selfRequest,
       response: messages.changeResponse,
       run: {

@@ -8,7 +8,7 @@ export function tidyOperation({ revoked }: TokenParts): Operation {
     summary: 'Removes expired tokens now; this also happens automatically',
     pathTemplate: 'auth/token/tidy',
     capability: 'update',
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: selfRequest,
     response: changeResponse,
     run: {
