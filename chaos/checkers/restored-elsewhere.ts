@@ -1,3 +1,4 @@
+import { errorMessage } from '../../src/lib/index.ts';
 import type { Checker, Evidence, Judgement } from './checker.ts';
 import { violation } from './entries.ts';
 import { contentsOf, reader } from './same-state.ts';
@@ -57,8 +58,7 @@ async function step<Result>(what: string, action: () => Promise<Result>): Promis
   try {
     return await action();
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw new Error(`Cannot ${what}: ${why}`, { cause });
+    throw new Error(`Cannot ${what}: ${errorMessage(cause)}`, { cause });
   }
 }
 

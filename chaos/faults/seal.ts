@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { sleep } from '../../src/lib/index.ts';
+import { errorMessage, sleep } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import { nodeAddresses } from '../environments/node-addresses.ts';
 import { defineFault, type Injection } from './fault.ts';
@@ -47,7 +47,7 @@ export const rotate = defineFault<Rotation>({
       const deadline = cluster.clock.monotonicMs() + FINISH_MS;
       for (let failure: unknown; !isThrough; ) {
         if (cluster.clock.monotonicMs() > deadline)
-          throw new Error(`It did not complete within ${FINISH_MS} ms: ${textOf(failure)}`);
+          throw new Error(`It did not complete within ${FINISH_MS} ms: ${errorMessage(failure)}`);
         await begin(client, parameters).then(
           () => {
             isThrough = true;
@@ -81,8 +81,6 @@ function begin(client: VaultClient, { what, slot }: Rotation): Promise<unknown> 
       return client.call('seal.rotateKek', { slot: slot ?? '' }, options);
   }
 }
-
-const textOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
 /** Seals the cluster manually, as after an alarm. The same token lifts the seal. */
 export const seal = defineFault({

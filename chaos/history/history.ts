@@ -1,5 +1,4 @@
-import type { Clock } from '../../src/lib/index.ts';
-import { StrongroomError } from '../../src/lib/index.ts';
+import { type Clock, errorMessage, StrongroomError } from '../../src/lib/index.ts';
 
 /**
  * Outcome of an operation.
@@ -88,5 +87,5 @@ export class History<Input = unknown, Output = unknown> {
 
 function nameOf(error: unknown): string {
   if (error instanceof StrongroomError) return error.code;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../../src/lib/index.ts';
 import { findScenario } from '../cli/library.ts';
 import type { Environment } from '../environments/environment.ts';
 import { healLeftOver, isHealed } from '../heal/heal-left-over.ts';
@@ -102,7 +103,7 @@ async function runOnce(
     return { ...resultOf(record, folder), durationMs: nowMs() - startedMs };
   } catch (error) {
     if (signal.aborted) return undefined;
-    const because = [error instanceof Error ? error.message : String(error)];
+    const because = [errorMessage(error)];
     const nothing = { operations: 0, faults: [], checks: [] };
     const durationMs = nowMs() - startedMs;
     const { name } = scenario;

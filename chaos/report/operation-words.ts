@@ -1,10 +1,6 @@
+import { isPayload } from '../../src/lib/index.ts';
 import type { Entry } from '../history/history.ts';
 import { shortened } from './format.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Describes an operation of any workload by its kind and its fields. */
 export class OperationWords {
@@ -21,7 +17,7 @@ export class OperationWords {
   }
 
   input({ input, effect }: Entry, lengthMax = 60): string {
-    if (!isFields(input)) return shortened(`${effect} ${plain(input)}`, lengthMax);
+    if (!isPayload(input)) return shortened(`${effect} ${plain(input)}`, lengthMax);
     const rest = Object.entries(input).filter(
       ([name, value]) => name !== 'kind' && value !== undefined && !this.#common.has(name),
     );
@@ -34,7 +30,7 @@ export class OperationWords {
       const what = outcome === 'maybe' ? 'no answer, may have happened' : 'certainly not done';
       return shortened(error === undefined ? what : `${what}: ${error}`, lengthMax);
     }
-    if (!isFields(output)) return shortened(plain(output), lengthMax);
+    if (!isPayload(output)) return shortened(plain(output), lengthMax);
     const rest = Object.entries(output).filter(([name]) => name !== 'kind');
     const words = rest.map(fieldWords).join(' ');
     const kind = typeof output['kind'] === 'string' ? output['kind'] : '';
@@ -52,10 +48,10 @@ const plain = (value: unknown) =>
 /** Finds the fields that all operations share. Returns none for a single operation or inputs without fields. */
 function commonFields(inputs: readonly unknown[]): ReadonlyMap<string, unknown> {
   const [first, ...others] = inputs;
-  if (!isFields(first) || others.length === 0) return new Map();
+  if (!isPayload(first) || others.length === 0) return new Map();
   const same = Object.entries(first).filter(
     ([name, value]) =>
-      name !== 'kind' && others.every((other) => isFields(other) && other[name] === value),
+      name !== 'kind' && others.every((other) => isPayload(other) && other[name] === value),
   );
   return new Map(same);
 }

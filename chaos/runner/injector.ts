@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { SeededRandom, sleep } from '../../src/lib/index.ts';
+import { errorMessage, SeededRandom, sleep } from '../../src/lib/index.ts';
 import type { Cluster } from '../environments/environment.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { untilHealthy } from '../faults/healthy.ts';
@@ -143,7 +143,7 @@ export class Injector {
         nodes: [],
         injectedAt: now(),
         effectiveAt: now(),
-        error: `It was left out, for the faults before it had not healed: ${textOf(error)}`,
+        error: `It was left out, for the faults before it had not healed: ${errorMessage(error)}`,
       });
       return false;
     }
@@ -198,7 +198,7 @@ export class Injector {
         await trace.wasFelt(FELT_MS, over);
       }
     } catch (error) {
-      record.error = textOf(error);
+      record.error = errorMessage(error);
       if (!this.records.includes(record)) this.records.push(record);
     }
     if (fault.lasting && undos.length > 0) record.healedAt = now();
@@ -207,7 +207,7 @@ export class Injector {
         await action();
       } catch (error) {
         // The remaining undo steps still run.
-        record.error ??= `Cannot ${what}: ${textOf(error)}`;
+        record.error ??= `Cannot ${what}: ${errorMessage(error)}`;
       }
     }
     if (record.healedAt !== undefined) record.healthyAt = now();
@@ -240,5 +240,3 @@ export class Injector {
     return undefined;
   }
 }
-
-const textOf = (error: unknown) => (error instanceof Error ? error.message : String(error));

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { type Random, sleep } from '../../src/lib/index.ts';
+import { errorMessage, type Random, sleep } from '../../src/lib/index.ts';
 import { checkerNamed } from '../checkers/catalogue.ts';
 import type { Judgement } from '../checkers/checker.ts';
 import { differingBuilds } from '../environments/differing-builds.ts';
@@ -225,8 +225,7 @@ export class ScenarioRun {
       });
       // A check that throws has proved nothing, and the remaining checks still run.
       const judgement = await judge.catch((error: unknown): Judgement => {
-        const why = error instanceof Error ? error.message : String(error);
-        return { kind: 'undecided', because: `the check itself failed: ${why}` };
+        return { kind: 'undecided', because: `the check itself failed: ${errorMessage(error)}` };
       });
       const result = { name, summary: checker.summary, ...judgement };
       this.checks.push(result);

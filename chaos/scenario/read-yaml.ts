@@ -1,7 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { LineCounter, parseDocument } from 'yaml';
 import type { z } from 'zod';
-import { encodingFault, plainLines, StrongroomError, savedText } from '../../src/lib/index.ts';
+import {
+  encodingFault,
+  errorMessage,
+  plainLines,
+  StrongroomError,
+  savedText,
+} from '../../src/lib/index.ts';
 import { invalidFile, Problems } from './problems.ts';
 import { reportIssues } from './zod-issues.ts';
 
@@ -49,7 +55,7 @@ function toPlain(document: { toJS(): unknown }, problems: Problems): unknown {
     return document.toJS();
   } catch (error) {
     // Only an excessive number of aliases can cause an error here.
-    problems.at([], error instanceof Error ? error.message : String(error));
+    problems.at([], errorMessage(error));
     problems.throwIfAny();
     return undefined;
   }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { wrongFlag } from '../../scripts/run-script.ts';
+import { errorMessage } from '../../src/lib/index.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { type Catch, caughtBy } from './caught-by.ts';
 import { MutatedCopy } from './mutated-copy.ts';
@@ -164,7 +165,7 @@ async function tryOnce(
     const options = { file, ground, seed, signal };
     record = await run(program === undefined ? options : { ...options, program });
   } catch (error) {
-    return failed(error instanceof Error ? error.message : String(error));
+    return failed(errorMessage(error));
   }
   const { verdict } = record;
   if (verdict.kind === 'interrupted') return undefined;

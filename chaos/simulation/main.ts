@@ -1,7 +1,7 @@
 /** `npm run chaos -- simulate` runs Raft clusters in simulated time. See `usage` for its options. */
 import { createWriteStream } from 'node:fs';
 import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
-import { InvariantError } from '../../src/lib/index.ts';
+import { errorMessage, InvariantError } from '../../src/lib/index.ts';
 import { type Logger, quietLogger } from '../../src/telemetry/index.ts';
 import { type SimulationOptions, simulate } from './simulation.ts';
 
@@ -66,9 +66,7 @@ async function run(seed: number, values: Values): Promise<boolean> {
     return true;
   } catch (error) {
     const facts = error instanceof InvariantError ? ` ${JSON.stringify(error.facts)}` : '';
-    console.log(
-      `seed ${seed} FAILED: ${error instanceof Error ? error.message : String(error)}${facts}`,
-    );
+    console.log(`seed ${seed} FAILED: ${errorMessage(error)}${facts}`);
     if (values.verbose && error instanceof Error) console.log(error.stack);
     console.log(`replay: npm run chaos -- simulate --seed ${seed} --verbose`);
     return false;

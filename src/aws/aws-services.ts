@@ -1,5 +1,5 @@
 import type { HttpAnswer } from '../egress/index.ts';
-import { systemClock, utf8Text } from '../lib/index.ts';
+import { isPayload, systemClock, utf8Text } from '../lib/index.ts';
 import { AwsError } from './aws-error.ts';
 import { type QueryAnswer, readQueryAnswer } from './query-answer.ts';
 import type { AwsEndpoint } from './regions.ts';
@@ -79,12 +79,12 @@ function readJsonAnswer({ bytes }: HttpAnswer): ReadAnswer<Readonly<Record<strin
   try {
     // Some actions answer with an empty body.
     const content: unknown = JSON.parse(utf8Text(bytes) || '{}') ?? {};
-    if (typeof content === 'object' && content !== null && !Array.isArray(content)) {
-      const { __type: type } = content as Readonly<Record<string, unknown>>;
+    if (isPayload(content)) {
+      const { __type: type } = content;
       // Some services put a namespace before the error code, as in "com.amazonaws.kms#NotFoundException".
       const [, code = ''] =
         /(?:^|#)(\w{1,64})(?::|$)/.exec(typeof type === 'string' ? type : '') ?? [];
-      return { code, content: content as Readonly<Record<string, unknown>> };
+      return { code, content };
     }
   } catch {
     // A body that is not valid JSON is reported as an incomplete response.

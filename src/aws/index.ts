@@ -1,4 +1,4 @@
-export { type AssumedRole, assumeRole } from './assume-role.ts';
+export { assumeRole } from './assume-role.ts';
 export { AwsError } from './aws-error.ts';
 export { type AwsCallOptions, callJsonService, callQueryService } from './aws-services.ts';
 export {

@@ -1,14 +1,10 @@
 export {
-  type AzureClientSecret,
   type AzureCredentials,
-  type AzureFederation,
-  type AzureManagedIdentity,
   azureToken,
 } from './azure-token.ts';
 export { AZURE_CLOUDS, type AzureCloud, azureCloud } from './clouds.ts';
 export {
   AZURE_SOURCES,
-  type AzureIdentityOptions,
   azureIdentity,
 } from './identity.ts';
 export { azureCredentialsIn } from './own-credentials.ts';

@@ -2,11 +2,9 @@ import { newKeyPair, softwareKey } from '../key-pairs/index.ts';
 import { hex, invalidRequest, type Random } from '../lib/index.ts';
 import {
   certificatePem,
-  extensions,
-  keyIdOf,
   orderedName,
   pemBlocks,
-  signCertificate,
+  signRootCertificate,
   toPem,
 } from '../x509/index.ts';
 
@@ -32,18 +30,11 @@ export async function newAuthority(random: Random): Promise<BrokerAuthority> {
   // Each CA gets a unique name, because programs may trust several brokers at a time.
   const name = orderedName(['commonName', `Strongroom broker ${hex(random.bytes(4))}`]);
   const nowMs = Date.now();
-  const certificate = await signCertificate(
+  const certificate = await signRootCertificate(
     {
       serial: serialNumber(random),
-      subject: name,
-      publicKey: key.publicKey,
       notBeforeMs: nowMs - CLOCK_SKEW_MS,
       notAfterMs: nowMs + CA_DAYS * DAY_MS,
-      extensions: extensions.present([
-        extensions.ofAuthority(0),
-        extensions.keyUsage(['CertSign', 'CRLSign']),
-        extensions.subjectKeyId(keyIdOf(key.publicKey)),
-      ]),
     },
     { name, key, signature },
   );

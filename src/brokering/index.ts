@@ -22,4 +22,4 @@ export {
 } from './host-pattern.ts';
 export { credentialsAt, type ReadyMadeService, readyMadeServices } from './ready-made-services.ts';
 export { canonicalPath, loose } from './request-path.ts';
-export { decide, type RuleDecision } from './service-rules.ts';
+export { decide } from './service-rules.ts';

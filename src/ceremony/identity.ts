@@ -12,6 +12,7 @@ import {
   concatBytes,
   fromHex,
   hex,
+  jsonObjectIn,
   lengthPrefixed,
   type Payload,
   type Random,
@@ -174,14 +175,7 @@ export const cardText = ({ name, key, box }: Card): string =>
   `${JSON.stringify({ name, key, box })}\n`;
 
 function fieldsOf(text: string): Payload | undefined {
-  try {
-    const value: unknown = JSON.parse(text.replace(/^\ufeff/, ''));
-    return typeof value === 'object' && value !== null
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  return jsonObjectIn(text.replace(/^\ufeff/, ''));
 }
 
 const isHex = (value: unknown, bytes: number): boolean =>

@@ -1,4 +1,4 @@
-import { hasCode, StrongroomError } from '../lib/index.ts';
+import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
 import { actions, evidenceFrom, recordsOf, type Script } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
@@ -41,8 +41,7 @@ export async function withdrawExchanged(
   try {
     await environment.call('seal.removeSlot', { name: slot }, await firstToken());
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    return failure(`Slot "${slot}" still unseals the vault (${why}): take it out.`);
+    return failure(`Slot "${slot}" still unseals the vault (${errorMessage(cause)}): take it out.`);
   }
   const reason = `slot "${slot}" was taken out, because its HSM was exchanged`;
   writer.write({ kind: 'exception', step, what: WITHDRAWN, reason });

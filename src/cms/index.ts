@@ -10,7 +10,6 @@ export {
 } from './encrypted-message.ts';
 export {
   attribute,
-  type MessageSigner,
   readSignedMessage,
   type SignedMessage,
   signMessage,

@@ -1,4 +1,5 @@
 import {
+  jsonObjectIn,
   RecentCache,
   StrongroomError,
   sha256,
@@ -66,7 +67,7 @@ export async function requestAccessToken(
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     });
     status = found.status;
-    answer = objectIn(utf8Text(bytes));
+    answer = jsonObjectIn(utf8Text(bytes)) ?? {};
   } catch (error) {
     throw unreachable(url, whyNoAnswer(error));
   }
@@ -104,14 +105,4 @@ function unreachable({ host }: URL, why: string): StrongroomError {
     'account.server-unreachable',
     `Cannot get an access token from ${host}: ${why}`,
   );
-}
-
-function objectIn(json: string): Readonly<Record<string, unknown>> {
-  try {
-    const found: unknown = JSON.parse(json);
-    if (typeof found === 'object' && found !== null) return found as Record<string, unknown>;
-  } catch {
-    // Invalid JSON is reported as a response without a token.
-  }
-  return {};
 }

@@ -12,6 +12,15 @@ export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as 
 export const flag = (about: string) => ({ type: 'bool', about }) as const;
 export const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
+/** The common part of operations that issue credentials for a role when its path is read. */
+export const issueForRole = {
+  pathTemplate: '{mount}/creds/{name}',
+  capability: 'read',
+  makesNew: true,
+  addsData: true,
+  request: { mount: mountField, name: roleField },
+} as const;
+
 /** The lifetime of the credentials that a role issues. */
 export const lifetimeFields = {
   ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },

@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto';
 import { safeAddress } from '../egress/index.ts';
-import { invalidRequest } from '../lib/index.ts';
+import { invalidRequest, jsonObjectIn } from '../lib/index.ts';
 
 /** The key of a service account, as Google issues it in a JSON file. */
 export interface GoogleKey {
@@ -102,12 +102,8 @@ function isRsaKey(pem: string): boolean {
 }
 
 function objectIn(json: string): Readonly<Record<string, unknown>> {
-  try {
-    const found: unknown = JSON.parse(json);
-    if (typeof found === 'object' && found !== null) return found as Record<string, unknown>;
-  } catch {
-    // Invalid JSON is rejected below, like any value that is not an object.
-  }
+  const parsed = jsonObjectIn(json);
+  if (parsed !== undefined) return parsed;
   throw invalidRequest('The credentials for Google are not a JSON object');
 }
 

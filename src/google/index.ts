@@ -1,13 +1,11 @@
 export {
   type GoogleCredentials,
-  type GoogleFederation,
-  type GoogleInstance,
   type GoogleKey,
   googleCredentialsIn,
   googleKeyIn,
 } from './credentials.ts';
 export { googleToken, newGoogleToken } from './google-token.ts';
-export { GOOGLE_TYPES, type GoogleIdentityOptions, googleIdentity } from './identity.ts';
+export { GOOGLE_TYPES, googleIdentity } from './identity.ts';
 export { impersonatedToken } from './impersonated-token.ts';
 export { requireGoogleAlone } from './require-google-alone.ts';
 export { serverAddress } from './server-address.ts';

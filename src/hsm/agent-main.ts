@@ -4,7 +4,7 @@
  * when the parent is gone.
  */
 import { Worker } from 'node:worker_threads';
-import { StrongroomError } from '../lib/index.ts';
+import { errorMessage, StrongroomError } from '../lib/index.ts';
 import type { AgentReply, AgentRequest } from './agent/protocol.ts';
 import type { TokenAgent } from './agent/token-agent.ts';
 import { BINDING_REMEDY } from './binding.ts';
@@ -30,7 +30,7 @@ async function load(): Promise<TokenAgent | StrongroomError> {
     const loaded = await import('./agent/token-agent.ts');
     return new loaded.TokenAgent();
   } catch (error) {
-    const [why = ''] = (error instanceof Error ? error.message : String(error)).split('\n');
+    const [why = ''] = errorMessage(error).split('\n');
     return new StrongroomError(
       'hsm.module-missing',
       `Cannot load the PKCS#11 binding: ${why}; ${BINDING_REMEDY}`,

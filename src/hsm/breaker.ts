@@ -1,4 +1,10 @@
-import { type Clock, type Random, StrongroomError, spreadBackoffMs } from '../lib/index.ts';
+import {
+  type Clock,
+  errorMessage,
+  type Random,
+  StrongroomError,
+  spreadBackoffMs,
+} from '../lib/index.ts';
 
 const FAILURES_BEFORE_OPEN = 3;
 const REST = { minMs: 1_000, maxMs: 60_000 };
@@ -50,7 +56,7 @@ export class Breaker {
 
   /** Records a failed call. @param error included in the errors of calls during the backoff. */
   failed(error: unknown, crashed: boolean): void {
-    this.#lastReason = error instanceof Error ? error.message : String(error);
+    this.#lastReason = errorMessage(error);
     const now = this.#clock.monotonicMs();
     this.#failures += 1;
     if (crashed) this.#crashesAtMs = [...this.#crashesAtMs.slice(-CRASHES_MAX), now];

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { hasCode, StrongroomError } from '../lib/index.ts';
+import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
 import type { TokenFacts } from './agent/protocol.ts';
 import type { AgentProcess } from './agent-process.ts';
 import type { PinSource } from './pin-source.ts';
@@ -100,10 +100,9 @@ export class TokenLogin {
       const { ino, size, mtimeMs } = await stat(module);
       return `${version} ${ino}/${size}/${mtimeMs}`;
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
       throw new StrongroomError(
         'hsm.module-missing',
-        `Token "${label}" could not be reached after a restart, its module is gone: ${why}; install it or correct the path in the slot's configuration`,
+        `Token "${label}" could not be reached after a restart, its module is gone: ${errorMessage(cause)}; install it or correct the path in the slot's configuration`,
         { cause },
       );
     }

@@ -1,14 +1,14 @@
-export { KubernetesApi, type KubernetesApiOptions } from './api/kubernetes-api.ts';
+export { KubernetesApi } from './api/kubernetes-api.ts';
 export { type KubernetesObject, keyOf } from './api/kubernetes-object.ts';
 export { LeaseLock } from './api/lease-lock.ts';
 export { ObjectWatch } from './api/object-watch.ts';
-export { type ControllerPorts, runController } from './controller/run-controller.ts';
+export { runController } from './controller/run-controller.ts';
 export {
   type MountedFile,
   readMountResponse,
   writeMountRequest,
 } from './csi/messages.ts';
-export { type CsiProviderOptions, runCsiProvider } from './csi/run-csi-provider.ts';
+export { runCsiProvider } from './csi/run-csi-provider.ts';
 export { type InjectorSettings, type Pod, podPatch } from './injector/pod-patch.ts';
-export { type InjectorOptions, runInjector } from './injector/run-injector.ts';
+export { runInjector } from './injector/run-injector.ts';
 export { type OwnCluster, ownCluster } from './own-cluster.ts';

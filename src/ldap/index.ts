@@ -13,4 +13,4 @@ export {
   warningsOfSettings,
 } from './directory-settings.ts';
 export { inFilter, inName } from './escape.ts';
-export { causeCodeOf, resultCodeOf, resultCodes } from './result-codes.ts';
+export { causeCodeOf, closedAccountCodes, resultCodeOf, resultCodes } from './result-codes.ts';

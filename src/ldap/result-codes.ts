@@ -27,6 +27,13 @@ export const resultCodes = {
   notSupported: 92,
 } as const;
 
+/** The results of a login to an account that is locked or disabled, or whose password must be changed. */
+export const closedAccountCodes: ReadonlySet<number | undefined> = new Set([
+  resultCodes.constraintViolation,
+  resultCodes.inappropriateAuthentication,
+  resultCodes.unwillingToPerform,
+]);
+
 /**
  * The result code with which a directory refused a request; undefined for any other error. The library's error classes
  * would not do: a program that loads the library twice has two classes of each name.

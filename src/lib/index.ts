@@ -34,6 +34,7 @@ export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValues } from './der.ts';
 export { durationMs } from './duration.ts';
+export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable } from './errors/error-table.ts';
 export { type ReportedFailure, reportedError } from './errors/reported-failure.ts';
 export {
@@ -57,7 +58,7 @@ export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
 export { NumberMap } from './number-map.ts';
 export { type CodeForm, codeOfStep, otpKeyText, stepOfCode } from './one-time-password.ts';
 export { partitionPoint } from './partition-point.ts';
-export type { Payload } from './payload.ts';
+export { isPayload, jsonObjectIn, type Payload } from './payload.ts';
 export { faultOfName } from './plain-name.ts';
 export { POD_ACCOUNT, podApiServer } from './pod-account.ts';
 export { takeProcessLock } from './process-lock.ts';

@@ -34,11 +34,6 @@ export class Masker {
     this.#state = this.#search.start;
   }
 
-  /** Whether output is held back. */
-  get isHolding(): boolean {
-    return this.#held.length > 0;
-  }
-
   /** @returns the output that can no longer be part of a value. */
   write(chunk: Uint8Array): Buffer {
     const out: Uint8Array[] = [];

@@ -12,13 +12,12 @@ const switches = [
 
 /**
  * Checks that this user can build a sandbox.
- * @param program the path or name of bubblewrap.
  * @throws StrongroomError `sandbox.unavailable`, with what to install or switch on.
  */
-export function requireBubblewrap(program = 'bwrap'): void {
+export function requireBubblewrap(): void {
   const sample = ['--unshare-all', '--cap-drop', 'ALL', '--ro-bind', '/', '/', '--proc', '/proc'];
   const nothing = ['--dev', '/dev', '--', '/bin/sh', '-c', ':'];
-  const { error, status, stderr } = spawnSync(program, [...sample, ...nothing], {
+  const { error, status, stderr } = spawnSync('bwrap', [...sample, ...nothing], {
     encoding: 'utf8',
     timeout: TRIED_MS,
   });

@@ -1,6 +1,7 @@
 import {
   type Clock,
   equalBytes,
+  errorMessage,
   hex,
   type Random,
   StrongroomError,
@@ -202,7 +203,7 @@ export async function rotateRoot(
       const { context } = readEnvelope(records, layout, name, kind);
       changes.set(slotRecord(name), await sealForKey(clusterId, key, context, next, random));
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       log.warn({ slot: name, reason }, 'This slot is not yet sealed under the new root key');
       behind.push(name);
     }

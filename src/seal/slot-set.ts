@@ -1,5 +1,5 @@
 import { defaultDeadlines, type PinGuard } from '../hsm/index.ts';
-import { hasCode, StrongroomError } from '../lib/index.ts';
+import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
 import type { Gauge } from '../telemetry/index.ts';
 import { ClusterPinGuard } from './cluster-pin-guard.ts';
 import { LAYOUT_RECORD, type SealLayout, slotRecord, writeUnchanged } from './records.ts';
@@ -207,7 +207,7 @@ export class SlotSet implements AsyncDisposable {
     const { log, onWrittenOff } = this.#options;
     if (hasCode(error, 'cluster.removed')) onWrittenOff?.();
     const health = healthOf(error);
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const before = this.#findings.get(key.name);
     this.#findings.set(key.name, { ...before, health, reason });
     this.#slotOk.set(0, { slot: key.name });
@@ -231,7 +231,7 @@ export class SlotSet implements AsyncDisposable {
       log.warn({ slot: key.name }, 'Repaired the envelope of a seal slot from the root key');
     } catch (cause) {
       // Another node may have repaired it at the same moment; the next round checks again.
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       log.warn({ slot: key.name, reason }, 'Could not repair the envelope of a seal slot');
     }
   }

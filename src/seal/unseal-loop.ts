@@ -1,4 +1,4 @@
-import { type Clock, type Random, spreadBackoffMs } from '../lib/index.ts';
+import { type Clock, errorMessage, type Random, spreadBackoffMs } from '../lib/index.ts';
 import type { Logger } from '../telemetry/index.ts';
 import { PROVE_EVERY_MS } from './slot-set.ts';
 
@@ -64,7 +64,7 @@ export class UnsealLoop implements AsyncDisposable {
         this.#tries = result === 'settled' ? 0 : this.#tries + 1;
       } catch (error) {
         this.#tries += 1;
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = errorMessage(error);
         if (!this.#stopped) this.#log.warn({ reason }, 'A round of the seal failed');
       }
       if (!this.#stopped && !this.#kicked) await this.#pause();

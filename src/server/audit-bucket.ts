@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { type Receiver, undelivered } from '../audit/index.ts';
-import type { Clock } from '../lib/index.ts';
+import { type Clock, errorMessage } from '../lib/index.ts';
 import { openBackupStorage, storageConfigOf } from './backups/open-backup-storage.ts';
 import type { NodeConfig } from './config/index.ts';
 
@@ -31,7 +31,7 @@ export function bucketReceiver(
         const name = `${node}.${target.name}.${time}.log`;
         await storage.write(name, Readable.from([lines]), AbortSignal.timeout(WRITE_MS_MAX));
       } catch (error) {
-        const message = error instanceof Error ? error.message : String(error);
+        const message = errorMessage(error);
         throw undelivered(message.replace(/^Cannot write a backup: /, ''), error);
       }
     },

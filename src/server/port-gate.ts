@@ -22,8 +22,6 @@ export type PortGates = Set<Pick<ConnectionGate, 'crowd'>>;
 /**
  * Creates the gate of a port. Together, the gates leave the node the descriptors that it needs, because without any it
  * could not open its own log.
- *
- * @param filesMax how many files this process may have open.
  */
 export function portGate(
   port: keyof typeof SHARE_PERCENT,
@@ -34,8 +32,8 @@ export function portGate(
     readonly metrics: Metrics;
     readonly gates: PortGates;
   },
-  filesMax: number = openFilesMax(),
 ): ConnectionGate {
+  const filesMax = openFilesMax();
   const left = Math.max(0, filesMax * (1 - OWN_PERCENT / 100) - OWN_FILES);
   const affordable = Math.max(1, Math.floor((left * SHARE_PERCENT[port]) / 100));
   const configured = limits[WANTED[port]];

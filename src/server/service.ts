@@ -71,7 +71,6 @@ export interface Service {
   ) => ReturnType<typeof watchForNode>;
   readonly sinks: readonly FileSink[];
   readonly api: ApiServer;
-  readonly portIdentity: PortIdentity | undefined;
   readonly exchange: Exchange;
   readonly caRotation: CaRotation;
   /** Updates this node's certificate and its trusted CAs. */
@@ -315,7 +314,6 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     changes: (request) => watchForNode(backend, engines, request),
     sinks,
     api,
-    portIdentity,
     exchange,
     caRotation,
     authority: new AuthorityFollower({

@@ -5,7 +5,6 @@ export {
   type Counter,
   type Gauge,
   type Histogram,
-  type Labels,
   type Metrics,
   quietMetrics,
 } from './metrics.ts';

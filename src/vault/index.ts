@@ -30,7 +30,7 @@ export { authAnswer } from './plugin/auth-answer.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
 export { anyOrder, moreField, pageFields, pageOf, revision } from './plugin/common-fields.ts';
 export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
-export type { Copied, CopiedValue } from './plugin/copied.ts';
+export type { Copied } from './plugin/copied.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { asDuty } from './plugin/duty-context.ts';

@@ -34,7 +34,7 @@ export {
 } from './distinguished-name.ts';
 export type { AuthorityUrls, CertificatePolicy } from './extensions.ts';
 export * as extensions from './extensions.ts';
-export { forbiddenName, type NameConstraints, nameConstraintsIn } from './name-constraints.ts';
+export { forbiddenName, isAddressIn, nameConstraintsIn } from './name-constraints.ts';
 export {
   dottedId,
   extendedKeyUsages,
@@ -62,4 +62,5 @@ export {
   respondersIn,
 } from './read-extensions.ts';
 export { parseRequest, type ReadRequest, readRequest, readRequestPem } from './read-request.ts';
+export { signRootCertificate } from './root-certificate.ts';
 export { algorithmOf, isSignedBy, isSignedWeakly, type SignatureChoice } from './signature.ts';

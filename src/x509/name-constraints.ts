@@ -74,7 +74,7 @@ function isEmailIn(email: string, base: string): boolean {
 const hostOf = (uri: string): string => /^[^/]*\/\/(?:[^/?#@]*@)?([^/?#:]*)/.exec(uri)?.[1] ?? '';
 
 /** Whether an IP address is within a name constraint, which is an address followed by its mask. */
-function isAddressIn(address: Uint8Array, base: Uint8Array): boolean {
+export function isAddressIn(address: Uint8Array, base: Uint8Array): boolean {
   if (base.length !== 2 * address.length) return false;
   return address.every((byte, at) => {
     const mask = base[address.length + at] ?? 0;

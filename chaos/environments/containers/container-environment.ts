@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { StrongroomError } from '../../../src/lib/index.ts';
+import { errorMessage, StrongroomError } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape, PlannedNode } from '../../scenario/scenario.ts';
 import type { Capability } from '../capabilities.ts';
@@ -36,10 +36,13 @@ export const containerEnvironment: Environment = {
     try {
       return await startCluster(shape, options);
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      throw new StrongroomError('cluster.start-failed', `Cannot start the cluster: ${why}`, {
-        cause,
-      });
+      throw new StrongroomError(
+        'cluster.start-failed',
+        `Cannot start the cluster: ${errorMessage(cause)}`,
+        {
+          cause,
+        },
+      );
     }
   },
 };

@@ -117,11 +117,6 @@ export class Interposers implements AsyncDisposable {
     return this.#token.slots(name, await this.#hsmRoutes?.open(name));
   }
 
-  /** Number of calls to the clock, fsync or audit log that were disturbed. It shows that a fault had an effect. */
-  async callsDisturbed(node: string): Promise<number> {
-    return (await this.#shims.get(node)?.calls()) ?? 0;
-  }
-
   async #mount(name: string, dataDir: string): Promise<void> {
     this.#healPlan.add({
       id: `disk ${name}`,

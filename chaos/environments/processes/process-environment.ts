@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../../src/lib/index.ts';
+import { errorMessage, StrongroomError } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 import type { Capability } from '../capabilities.ts';
@@ -102,10 +102,13 @@ async function startCluster(
       ...(agent === undefined ? {} : { agent }),
     });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw new StrongroomError('cluster.start-failed', `Cannot start the cluster: ${why}`, {
-      cause,
-    });
+    throw new StrongroomError(
+      'cluster.start-failed',
+      `Cannot start the cluster: ${errorMessage(cause)}`,
+      {
+        cause,
+      },
+    );
   }
 }
 

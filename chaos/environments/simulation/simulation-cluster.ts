@@ -1,6 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, hasCode, InvariantError, SeededRandom } from '../../../src/lib/index.ts';
+import {
+  type Clock,
+  errorMessage,
+  hasCode,
+  InvariantError,
+  SeededRandom,
+} from '../../../src/lib/index.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
 import type { ClusterShape, PlannedNode } from '../../scenario/scenario.ts';
 import { Checker } from '../../simulation/checker.ts';
@@ -164,7 +170,7 @@ export class SimulationCluster implements Cluster {
       while (!this.#isOver)
         await this.#scheduler.runUntil(this.#scheduler.nowMs + STRIDE_MS, () => this.#isOver);
     } catch (error) {
-      this.#broken ??= error instanceof Error ? error.message : String(error);
+      this.#broken ??= errorMessage(error);
     }
   }
 
@@ -191,7 +197,7 @@ export class SimulationCluster implements Cluster {
       onEnded: (_node, because) => {
         const isExpected = hasCode(because, 'raft.disk-failed', 'raft.stopped');
         if (because instanceof InvariantError || !isExpected)
-          this.#broken ??= `${name} ended: ${because instanceof Error ? because.message : String(because)}`;
+          this.#broken ??= `${name} ended: ${errorMessage(because)}`;
       },
     };
   }
@@ -227,7 +233,7 @@ export class SimulationCluster implements Cluster {
     try {
       check();
     } catch (error) {
-      this.#broken ??= error instanceof Error ? error.message : String(error);
+      this.#broken ??= errorMessage(error);
     }
   }
 }

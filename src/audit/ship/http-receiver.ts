@@ -1,6 +1,7 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { egressAgent } from '../../egress/index.ts';
+import { errorMessage } from '../../lib/index.ts';
 import { type Receiver, type ReceiverAddress, undelivered } from './receiver.ts';
 
 const ANSWER_MS_MAX = 10_000;
@@ -14,7 +15,7 @@ export function httpReceiver(address: ReceiverAddress): Receiver {
       try {
         await sendByPost(address, 'application/x-ndjson', lines);
       } catch (error) {
-        throw undelivered(error instanceof Error ? error.message : String(error), error);
+        throw undelivered(errorMessage(error), error);
       }
     },
     close: async () => 'arrived',

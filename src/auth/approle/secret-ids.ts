@@ -1,4 +1,4 @@
-import { invalidRequest, newUuid } from '../../lib/index.ts';
+import { invalidRequest, jsonObjectIn, newUuid } from '../../lib/index.ts';
 import {
   decodeRecord,
   defineOperation,
@@ -154,14 +154,9 @@ function requireWithinRole(
 
 function metadataFrom(text: string): Readonly<Record<string, string>> {
   if (text === '') return {};
-  try {
-    const parsed: unknown = JSON.parse(text);
-    const isObject = typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed);
-    if (isObject && Object.values(parsed).every((value) => typeof value === 'string'))
-      return parsed as Readonly<Record<string, string>>;
-  } catch {
-    // The parser's message is left out, because it can contain the input.
-  }
+  const parsed = jsonObjectIn(text);
+  if (parsed !== undefined && Object.values(parsed).every((value) => typeof value === 'string'))
+    return parsed as Readonly<Record<string, string>>;
   throw invalidRequest('The metadata is not a JSON object of texts');
 }
 

@@ -1,5 +1,5 @@
 import { type AwsEndpoint, hostOf, isStsHost } from '../../aws/index.ts';
-import { utf8Text } from '../../lib/index.ts';
+import { jsonObjectIn, utf8Text } from '../../lib/index.ts';
 import { wrongCredentials } from '../../vault/index.ts';
 import { type ClientConfig, stsFor } from './client-config.ts';
 
@@ -108,7 +108,10 @@ function urlIn(bytes: Uint8Array): URL {
 
 /** Parses the signed headers. A value may be a list with one text (Go's form) or a number (Node's Content-Length). */
 function headersIn(json: string): ReadonlyMap<string, string> {
-  const entries = Object.entries(objectIn(json));
+  const sent = jsonObjectIn(json);
+  if (sent === undefined)
+    throw wrongCredentials('The headers of the signed request are not a JSON object');
+  const entries = Object.entries(sent);
   const found = new Map<string, string>();
   for (const [name, value] of entries.slice(0, HEADERS_MAX)) {
     const [first, ...others] = [value].flat();
@@ -124,16 +127,6 @@ function headersIn(json: string): ReadonlyMap<string, string> {
   if (entries.length > HEADERS_MAX)
     throw wrongCredentials(`The signed request has more than ${HEADERS_MAX} headers`);
   return found;
-}
-
-function objectIn(json: string): object {
-  try {
-    const found: unknown = JSON.parse(json);
-    if (typeof found === 'object' && found !== null && !Array.isArray(found)) return found;
-  } catch {
-    // Invalid JSON is refused below, like other invalid values.
-  }
-  throw wrongCredentials('The headers of the signed request are not a JSON object');
 }
 
 function requireRecent(date = '', nowMs: number): void {

@@ -1,19 +1,17 @@
 import { type AzureCredentials, azureToken } from '../../azure/index.ts';
-import { sendOutside } from '../../egress/index.ts';
-import { hasCode, utf8Text } from '../../lib/index.ts';
+import { hasCode, type Payload } from '../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
+import { type Cloud, requestCloud } from '../outside/request-cloud.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
 import { unavailable } from './unavailable.ts';
-
-type Json = Readonly<Record<string, unknown>>;
 
 /**
  * Reads an Azure resource. Returns undefined if it does not exist.
  * @param permission the permission that the vault's own identity needs for this.
  */
-export type AzureClient = (path: string, permission: string) => Promise<Json | undefined>;
+export type AzureClient = (path: string, permission: string) => Promise<Payload | undefined>;
 
-const ANSWER_MS_MAX = 5_000;
+const azure: Cloud = { name: 'Azure', principal: 'identity', unavailable };
 
 /** Returns a client for Azure Resource Manager with the vault's own identity; undefined if none is configured. */
 export function azureClient(
@@ -36,24 +34,7 @@ export function azureClient(
         : unavailable();
     });
     const url = new URL(`${management}${path}`);
-    let why: string;
-    try {
-      const { status, bytes } = await sendOutside(url, {
-        headers: { authorization: `Bearer ${token}` },
-        signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]),
-      });
-      if (status === 404) return undefined;
-      if (status === 401 || status === 403)
-        throw wrongCredentials(
-          `Azure refuses the vault's own identity (status ${status}): it needs the permission ${permission}`,
-        );
-      if (status === 200) return JSON.parse(utf8Text(bytes)) as Json;
-      why = `status ${status}`;
-    } catch (error) {
-      if (hasCode(error, 'auth.wrong-credentials')) throw error;
-      why = String(error);
-    }
-    log.warn({ host: url.host, error: why }, 'Azure does not answer');
-    throw unavailable();
+    const request = { headers: { authorization: `Bearer ${token}` }, permission };
+    return await requestCloud(azure, url, request, { signal, log });
   };
 }

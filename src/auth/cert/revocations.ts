@@ -1,4 +1,4 @@
-import { invalidRequest, type Reach, StrongroomError } from '../../lib/index.ts';
+import { errorMessage, invalidRequest, type Reach, StrongroomError } from '../../lib/index.ts';
 import {
   decodeRecord,
   defineOperation,
@@ -209,8 +209,7 @@ async function fetched(from: string, reach: Reach | undefined): Promise<string> 
     // Base64 makes a list a third longer.
     return await fetchList(from, (LIST_BYTES_MAX * 3) / 4, reach);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw refused(`${JSON.stringify(from)} returns none: ${why}`);
+    throw refused(`${JSON.stringify(from)} returns none: ${errorMessage(error)}`);
   }
 }
 

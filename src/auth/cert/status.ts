@@ -5,7 +5,7 @@ import {
   type OutsideRequest,
   sendOutside,
 } from '../../egress/index.ts';
-import type { Reach } from '../../lib/index.ts';
+import { errorMessage, type Reach } from '../../lib/index.ts';
 import type { ProofContext } from '../../vault/index.ts';
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
 
@@ -117,7 +117,7 @@ export class OcspQueries {
       status = this.#query(ocsp, request).catch((error: unknown) => {
         this.#c.signal.throwIfAborted();
         const { log, mount } = this.#c;
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         log.warn({ mount: mount.path, responder: address, why }, 'An OCSP query failed');
         return 'silent';
       });

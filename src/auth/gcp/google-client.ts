@@ -1,11 +1,9 @@
-import { sendOutside } from '../../egress/index.ts';
 import { type GoogleCredentials, googleKeyIn, googleToken } from '../../google/index.ts';
-import { hasCode, utf8Text } from '../../lib/index.ts';
+import { hasCode, type Payload } from '../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
+import { type Cloud, requestCloud } from '../outside/request-cloud.ts';
 import { type GcpConfig, serverOf } from './config.ts';
 import { unavailable } from './unavailable.ts';
-
-type Json = Readonly<Record<string, unknown>>;
 
 export interface GoogleRequest {
   readonly server: Parameters<typeof serverOf>[1];
@@ -18,10 +16,10 @@ export interface GoogleRequest {
 }
 
 /** Sends a request to one of Google's APIs. Returns undefined if the resource does not exist. */
-export type GoogleClient = (request: GoogleRequest) => Promise<Json | undefined>;
+export type GoogleClient = (request: GoogleRequest) => Promise<Payload | undefined>;
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
-const ANSWER_MS_MAX = 5_000;
+const google: Cloud = { name: 'Google', principal: 'account', unavailable };
 
 /** Returns a client for Google's APIs with the vault's own account; undefined if none is configured. */
 export function googleClient(
@@ -34,27 +32,13 @@ export function googleClient(
   return async ({ server, path, body, permission }) => {
     const { token } = await tokenFor(credentials, { nowMs, log });
     const url = new URL(`${serverOf(config, server)}${path}`);
-    let why: string;
-    try {
-      const { status, bytes } = await sendOutside(url, {
-        method: body === undefined ? 'GET' : 'POST',
-        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-        signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]),
-      });
-      if (status === 404) return undefined;
-      if (status === 401 || status === 403)
-        throw wrongCredentials(
-          `Google refuses the vault's own account (status ${status}): it needs the permission ${permission}`,
-        );
-      if (status === 200) return JSON.parse(utf8Text(bytes)) as Json;
-      why = `status ${status}`;
-    } catch (error) {
-      if (hasCode(error, 'auth.wrong-credentials')) throw error;
-      why = String(error);
-    }
-    log.warn({ host: url.host, error: why }, 'Google does not answer');
-    throw unavailable();
+    const request = {
+      method: body === undefined ? 'GET' : 'POST',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      permission,
+    } as const;
+    return await requestCloud(google, url, request, { signal, log });
   };
 }
 

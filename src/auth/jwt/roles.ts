@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { jsonObjectIn, StrongroomError } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -144,7 +144,7 @@ function check(role: JwtRole, isLenient: boolean): void {
     throw refused("'bound_audiences' must be set: tokens for other services would be accepted");
   if (role.roleType === 'oidc' && role.allowedRedirectUris.length === 0)
     throw refused("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified.");
-  const names = Object.values(objectIn(role.claimMappings) ?? { no: 0 });
+  const names = Object.values(jsonObjectIn(role.claimMappings || '{}') ?? { no: 0 });
   if (!names.every((one) => typeof one === 'string'))
     throw refused("'claim_mappings' is an object of texts");
   // Two claims must not map to one name, because policies may depend on which of them is used.
@@ -155,21 +155,11 @@ function check(role: JwtRole, isLenient: boolean): void {
 }
 
 function areBounds({ boundClaims }: JwtRole): boolean {
-  return Object.values(objectIn(boundClaims) ?? { no: [] }).every((value) => {
+  return Object.values(jsonObjectIn(boundClaims || '{}') ?? { no: [] }).every((value) => {
     const values: readonly unknown[] = Array.isArray(value) ? value : [value];
     const isPlain = (one: unknown) => ['string', 'number', 'boolean'].includes(typeof one);
     return values.length > 0 && values.every(isPlain);
   });
-}
-
-/** Parses a JSON object. Returns undefined for any other text. */
-function objectIn(text: string): object | undefined {
-  try {
-    const found: unknown = JSON.parse(text || '{}');
-    return typeof found === 'object' && !Array.isArray(found) ? (found ?? undefined) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function refused(why: string): StrongroomError {

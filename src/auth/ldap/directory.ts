@@ -1,6 +1,7 @@
 import type { Client, Entry } from 'ldapts';
 import {
   causeCodeOf,
+  closedAccountCodes,
   connectDirectory,
   inFilter,
   inName,
@@ -27,12 +28,6 @@ const REFUSALS: ReadonlySet<number | undefined> = new Set([
   resultCodes.invalidCredentials,
   resultCodes.noSuchObject,
   resultCodes.sizeLimitExceeded,
-]);
-/** The account is locked or disabled, or its password must be changed. */
-const CLOSED: ReadonlySet<number | undefined> = new Set([
-  resultCodes.constraintViolation,
-  resultCodes.inappropriateAuthentication,
-  resultCodes.unwillingToPerform,
 ]);
 const CLOSED_ACCOUNT = 'The account is locked, disabled or expired, or needs a new password';
 
@@ -152,7 +147,7 @@ async function bindAs(client: Client, name: string, password = ''): Promise<void
   try {
     await client.bind(name, password);
   } catch (error) {
-    if (CLOSED.has(resultCodeOf(error))) throw wrongCredentials(CLOSED_ACCOUNT);
+    if (closedAccountCodes.has(resultCodeOf(error))) throw wrongCredentials(CLOSED_ACCOUNT);
     throw error;
   }
 }

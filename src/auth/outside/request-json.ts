@@ -1,5 +1,6 @@
+import { isUtf8 } from 'node:buffer';
 import { type OutsideRequest, safeAddress, sendOutside } from '../../egress/index.ts';
-import { type Payload, utf8Text } from '../../lib/index.ts';
+import { jsonObjectIn, type Payload, utf8Text } from '../../lib/index.ts';
 
 /** The accepted content types. Kubernetes serves its keys only as a JWK set. */
 const JSON_TYPES = 'application/json, application/jwk-set+json;q=0.9';
@@ -14,22 +15,11 @@ export interface JsonAnswer {
 export async function requestJson(url: URL, request: OutsideRequest): Promise<JsonAnswer> {
   const headers = { accept: JSON_TYPES, ...request.headers };
   const { status, bytes } = await sendOutside(url, { ...request, headers });
-  return { status, json: objectIn(bytes) };
+  return { status, json: isUtf8(bytes) ? jsonObjectIn(utf8Text(bytes)) : undefined };
 }
 
 /** Checks a URL taken from a response. A response that came over TLS must not lead to plain HTTP on this machine. */
 export function addressNamedBy(source: string, text: unknown): URL | undefined {
   const url = typeof text === 'string' ? safeAddress(text) : undefined;
   return url?.protocol === 'https:' || safeAddress(source)?.protocol === 'http:' ? url : undefined;
-}
-
-function objectIn(bytes: Uint8Array): JsonAnswer['json'] {
-  try {
-    const found: unknown = JSON.parse(utf8Text(bytes));
-    return typeof found === 'object' && found !== null && !Array.isArray(found)
-      ? (found as JsonAnswer['json'])
-      : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -30,17 +30,7 @@ export function LoadPage() {
   );
 }
 
-interface Row {
-  readonly entityId: string;
-  readonly accessor: string;
-  readonly name: string;
-  readonly address: string;
-  readonly namespace: string;
-  readonly mount: string;
-  readonly operation: string;
-  readonly requestsPerSecond: string;
-  readonly failuresPerSecond: string;
-}
+type Row = AnswerOf<'cluster.top'>['rows'][number];
 
 const GROUPS = [
   ['identity', 'Person or program'],

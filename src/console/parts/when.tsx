@@ -23,8 +23,8 @@ export function When({ ms }: { readonly ms: number }) {
   );
 }
 
-export function fromNow(ms: number, nowMs = Date.now()): string {
-  const away = ms - nowMs;
+export function fromNow(ms: number): string {
+  const away = ms - Date.now();
   const length = Math.abs(away) + (away > 0 ? SHORT_MS : 0);
   for (const [unit, unitMs, fromMs] of UNITS)
     if (length >= fromMs)

@@ -1,4 +1,4 @@
-import { type Clock, type Random, StrongroomError, sleep } from '../../lib/index.ts';
+import { type Clock, errorMessage, type Random, StrongroomError, sleep } from '../../lib/index.ts';
 import type { Logger } from '../../telemetry/index.ts';
 import { requireAnswer, type VaultHttp } from '../../vault-http/index.ts';
 import { removeLeftovers, writeFile } from '../files/index.ts';
@@ -37,7 +37,7 @@ export class TokenSink {
         log.info({ file: path }, 'Wrote the token');
         return;
       } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         log.error({ file: path, error: why }, 'Cannot write the token, trying again');
         await sleep(clock, 1_000 + random.below(2_000), signal);
       }

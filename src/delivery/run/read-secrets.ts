@@ -1,4 +1,11 @@
-import { hasCode, type Payload, parseExactly, StrongroomError, utf8Text } from '../../lib/index.ts';
+import {
+  errorMessage,
+  hasCode,
+  type Payload,
+  parseExactly,
+  StrongroomError,
+  utf8Text,
+} from '../../lib/index.ts';
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import { locationText, type SecretLocation } from './wanted.ts';
 
@@ -73,8 +80,7 @@ function combineFailures(
   const { code, details, traits } = first.error;
   if (hasCode(first.error, 'client.unreachable')) return first.error;
   const lines = failures.map(({ location, error }) => {
-    const why = error instanceof Error ? error.message : String(error);
-    return `Cannot read ${location === undefined ? '' : locationText(location)}: ${why}`;
+    return `Cannot read ${location === undefined ? '' : locationText(location)}: ${errorMessage(error)}`;
   });
   return new StrongroomError(code, lines.join('; '), { details, traits, cause: first.error });
 }

@@ -16,7 +16,7 @@ import {
   revision,
   type StorageTransaction,
 } from '../../vault/index.ts';
-import { mountField, roleField } from '../common-fields.ts';
+import { issueForRole } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { kinds, knownAzure, secretIds } from './config.ts';
@@ -97,12 +97,8 @@ export function issueSecret(parts: AzureParts): Operation {
   return defineOperation({
     name: 'azurecredentials.issue',
     summary: 'Issues a secret of an application in Azure, which is deleted with its lease',
-    pathTemplate: '{mount}/creds/{name}',
-    capability: 'read',
+    ...issueForRole,
     engine: 'azurecredentials',
-    makesNew: true,
-    addsData: true,
-    request: { mount: mountField, name: roleField },
     response: {
       revision,
       ...leaseAnswer,

@@ -13,11 +13,13 @@ import {
 } from '../../lib/index.ts';
 import {
   defineOperation,
+  type IssuedLease,
   issueLease,
   newPassword,
   type Operation,
   type ProcedureContext,
   type ReadsMount,
+  type StorageTransaction,
 } from '../../vault/index.ts';
 import { mountField, roleField } from '../common-fields.ts';
 import { requireConnection } from './connections.ts';
@@ -65,10 +67,7 @@ export function issueLogin(databases: Databases, random: Random): Operation {
           data,
           ttlMs: role.defaultTtlMs,
           maxTtlMs: role.maxTtlMs,
-          noted(
-            storage: Parameters<typeof loginLeases.write>[0]['storage'],
-            { id }: { id: string },
-          ) {
+          noted(storage: StorageTransaction, { id }: IssuedLease) {
             const at = { storage, mount };
             if (loginLeases.read(at, connection.id, username) !== undefined)
               throw nameTaken(username);

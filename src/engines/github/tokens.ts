@@ -14,7 +14,7 @@ import {
   type Operation,
   revision,
 } from '../../vault/index.ts';
-import { mountField, roleField } from '../common-fields.ts';
+import { issueForRole } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type GithubConfig, kinds, requireConfig } from './config.ts';
 import { roles } from './roles.ts';
@@ -72,12 +72,8 @@ export function issueToken(parts: GithubParts): Operation {
   return defineOperation({
     name: 'github.issue',
     summary: 'Issues a token for repositories on GitHub, which lasts an hour',
-    pathTemplate: '{mount}/creds/{name}',
-    capability: 'read',
+    ...issueForRole,
     engine: 'github',
-    makesNew: true,
-    addsData: true,
-    request: { mount: mountField, name: roleField },
     response: {
       revision,
       ...leaseAnswer,

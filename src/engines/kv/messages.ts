@@ -6,11 +6,11 @@ import {
   pageFields,
   revision,
 } from '../../vault/index.ts';
-import { warningsField } from '../common-fields.ts';
+import { mountField, warningsField } from '../common-fields.ts';
 
 export const DATA_BYTES_MAX = 1024 * 1024;
 
-const mount = { type: 'string', max: 512, about: 'Where the engine is mounted' } as const;
+const mount = mountField;
 const path = {
   type: 'string',
   sensitive: true,

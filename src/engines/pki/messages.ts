@@ -1,10 +1,10 @@
 import { leaseAnswer, type MessageSpec, revision } from '../../vault/index.ts';
-import { texts } from '../common-fields.ts';
+import { mountField, texts, warningsField } from '../common-fields.ts';
 import { otherNamesOf } from './references.ts';
 import { keyFields, signatureFields, subjectFields } from './role-fields.ts';
 
-export const mount = { type: 'string', max: 512, about: 'Where the engine is mounted' } as const;
-export const warnings = { type: { list: 'string' }, about: 'Warnings' } as const;
+export const mount = mountField;
+export const warnings = warningsField;
 
 const text = (about: string, max = 512) => ({ type: 'string', max, about }) as const;
 
@@ -14,8 +14,8 @@ export const issuerRef = {
 } as const;
 
 /** Converts a time to seconds since 1970, which Vault's API has in these fields instead of a date. */
-const unixSeconds = (field: string) => (_: never, answer: Readonly<Record<string, unknown>>) =>
-  Math.floor(Number(answer[field]) / 1000);
+export const unixSeconds = (_date: unknown, _answer: unknown, ms?: number) =>
+  ms === undefined ? undefined : Math.floor(ms / 1000);
 
 /** The format of certificates and keys in a response. */
 export const formFields = {
@@ -55,7 +55,7 @@ export const csr = sentPem('The signing request, in PEM');
 const endsAtMs = {
   type: 'uint64',
   httpName: 'expiration',
-  toHttp: unixSeconds('endsAtMs'),
+  toHttp: unixSeconds,
   about: 'When it ends',
 } as const;
 
@@ -87,7 +87,7 @@ export const certificateFields = {
   beginsAtMs: {
     type: 'uint64',
     httpName: 'not_before',
-    toHttp: unixSeconds('beginsAtMs'),
+    toHttp: unixSeconds,
     about: 'When it becomes valid',
   },
   endsAtMs,

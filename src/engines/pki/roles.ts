@@ -10,6 +10,7 @@ import {
   type WriteContext,
 } from '../../vault/index.ts';
 import { type CertificatePolicy, isObjectId } from '../../x509/index.ts';
+import { roleField } from '../common-fields.ts';
 import { otherNameOf, quotedName } from './allowed-names.ts';
 import { withoutEmptyTexts } from './empty-texts.ts';
 import { refused } from './errors.ts';
@@ -21,7 +22,7 @@ import { kinds } from './records.ts';
 import { type Role, roleDefaults, roleFields } from './role-fields.ts';
 import { unknownUsages } from './usages.ts';
 
-const name = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
+const name = roleField;
 
 export const roles = new NamedRecords<Role>({
   type: 'pki',

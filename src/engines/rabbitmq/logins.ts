@@ -2,10 +2,12 @@ import { issueAccountOperation, nameTaken } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 import {
   defineOperation,
+  type IssuedLease,
   issueLease,
   newPassword,
   type Operation,
   type ProcedureContext,
+  type StorageTransaction,
 } from '../../vault/index.ts';
 import { mountField, roleField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
@@ -79,10 +81,7 @@ export function issueLogin(brokers: Brokers, random: Random): Operation {
           path: `creds/${name}`,
           data,
           ...lasts,
-          noted(
-            storage: Parameters<typeof loginLeases.write>[0]['storage'],
-            { id }: { id: string },
-          ) {
+          noted(storage: StorageTransaction, { id }: IssuedLease) {
             const at = { storage, mount };
             if (loginLeases.read(at, broker.id, username) !== undefined) throw nameTaken(username);
             loginLeases.write(at, [broker.id, username], { lease: id });

@@ -1,5 +1,4 @@
-import type { Payload } from '../../lib/index.ts';
-import { invalidRequest } from '../../lib/index.ts';
+import { invalidRequest, isPayload, type Payload } from '../../lib/index.ts';
 
 /** Selects namespaces by their labels, like a `LabelSelector` of Kubernetes. */
 export interface LabelSelector {
@@ -72,8 +71,7 @@ export async function objectIn(text: string, what: string): Promise<Payload> {
   const { default: yaml } = await import('yaml');
   try {
     const found: unknown = yaml.parse(text, { maxAliasCount: 0 });
-    if (typeof found === 'object' && found !== null && !Array.isArray(found))
-      return found as Payload;
+    if (isPayload(found)) return found;
   } catch {
     // The error below leaves out the parser's message, which quotes the input.
   }

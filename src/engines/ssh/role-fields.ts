@@ -5,8 +5,8 @@ import { flag, jsonOrText } from '../common-fields.ts';
 function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
   return {
     ...field,
-    toHttp: (value, role: { readonly keyType?: string }) =>
-      role.keyType === keyType ? (field.toHttp?.(value, role) ?? value) : undefined,
+    toHttp: (value, role: { readonly keyType?: string }, raw) =>
+      role.keyType === keyType ? (field.toHttp?.(value, role, raw) ?? value) : undefined,
   };
 }
 

@@ -1,6 +1,6 @@
 import { type CodeForm } from '../../lib/index.ts';
 import { eachAlone, type MessageSpec, NamedRecords } from '../../vault/index.ts';
-import { recordNames } from '../common-fields.ts';
+import { mountField, recordNames } from '../common-fields.ts';
 
 /** The number of the TOTP engine's only kind of record. It is stored on disk, so never change it. */
 export const KEY = 1;
@@ -20,7 +20,7 @@ export interface StoredKey {
   readonly wrongSinceMs: number;
 }
 
-export const mount = { type: 'string', max: 512, about: 'Where the engine is mounted' } as const;
+export const mount = mountField;
 export const name = { type: 'string', max: 128, isName: true, about: 'Name of the key' } as const;
 export const described = {
   accountName: { type: 'string', max: 256, about: 'The account that the codes are for' },

@@ -1,4 +1,5 @@
 import type { MessageSpec } from '../../vault/index.ts';
+import { mountField } from '../common-fields.ts';
 import { spelledOnce } from './keys/tagged.ts';
 
 export const ENGINE = 'transit';
@@ -7,7 +8,7 @@ export const BATCH_MAX = 10_000;
 
 /** Fields of a request for one key. */
 export const keyFields = {
-  mount: { type: 'string', max: 512, about: 'Where the engine is mounted' },
+  mount: mountField,
   name: { type: 'string', max: 256, isName: true, about: 'The key' },
 } as const satisfies MessageSpec;
 

@@ -1,4 +1,4 @@
-import { type Random, SystemRandom } from '../../lib/index.ts';
+import { SystemRandom } from '../../lib/index.ts';
 import type { ManagedKeys, Plugin } from '../../vault/index.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
@@ -26,7 +26,8 @@ import { verifyOperation } from './operations/verify.ts';
  *
  * @param managed keys in HSMs, which can sign and decrypt, too.
  */
-export function transitEngine(managed: ManagedKeys, random: Random = new SystemRandom()): Plugin {
+export function transitEngine(managed: ManagedKeys): Plugin {
+  const random = new SystemRandom();
   const sampling = new EncryptionSampling();
   return {
     kind: 'secrets',

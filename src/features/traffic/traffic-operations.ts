@@ -76,16 +76,12 @@ function topOperation(others: () => OtherNodes): Operation {
         const own = rows.map((one) => ratesOf(one, ms));
         const query = { by: request.by, here: true, limit: ROWS_RETURNED_MAX };
         const answers = request.here
-          ? new Map()
-          : await others().query(forOthers(context, 'cluster.top', query));
-        const theirs = [...answers.values()].flatMap((answer) =>
-          ((answer?.payload['rows'] ?? []) as readonly ShownRow[]).map(fromShown),
-        );
+          ? []
+          : [...(await others().query(forOthers(context, 'cluster.top', query)))];
+        const theirs = answers.flatMap(([, answer]) => rowsIn(answer?.payload).map(fromResponse));
         return {
           rows: summedUp([...own, ...theirs], request),
-          silentNodes: [...answers].flatMap(([node, answer]) =>
-            answer === undefined ? [node] : [],
-          ),
+          silentNodes: answers.flatMap(([node, answer]) => (answer === undefined ? [node] : [])),
         };
       },
     },
@@ -98,18 +94,7 @@ interface Rates extends Omit<TrafficRow, 'requests' | 'failures' | 'bytes'> {
   bytes: number;
 }
 
-interface ShownRow {
-  readonly entityId: string;
-  readonly accessor: string;
-  readonly name: string;
-  readonly address: string;
-  readonly namespace: string;
-  readonly mount: string;
-  readonly operation: string;
-  readonly requestsPerSecond: string;
-  readonly failuresPerSecond: string;
-  readonly bytesPerSecond: number;
-}
+type ResponseRow = MessageOf<typeof row>;
 
 function ratesOf(one: TrafficRow, ms: number): Rates {
   const perSecond = (count: number) => (count * 1000) / ms;
@@ -121,22 +106,26 @@ function ratesOf(one: TrafficRow, ms: number): Rates {
   };
 }
 
-function fromShown(shown: ShownRow): Rates {
-  const { entityId, accessor, name, address, namespace, mount, operation } = shown;
+function rowsIn(response: Partial<MessageOf<typeof trafficResponse>> = {}): readonly ResponseRow[] {
+  return response.rows ?? [];
+}
+
+function fromResponse(one: ResponseRow): Rates {
+  const { entityId, accessor, name, address, namespace, mount, operation } = one;
   return {
     who: { entityId, accessor, name },
     address,
     namespace,
     mount,
     operation,
-    requests: Number(shown.requestsPerSecond),
-    failures: Number(shown.failuresPerSecond),
-    bytes: shown.bytesPerSecond,
+    requests: Number(one.requestsPerSecond),
+    failures: Number(one.failuresPerSecond),
+    bytes: one.bytesPerSecond,
   };
 }
 
 /** A row that combines several values of a field has "*" there. */
-function summedUp(rows: readonly Rates[], { by, limit }: Request): readonly ShownRow[] {
+function summedUp(rows: readonly Rates[], { by, limit }: Request): readonly ResponseRow[] {
   const keyOf = ({ who, address, namespace, mount, operation }: Rates): string => {
     const identity = who.entityId || who.accessor;
     if (by === 'identity') return identity;
@@ -153,7 +142,7 @@ function summedUp(rows: readonly Rates[], { by, limit }: Request): readonly Show
   return [...sums.values()]
     .sort((a, b) => b.requests - a.requests)
     .slice(0, Math.min(limit || ROWS_DEFAULT, ROWS_RETURNED_MAX))
-    .map(shown);
+    .map(toResponse);
 }
 
 function joined(a: Rates, b: Rates): Rates {
@@ -171,8 +160,8 @@ function joined(a: Rates, b: Rates): Rates {
   };
 }
 
-function shown({ who, requests, failures, bytes, ...rest }: Rates): ShownRow {
-  const { address, namespace, mount, operation } = rest;
+function toResponse(rates: Rates): ResponseRow {
+  const { who, address, namespace, mount, operation, requests, failures, bytes } = rates;
   return {
     ...who,
     address,

@@ -1,7 +1,6 @@
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { StrongroomError } from '../../lib/index.ts';
-import { reasonOf } from './log.ts';
+import { errorMessage, StrongroomError } from '../../lib/index.ts';
 
 const VERSION = '2020-01-01';
 
@@ -47,7 +46,7 @@ export class ExtensionsApi {
   async fail(phase: 'init' | 'exit', type: string, error: unknown): Promise<void> {
     if (this.#id === '') await this.register();
     const headers = { 'lambda-extension-function-error-type': type };
-    const body = { errorType: type, errorMessage: reasonOf(error), stackTrace: [] };
+    const body = { errorType: type, errorMessage: errorMessage(error), stackTrace: [] };
     await this.#request('POST', `${phase}/error`, headers, JSON.stringify(body));
   }
 

@@ -17,7 +17,3 @@ export function openLog(least: Level): Log {
     );
   };
 }
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../lib/index.ts';
 import { CachedAnswers } from '../cached-answers.ts';
 import type { Environment } from '../connection.ts';
 import { VaultSession } from '../vault-session.ts';
 import { ExtensionsApi } from './extensions-api.ts';
-import { type Log, openLog, reasonOf } from './log.ts';
+import { type Log, openLog } from './log.ts';
 import { startProxy } from './proxy.ts';
 import { writeSecrets } from './secret-files.ts';
 import { type ExtensionSettings, logLevelIn, settingsIn } from './settings.ts';
@@ -41,7 +42,7 @@ export async function runExtension(environment: Environment, name: string): Prom
     await session.end(END_MS).catch(() => undefined);
     return 0;
   } catch (error) {
-    log('error', 'The extension has to end', { reason: reasonOf(error) });
+    log('error', 'The extension has to end', { reason: errorMessage(error) });
     const type = phase === 'init' ? 'Extension.NoSecrets' : 'Extension.Failed';
     await api.fail(phase, type, error).catch(() => undefined);
     return 1;
@@ -60,7 +61,7 @@ async function initialise(api: ExtensionsApi, work: Work): Promise<void> {
   const first = path === undefined ? session.read([]) : answers.get(path);
   const logged = first.then(
     () => log('debug', 'Logged in'),
-    (error: unknown) => log('warn', 'Cannot log in yet', { reason: reasonOf(error) }),
+    (error: unknown) => log('warn', 'Cannot log in yet', { reason: errorMessage(error) }),
   );
   // Meanwhile, the function's runtime starts.
   await api.register();
@@ -73,6 +74,6 @@ async function refreshFiles({ settings, answers, log }: Work): Promise<void> {
   try {
     await writeSecrets(due, answers);
   } catch (error) {
-    log('warn', 'Cannot renew the files', { reason: reasonOf(error) });
+    log('warn', 'Cannot renew the files', { reason: errorMessage(error) });
   }
 }

@@ -1,4 +1,5 @@
 import pkcs11 from 'pkcs11js';
+import { errorMessage } from '../../lib/index.ts';
 import { CKR, returnValue } from './return-values.ts';
 
 /** A failed PKCS#11 call, with the name of the function and its return value. */
@@ -53,7 +54,7 @@ export class Cryptoki {
     try {
       module.load(path);
     } catch (cause) {
-      throw new ModuleLoadError(cause instanceof Error ? cause.message : String(cause), { cause });
+      throw new ModuleLoadError(errorMessage(cause), { cause });
     }
     const cryptoki = new Cryptoki(module);
     // Without the flag, the module would be started without locking. The trailing space is necessary because the

@@ -1,4 +1,4 @@
-import { type ErrorCode, StrongroomError, unreachable } from '../../lib/index.ts';
+import { type ErrorCode, errorMessage, StrongroomError, unreachable } from '../../lib/index.ts';
 import { CryptokiError, ModuleLoadError } from './cryptoki.ts';
 import { CKR, returnValue } from './return-values.ts';
 
@@ -17,8 +17,10 @@ export function named(error: unknown, attempt: string, token: string): Strongroo
     );
   }
   if (!(error instanceof CryptokiError)) {
-    const text = error instanceof Error ? error.message : String(error);
-    return new StrongroomError('hsm.misuse', `Cannot ${attempt} on token "${token}": ${text}`);
+    return new StrongroomError(
+      'hsm.misuse',
+      `Cannot ${attempt} on token "${token}": ${errorMessage(error)}`,
+    );
   }
   const { code, hint } = meaning(error.code);
   return new StrongroomError(

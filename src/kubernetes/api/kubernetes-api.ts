@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
-import { type Payload, StrongroomError, whyNoAnswer } from '../../lib/index.ts';
+import { jsonObjectIn, type Payload, StrongroomError, whyNoAnswer } from '../../lib/index.ts';
 
 export interface KubernetesApiOptions {
   /** The API server's URL, such as `https://10.0.0.1:443`. */
@@ -135,12 +135,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
 }
 
 function objectIn(text: string): Payload {
-  try {
-    const found: unknown = JSON.parse(text);
-    return typeof found === 'object' && found !== null ? (found as Payload) : {};
-  } catch {
-    return {};
-  }
+  return jsonObjectIn(text) ?? {};
 }
 
 /** Builds the error for a refused request. The server's message names objects and rights, but no Secret's content. */

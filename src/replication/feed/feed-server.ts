@@ -46,7 +46,6 @@ export interface FeedServerOptions {
   /** Whether a node is still a member. It is called repeatedly, so that the feed of a removed replica ends. */
   readonly isMember?: (node: NodeId) => boolean;
   readonly progressMs?: number;
-  readonly followersMax?: number;
 }
 
 type Call = ServerDuplexStream<FollowRequestMessage, FollowResponseMessage>;
@@ -95,10 +94,10 @@ export class FeedServer {
   }
 
   #accept(call: Call, message: FollowRequestMessage, signal: Cancellation): FeedSession {
-    const { self, log, followersMax } = this.#options;
+    const { self, log } = this.#options;
     const { node } = acceptHello(call, message.hello, self, this.#options);
     requireMember(node, this.#options.isMember);
-    if (this.#followers >= (followersMax ?? FOLLOWERS_MAX)) {
+    if (this.#followers >= FOLLOWERS_MAX) {
       throw new StrongroomError(
         'request.overloaded',
         `Node ${self.node} feeds ${this.#followers} replicas already, follow another node`,

@@ -5,6 +5,7 @@ import {
   type Cancellation,
   type Clock,
   deferred,
+  errorMessage,
   hasCode,
   hex,
   InvariantError,
@@ -360,7 +361,7 @@ export class ReplicaFollower implements AsyncDisposable {
     if (!fatal) {
       this.#avoid(source.node);
       // A lost source is normal whenever a voter restarts. Only staleness shows a real problem.
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       log.info({ source: source.node, why }, 'Lost the source; switching to the next');
       return;
     }

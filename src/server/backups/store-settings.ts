@@ -30,8 +30,8 @@ export function tokenEndpoint(store: string, endpoint: string): string {
  * @throws StrongroomError `config.unreadable`
  */
 export async function readSetting(path: string, what: string, kind?: 'secret'): Promise<string> {
-  const fail = (why: string, cause?: unknown) =>
-    new StrongroomError('config.unreadable', `Cannot read ${what} in ${path}: ${why}`, { cause });
+  const fail = (why: string) =>
+    new StrongroomError('config.unreadable', `Cannot read ${what} in ${path}: ${why}`);
   let bytes: Uint8Array;
   try {
     const facts = await stat(path);

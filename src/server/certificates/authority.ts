@@ -10,6 +10,7 @@ import {
   readCertificate,
   sequence,
   signCertificate,
+  signRootCertificate,
   uriName,
 } from '../../x509/index.ts';
 import { newClusterKey, readClusterKey, signature } from './cluster-key.ts';
@@ -50,19 +51,11 @@ export async function createClusterCa(options: {
   const nowMs = options.clock.wallMs();
   const number = options.rotation === undefined ? '' : ` ${options.rotation + 1}`;
   const name = orderedName(['commonName', `Strongroom CA ${options.clusterId}${number}`]);
-  const certificate = await signCertificate(
+  const certificate = await signRootCertificate(
     {
       serial: serialNumber(options.random),
-      subject: name,
-      publicKey: key.publicKey,
       notBeforeMs: nowMs - CLOCK_SKEW_MS,
       notAfterMs: nowMs + CA_DAYS * DAY_MS,
-      extensions: extensions.present([
-        // No CA below this one (RFC 5280 4.2.1.9).
-        extensions.ofAuthority(0),
-        extensions.keyUsage(['CertSign', 'CRLSign']),
-        extensions.subjectKeyId(keyIdOf(key.publicKey)),
-      ]),
     },
     { name, key, signature },
   );

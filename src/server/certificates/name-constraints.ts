@@ -1,6 +1,12 @@
 import { domainToASCII } from 'node:url';
 import { derInside, derValues } from '../../lib/index.ts';
-import { extensionIds, nameParts, type ReadCertificate, readAttributes } from '../../x509/index.ts';
+import {
+  extensionIds,
+  isAddressIn,
+  nameParts,
+  type ReadCertificate,
+  readAttributes,
+} from '../../x509/index.ts';
 
 /** A name in a certificate (GeneralName, RFC 5280 4.2.1.6). Its tag says which form it has. */
 export interface CertificateName {
@@ -70,7 +76,7 @@ const forms = new Map<number, (name: Uint8Array, base: Uint8Array) => boolean>([
   [nameForms.dns, (name, base) => base.length === 0 || isDomain(text(name), text(base))],
   [nameForms.uri, (name, base) => isHost(hostOf(text(name)), text(base))],
   [nameForms.email, isMailbox],
-  [nameForms.ip, isInNetwork],
+  [nameForms.ip, isAddressIn],
   [nameForms.directory, isInDirectory],
 ]);
 
@@ -96,15 +102,6 @@ function isMailbox(name: Uint8Array, base: Uint8Array): boolean {
   const [address, wanted] = [text(name), text(base)];
   if (wanted.includes('@')) return address === wanted;
   return isHost(address.slice(address.lastIndexOf('@') + 1), wanted);
-}
-
-/** Whether an address is in a network, which is written as an address and a mask of the same length. */
-function isInNetwork(name: Uint8Array, base: Uint8Array): boolean {
-  if (base.length !== 2 * name.length) return false;
-  return name.every((byte, at) => {
-    const mask = base[name.length + at] ?? 0;
-    return (byte & mask) === ((base[at] ?? 0) & mask);
-  });
 }
 
 function isInDirectory(name: Uint8Array, base: Uint8Array): boolean {

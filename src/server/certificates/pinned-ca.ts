@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, errorMessage, StrongroomError } from '../../lib/index.ts';
 import { NODE_SERVER_NAME } from './names.ts';
 
 const CHAIN_MAX = 4;
@@ -98,10 +98,9 @@ export async function chainOf(
     });
     return certificatesOf(socket);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
     throw new StrongroomError(
       'client.unreachable',
-      `Cannot reach ${host}:${port} with TLS to join: ${why}`,
+      `Cannot reach ${host}:${port} with TLS to join: ${errorMessage(error)}`,
       { details: { isSent: false }, cause: error },
     );
   } finally {

@@ -7,7 +7,14 @@ import {
   type StoredVersion,
   versionOf,
 } from '../../engines/index.ts';
-import { equalBytes, hasCode, hex, latin1Text, StrongroomError } from '../../lib/index.ts';
+import {
+  equalBytes,
+  hasCode,
+  hex,
+  latin1Text,
+  type Payload,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import {
   type BackupControls,
@@ -16,14 +23,13 @@ import {
   ROOT_NAMESPACE,
   type Vault,
 } from '../../vault/index.ts';
+import { type HandlerResponseOf, type RequestOf, type UnaryName } from '../../wire/index.ts';
 import type { OpenedBackups } from './opened-backups.ts';
 import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
 type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
-type RestoreRequest = RestoreSecretsRequest;
-type Answer = RestoreSecretsResponse;
-type RestoredSecret = NonNullable<Answer['secrets']>[number];
+type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
 
 export interface RestoringParts {
   readonly store: Pick<Store, 'view'>;
@@ -73,7 +79,12 @@ export function secretsRestorer(parts: RestoringParts): RestoreSecrets {
       throw new StrongroomError('seal.sealed', 'Cannot restore secrets: this node is sealed');
     }
     const present = new SecretLocator(own, (key) => view.get(key)?.value);
-    const states = { backup, present, mount, isAnew: isRecreated(present, backup, request, mount) };
+    const states = {
+      backup,
+      present,
+      mount,
+      isRecreated: isRecreated(present, backup, request, mount),
+    };
     return request.step === 'history'
       ? inspect(states, request)
       : await take(states, { context, request, vault: parts.vault() });
@@ -85,13 +96,13 @@ interface States {
   readonly present: SecretLocator;
   readonly mount: SecretMount;
   /** Whether the namespace or mount was deleted since the snapshot, and a new one has the same name. */
-  readonly isAnew: boolean;
+  readonly isRecreated: boolean;
 }
 
 function isRecreated(
   present: SecretLocator,
   backup: SecretLocator,
-  request: RestoreRequest,
+  request: RestoreSecretsRequest,
   then: SecretMount,
 ): boolean {
   const namespace = present.namespace(request.namespace);
@@ -109,7 +120,7 @@ function isRecreated(
 }
 
 /** Finds the records with the data of the secrets whose histories were sent. */
-function inspect(states: States, request: RestoreRequest): Answer {
+function inspect(states: States, request: RestoreSecretsRequest): RestoreSecretsResponse {
   const secrets: RestoredSecret[] = [];
   const wanted: { start: Uint8Array; end: Uint8Array }[] = [];
   for (const one of candidates(states, request)) {
@@ -127,7 +138,7 @@ function inspect(states: States, request: RestoreRequest): Answer {
   return { next: 'data', secrets, wanted };
 }
 
-async function take(states: States, request: RestoreCall): Promise<Answer> {
+async function take(states: States, request: RestoreCall): Promise<RestoreSecretsResponse> {
   const secrets: RestoredSecret[] = [];
   for (const one of candidates(states, request.request))
     secrets.push(await takeOne(states, one, request));
@@ -136,7 +147,7 @@ async function take(states: States, request: RestoreCall): Promise<Answer> {
 
 interface RestoreCall {
   readonly context: RestoreContext;
-  readonly request: RestoreRequest;
+  readonly request: RestoreSecretsRequest;
   readonly vault: Pick<Vault, 'handle'>;
 }
 
@@ -154,19 +165,18 @@ async function takeOne(
     const state = one.state === 'there' ? compared(present, request, one, data) : one.state;
     const answer = { ...resultOf(one), state };
     // A destroyed secret is neither written nor shown, because reading it from a backup would bring it back as well.
-    if ((state === 'destroyed' || states.isAnew) && !request.reviveDestroyed) {
+    if ((state === 'destroyed' || states.isRecreated) && !request.reviveDestroyed) {
       const what = state === 'destroyed' ? 'it was' : 'its namespace or mount was';
       return { ...answer, reason: `${what} destroyed since; add --revive-destroyed` };
     }
-    const shown = request.show ? await shownTo(input, one, data) : {};
-    if (!request.write || state === 'same') return { ...answer, ...shown };
-    const { payload } = await callAsUser(input, 'kv.put', {
+    const visible = request.show ? await dataIfReadable(input, one, data) : {};
+    if (!request.write || state === 'same') return { ...answer, ...visible };
+    const { version } = await callAsUser(input, 'kv.put', {
       ...placeOf(request, one),
       data,
       cas: one.present?.currentVersion ?? 0,
     });
-    const { version } = payload['version'] as { readonly version: number };
-    return { ...answer, ...shown, written: version };
+    return { ...answer, ...visible, written: version?.version ?? 0 };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
     if (!hasCode(error, 'auth.permission-denied', 'kv.check-and-set-mismatch')) throw error;
@@ -177,7 +187,7 @@ async function takeOne(
 }
 
 /** Returns the data only if the caller may read the present secret. */
-async function shownTo(
+async function dataIfReadable(
   request: RestoreCall,
   one: Candidate,
   data: Uint8Array,
@@ -191,26 +201,31 @@ async function shownTo(
 }
 
 /** Runs an operation with the caller's own token, so that policies, limits and the audit log work as always. */
-function callAsUser({ context, request, vault }: RestoreCall, operation: string, payload: object) {
-  return vault.handle({
+async function callAsUser<Name extends UnaryName>(
+  { context, request, vault }: RestoreCall,
+  operation: Name,
+  payload: RequestOf<Name> & Payload,
+): Promise<HandlerResponseOf<Name>> {
+  const answer = await vault.handle({
     operation,
     namespace: request.namespace,
     token: context.token,
-    payload: { ...payload },
+    payload,
     requestId: undefined,
     consistency: undefined,
     correlationId: hex(randomBytes(8)),
     remoteAddress: context.remoteAddress,
     signal: context.signal,
   });
+  return answer.payload as HandlerResponseOf<Name>;
 }
 
-function placeOf(request: RestoreRequest, { path }: Candidate) {
+function placeOf(request: RestoreSecretsRequest, { path }: Candidate) {
   return { mount: request.mount, path: path.join('/') };
 }
 
 /** Each requested secret whose history is among the records in the request. */
-function* candidates(states: States, request: RestoreRequest): Generator<Candidate> {
+function* candidates(states: States, request: RestoreSecretsRequest): Generator<Candidate> {
   const { backup, mount } = states;
   const { segments, isFolder } = wantedSegments(request.path);
   for (const { key } of request.records) {
@@ -224,7 +239,11 @@ function* candidates(states: States, request: RestoreRequest): Generator<Candida
   }
 }
 
-function candidate(states: States, request: RestoreRequest, path: readonly string[]): Candidate {
+function candidate(
+  states: States,
+  request: RestoreSecretsRequest,
+  path: readonly string[],
+): Candidate {
   const history = states.backup.history(states.mount, path);
   const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
   const stored = history === undefined ? undefined : versionOf(history, version);
@@ -246,7 +265,7 @@ function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candid
 
 function compared(
   present: SecretLocator,
-  request: RestoreRequest,
+  request: RestoreSecretsRequest,
   one: Candidate,
   data: Uint8Array,
 ): 'same' | 'changed' {
@@ -259,7 +278,10 @@ function compared(
   return isSame ? 'same' : 'changed';
 }
 
-function presentMount(present: SecretLocator, request: RestoreRequest): SecretMount | undefined {
+function presentMount(
+  present: SecretLocator,
+  request: RestoreSecretsRequest,
+): SecretMount | undefined {
   const namespace = present.namespace(request.namespace);
   return namespace === undefined ? undefined : present.mount(namespace, request.mount);
 }

@@ -1,4 +1,4 @@
-import type { Payload } from '../../lib/index.ts';
+import { isPayload, type Payload } from '../../lib/index.ts';
 import { checkMessage } from './message.ts';
 import type { FieldSpec, MessageSpec } from './operation.ts';
 
@@ -19,7 +19,7 @@ export function requestText(spec: MessageSpec, payload: Payload): string {
 
 /** Converts protobuf's JSON to a message. Values of the wrong type are left for `checkMessage` to refuse. */
 export function messageOfJson(spec: MessageSpec, json: unknown): Payload {
-  if (!isRecord(json)) return { '': json };
+  if (!isPayload(json)) return { '': json };
   return Object.fromEntries(
     Object.entries(json).map(([name, value]) => {
       const field = Object.hasOwn(spec, name) ? spec[name] : undefined;
@@ -30,7 +30,7 @@ export function messageOfJson(spec: MessageSpec, json: unknown): Payload {
 
 function valueOf(type: FieldSpec['type'], value: unknown): unknown {
   if (typeof type === 'object') {
-    if ('message' in type) return isRecord(value) ? messageOfJson(type.message, value) : value;
+    if ('message' in type) return isPayload(value) ? messageOfJson(type.message, value) : value;
     return Array.isArray(value) ? value.map((item) => valueOf(type.list, item)) : value;
   }
   if (typeof value !== 'string') return value;
@@ -39,8 +39,4 @@ function valueOf(type: FieldSpec['type'], value: unknown): unknown {
   return (type === 'uint32' || type === 'uint64') && /^\d{1,16}$/.test(value)
     ? Number(value)
     : value;
-}
-
-function isRecord(value: unknown): value is Payload {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -60,8 +60,12 @@ export interface FieldSpec {
   readonly isTyped?: boolean;
   /** Converts the field's JSON in a request over Vault's API. */
   readonly fromHttp?: (sent: unknown) => unknown;
-  /** Converts the field's value for a response over Vault's API; undefined leaves it out. */
-  readonly toHttp?: (value: never, answer: Payload) => unknown;
+  /**
+   * Converts the field's value for a response over Vault's API; undefined leaves it out.
+   * @param value in its usual JSON form, such as a date for a time.
+   * @param raw as the handler returned it, such as milliseconds.
+   */
+  readonly toHttp?: (value: never, answer: Payload, raw: never) => unknown;
   /** The value that -1 means in Vault's API, where clients send it to switch a setting off. */
   readonly httpOff?: number;
   /** How a response over Vault's API shows that the field is not set; by default as an empty value. */

@@ -69,7 +69,7 @@ function formatterOf(field: string, spec: FieldSpec): Formatter {
           return httpUnset === 'null' ? null : undefined;
         };
   if (toHttp === undefined) return inner;
-  return (value, answer) => toHttp(inner(value, answer) as never, answer) as Json;
+  return (value, answer) => toHttp(inner(value, answer) as never, answer, value as never) as Json;
 }
 
 function plainFormatter(field: string, { type, isJson }: FieldSpec): Formatter {

@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Clock,
+  errorMessage,
   parseExactly,
   StrongroomError,
   stringifyExactly,
@@ -94,8 +95,7 @@ export class AgentCache implements Disposable {
     try {
       return new AgentCache(options, await options.owner());
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      const message = `Cannot use the cache in ${config.path}: ${why}`;
+      const message = `Cannot use the cache in ${config.path}: ${errorMessage(cause)}`;
       if (config.endsOnFailure) throw new StrongroomError('config.invalid', message, { cause });
       log.error({ error: message }, 'Continuing without a cache on the disk');
       return undefined;

@@ -1,6 +1,7 @@
 import {
   type Backoff,
   type Clock,
+  errorMessage,
   type Random,
   StrongroomError,
   spreadBackoffMs,
@@ -181,7 +182,7 @@ export class Rendering {
 
   #failed(error: unknown): void {
     const { random } = this.#options;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     this.#reportFailure(why);
     this.#failures++;
     // A template that can't process its data waits for a change. A full disk is retried, because it reports no change.

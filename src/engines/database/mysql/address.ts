@@ -1,5 +1,6 @@
 import type { Login } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
+import { decodeUrlPart } from '../addresses.ts';
 
 /** The location of a MySQL or MariaDB server: a network address, or a socket on the node's own machine. */
 export type MysqlHost =
@@ -51,7 +52,7 @@ export function readAddress(text: string, isTlsSet = false): MysqlAddress {
     );
   return {
     hosts: protocol === 'unix' ? [{ socketPath: inside }] : inside.split(',').map(hostOf),
-    database: decoded(database),
+    database: decodeUrlPart(database),
     tls: (TLS_MODES.includes(tls) ? tls : 'true') as TlsMode,
     session,
     login: at < 0 ? {} : loginOf(before.slice(0, at)),
@@ -102,17 +103,9 @@ function settingsIn(query: string): Readonly<Record<string, string>> {
   const settings: Record<string, string> = {};
   for (const pair of query.split('&').filter((one) => one !== '')) {
     const [, name = '', value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? refuse();
-    if (!IGNORED.has(name)) settings[name] = decoded(value);
+    if (!IGNORED.has(name)) settings[name] = decodeUrlPart(value);
   }
   return settings;
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    throw invalidRequest('connection_url has a "%" that escapes nothing: write %25');
-  }
 }
 
 function refuse(): never {

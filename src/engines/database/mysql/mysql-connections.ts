@@ -2,6 +2,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { ConnectionOptions, Pool, PoolConnection, SslOptions } from 'mysql2/promise';
 import type { Login } from '../../../accounts/index.ts';
 import { Semaphore } from '../../../lib/index.ts';
+import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
@@ -97,7 +98,7 @@ export class MysqlConnections implements AsyncDisposable {
   async tryLogin(login: Login): Promise<number | undefined> {
     try {
       // Logs in without a database, because an account may have no right to any.
-      await this.#first((host) => this.#probe(host, login, ''));
+      await firstWorking(this.#hosts, isLoginRejected, (host) => this.#probe(host, login, ''));
       return undefined;
     } catch (error) {
       const failure = failureOf(this.#at('Cannot try a login'), error);
@@ -204,11 +205,15 @@ export class MysqlConnections implements AsyncDisposable {
   async #open(): Promise<Pool> {
     const { default: driver } = await import('mysql2/promise');
     const { login, details } = this.#settings;
-    const { options, host: inUse } = await this.#first(async (host) => {
-      const reached = await this.#probe(host, login);
-      if (this.#hosts.length > 1) await requireWritable(reached);
-      return { options: reached, host };
-    });
+    const { options, host: inUse } = await firstWorking(
+      this.#hosts,
+      isLoginRejected,
+      async (host) => {
+        const reached = await this.#probe(host, login);
+        if (this.#hosts.length > 1) await requireWritable(reached);
+        return { options: reached, host };
+      },
+    );
     this.#hosts = [inUse, ...this.#address.hosts.filter((host) => host !== inUse)];
     const most = details.maxOpenConnections || OPEN_MAX;
     const pool = driver.createPool({
@@ -223,22 +228,6 @@ export class MysqlConnections implements AsyncDisposable {
       resetOnRelease: true,
     });
     return pool;
-  }
-
-  /** Uses the first server that works. It stops if one rejects the login, because the others would too. */
-  async #first<T>(attempt: (host: MysqlHost) => Promise<T>): Promise<T> {
-    let failure: unknown;
-    for (const host of this.#hosts) {
-      try {
-        return await attempt(host);
-      } catch (error) {
-        failure = error;
-        const refusal = failureOf('', error);
-        const isForAll = refusal.code === 'account.refused' && !hasNumber(refusal, READ_ONLY);
-        if (isForAll) throw error;
-      }
-    }
-    throw failure;
   }
 
   /** Logs in and out again. @returns the options that worked. @throws the driver's error. */
@@ -343,4 +332,9 @@ function socketTo(host: string, port: number, reach: DatabaseSettings['reach']):
   });
   // Node checks a certificate against the socket's host name, which it does not set for an IP address.
   return isIP(host) === 0 ? socket : Object.assign(socket, { _host: host });
+}
+
+function isLoginRejected(error: unknown): boolean {
+  const refusal = failureOf('', error);
+  return refusal.code === 'account.refused' && !hasNumber(refusal, READ_ONLY);
 }

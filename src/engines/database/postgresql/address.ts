@@ -1,5 +1,6 @@
 import type { Login } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
+import { decodeUrlPart } from '../addresses.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
@@ -111,13 +112,7 @@ function fromUri(text: string, isEscaped: boolean): Settings {
   const [, , userinfo, location = ''] = URI.exec(text) ?? [];
   const [, hosts = '', database = '', query = ''] =
     /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(location) ?? [];
-  const decoded = (part: string) => {
-    try {
-      return isEscaped ? decodeURIComponent(part) : part;
-    } catch {
-      throw invalidRequest('connection_url has a "%" that escapes nothing: write %25');
-    }
-  };
+  const decoded = (part: string) => (isEscaped ? decodeUrlPart(part) : part);
   const settings: Record<string, string> = {};
   for (const pair of query.split('&').filter((one) => one !== '')) {
     const at = pair.indexOf('=');

@@ -2,6 +2,7 @@ import type pg from 'pg';
 import type { Login } from '../../../accounts/index.ts';
 import type { StrongroomError } from '../../../lib/index.ts';
 import { Semaphore } from '../../../lib/index.ts';
+import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
@@ -92,7 +93,7 @@ export class PostgresConnections implements AsyncDisposable {
   /** Runs a statement in another database of the server, with a new connection. */
   async queryIn(database: string, what: string, text: string, signal: AbortSignal): Promise<void> {
     try {
-      const { client } = await this.#first((host) =>
+      const { client } = await firstWorking(this.#hosts, isLoginRejected, (host) =>
         this.#opener.open(host, this.#settings.login, database),
       );
       try {
@@ -108,7 +109,9 @@ export class PostgresConnections implements AsyncDisposable {
   /** Logs in once. @returns the server's error code if it refuses. @throws StrongroomError if it does not answer. */
   async tryLogin(login: Login): Promise<string | undefined> {
     try {
-      const { client } = await this.#first((host) => this.#opener.open(host, login));
+      const { client } = await firstWorking(this.#hosts, isLoginRejected, (host) =>
+        this.#opener.open(host, login),
+      );
       client.end().catch(() => {});
       return undefined;
     } catch (error) {
@@ -145,7 +148,7 @@ export class PostgresConnections implements AsyncDisposable {
     const { default: driver } = await import('pg');
     const { login, details } = this.#settings;
     const { hosts } = this.#opener.address;
-    const { host, options } = await this.#first(async (one) => {
+    const { host, options } = await firstWorking(this.#hosts, isLoginRejected, async (one) => {
       const opened = await this.#opener.open(one, login);
       try {
         if (hosts.length > 1) await requireWritable(opened.client);
@@ -172,20 +175,6 @@ export class PostgresConnections implements AsyncDisposable {
     // Every client gets an error listener, because an unhandled 'error' event would crash the node.
     pool.on('connect', (client) => client.on('error', () => {}));
     return pool;
-  }
-
-  /** Uses the first server that works. It stops if one rejects the login, because the others would too. */
-  async #first<T>(attempt: (host: Target) => Promise<T>): Promise<T> {
-    let failure: unknown;
-    for (const host of this.#hosts) {
-      try {
-        return await attempt(host);
-      } catch (error) {
-        failure = error;
-        if (/^(?:28|3D|42)/.test(codeOf(error) ?? '')) throw error;
-      }
-    }
-    throw failure;
   }
 }
 
@@ -246,4 +235,8 @@ async function aborting<T>(answer: Promise<T>, signal: AbortSignal): Promise<T> 
   } finally {
     if (stop !== undefined) signal.removeEventListener('abort', stop);
   }
+}
+
+function isLoginRejected(error: unknown): boolean {
+  return /^(?:28|3D|42)/.test(codeOf(error) ?? '');
 }

@@ -1,5 +1,6 @@
 import type { Login } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
+import { decodeUrlPart } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
 /** One server of Redis or Valkey. Its accounts are not replicated to other servers of a cluster. */
@@ -62,21 +63,13 @@ function nodeOf(text: string, defaultPort: number): RedisNode {
 function loginOf(text: string): Partial<Login> {
   const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
   return {
-    ...(isSpecified(username, 'username') ? { username: decoded(username) } : {}),
-    ...(isSpecified(password, 'password') ? { password: decoded(password) } : {}),
+    ...(isSpecified(username, 'username') ? { username: decodeUrlPart(username) } : {}),
+    ...(isSpecified(password, 'password') ? { password: decodeUrlPart(password) } : {}),
   };
 }
 
 function isSpecified(text: string, name: string): boolean {
   return text !== '' && text.replace(/\s/g, '') !== `{{${name}}}`;
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    throw invalidRequest('connection_url has a "%" that escapes nothing: write %25');
-  }
 }
 
 function refuse(why: string): never {

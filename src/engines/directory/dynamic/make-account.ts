@@ -2,10 +2,12 @@ import { issueAccountOperation, issuedAccountFields } from '../../../accounts/in
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
+  type IssuedLease,
   issueLease,
   newPassword,
   type Operation,
   pluginError,
+  type StorageTransaction,
 } from '../../../vault/index.ts';
 import { mountField } from '../../common-fields.ts';
 import { type TypedLeaseKind } from '../../typed-lease-kind.ts';
@@ -117,10 +119,7 @@ export function makeAccount({ directories, random }: Parts): Operation {
           data,
           ttlMs: role.defaultTtlMs,
           maxTtlMs: role.maxTtlMs,
-          noted(
-            storage: Parameters<typeof accountLeases.write>[0]['storage'],
-            { id }: { id: string },
-          ) {
+          noted(storage: StorageTransaction, { id }: IssuedLease) {
             const at = { storage, mount };
             if (accountLeases.read(at, username) !== undefined) throw taken(username);
             accountLeases.write(at, [username], { lease: id, ...(dn === undefined ? {} : { dn }) });

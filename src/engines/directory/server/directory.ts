@@ -2,6 +2,7 @@ import type { Client, Entry } from 'ldapts';
 import type { LoginAnswer } from '../../../accounts/index.ts';
 import {
   causeCodeOf,
+  closedAccountCodes,
   connectDirectory,
   type DirectorySettings,
   resultCodes,
@@ -32,12 +33,6 @@ export interface AccountRef {
   readonly dn: string;
 }
 
-/** The LDAP result codes for an account that is locked or disabled, regardless of the password. */
-const CLOSED: ReadonlySet<number | undefined> = new Set([
-  resultCodes.constraintViolation,
-  resultCodes.inappropriateAuthentication,
-  resultCodes.unwillingToPerform,
-]);
 /**
  * Matches Active Directory's own codes for a restricted account, such as `52f` for members of Protected Users. It
  * reports every refused login as a wrong password, but only `52e` and `525` mean that.
@@ -255,7 +250,7 @@ function one([entry, ...others]: readonly Entry[], what: string, where: string):
 function answerOf(error: unknown): LoginAnswer | undefined {
   const code = causeCodeOf(error);
   if (code === resultCodes.invalidCredentials) return isRestricted(error) ? 'undecided' : 'refused';
-  return CLOSED.has(code) ? 'undecided' : undefined;
+  return closedAccountCodes.has(code) ? 'undecided' : undefined;
 }
 
 function isRestricted(error: unknown): boolean {

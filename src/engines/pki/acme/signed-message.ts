@@ -1,4 +1,4 @@
-import { utf8Text } from '../../../lib/index.ts';
+import { isPayload, utf8Text } from '../../../lib/index.ts';
 import { malformed } from './problem.ts';
 
 /** A message of an ACME client: a flattened JWS (RFC 8555 6.2). Its signature is not verified yet. */
@@ -83,6 +83,6 @@ function jsonIn(bytes: Uint8Array, what: string): unknown {
 }
 
 function membersOf(value: unknown, what: string): Members {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Members;
+  if (isPayload(value)) return value;
   throw malformed(`${what} is no JSON object`);
 }

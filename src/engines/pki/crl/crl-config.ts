@@ -4,40 +4,34 @@ import { type ReadIn, readRecord } from '../mount-records.ts';
 const HOUR_MS = 3_600_000;
 
 /** Formats a duration like "72h" or "1m30s". */
-export const shortDuration =
-  (field: string) => (_: never, answer: Readonly<Record<string, unknown>>) => {
-    const duration = answer[field];
-    if (duration === undefined) return undefined;
-    const seconds = Math.round(Number(duration) / 1000);
-    const parts = [
-      [Math.floor(seconds / 3600), 'h'],
-      [Math.floor((seconds % 3600) / 60), 'm'],
-      [seconds % 60, 's'],
-    ] as const;
-    return parts.map(([value, unit]) => (value === 0 ? '' : `${value}${unit}`)).join('') || '0s';
-  };
-const duration = (field: string, about: string) =>
-  ({ type: 'uint64', toHttp: shortDuration(field), about }) as const;
+export function shortDuration(_seconds: unknown, _answer: unknown, ms?: number) {
+  if (ms === undefined) return undefined;
+  const seconds = Math.round(ms / 1000);
+  const parts = [
+    [Math.floor(seconds / 3600), 'h'],
+    [Math.floor((seconds % 3600) / 60), 'm'],
+    [seconds % 60, 's'],
+  ] as const;
+  return parts.map(([value, unit]) => (value === 0 ? '' : `${value}${unit}`)).join('') || '0s';
+}
+
+const duration = (about: string) => ({ type: 'uint64', toHttp: shortDuration, about }) as const;
 
 export const crlConfigFields = {
-  expiryMs: duration('expiryMs', 'How long a list is valid'),
+  expiryMs: duration('How long a list is valid'),
   disable: { type: 'bool', about: 'Serve only empty lists' },
   autoRebuild: { type: 'bool', about: 'Create lists on a schedule instead of at each revocation' },
   autoRebuildGracePeriodMs: duration(
-    'autoRebuildGracePeriodMs',
     'How long before the old list expires the next one is created',
   ),
   enableDelta: {
     type: 'bool',
     about: 'Also create a short list of the revocations since the last complete list',
   },
-  deltaRebuildIntervalMs: duration('deltaRebuildIntervalMs', 'How often the short list is created'),
+  deltaRebuildIntervalMs: duration('How often the short list is created'),
   allowExpiredCertRevocation: { type: 'bool', about: 'Allow expired certificates to be revoked' },
   ocspDisable: { type: 'bool', about: "Don't answer OCSP requests" },
-  ocspExpiryMs: duration(
-    'ocspExpiryMs',
-    'How long an OCSP answer is valid; 0: it is only for this request',
-  ),
+  ocspExpiryMs: duration('How long an OCSP answer is valid; 0: it is only for this request'),
 } as const satisfies MessageSpec;
 
 export type CrlConfig = MessageOf<typeof crlConfigFields>;

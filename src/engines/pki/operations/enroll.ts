@@ -10,6 +10,7 @@ import {
   readCertificate,
   readRequestPem,
 } from '../../../x509/index.ts';
+import { roleField } from '../../common-fields.ts';
 import { certificateNames } from '../certificate-names.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
@@ -31,7 +32,7 @@ import { issuing } from './issue.ts';
 const READS_MAX = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
-const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
+const role = roleField;
 
 export const enrollAnswer = {
   revision,

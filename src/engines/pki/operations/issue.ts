@@ -11,6 +11,7 @@ import {
   type StorageView,
 } from '../../../vault/index.ts';
 import { type ReadRequest, readCertificate, readRequestPem } from '../../../x509/index.ts';
+import { roleField } from '../../common-fields.ts';
 import { otherNameOf, type WantedNames } from '../allowed-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
@@ -29,7 +30,7 @@ import { keyFields, type Role } from '../role-fields.ts';
 import { type NamedRole, requireRole, roles } from '../roles.ts';
 import { formatSerial, newSerial } from '../serial-number.ts';
 
-const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
+const role = roleField;
 type LeafRequest = MessageOf<typeof leafFields>;
 
 /** Returns the policy path of an issuing request. If it names an issuer, that is Vault's path for the issuer. */

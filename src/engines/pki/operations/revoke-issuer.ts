@@ -1,7 +1,7 @@
 import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { allIssuers, hasSigned, requireIssuer } from '../issuers.ts';
-import { issuerRef, mount } from '../messages.ts';
+import { issuerRef, mount, unixSeconds } from '../messages.ts';
 import { writeRecord } from '../mount-records.ts';
 import { revoke } from '../revocations.ts';
 
@@ -18,8 +18,7 @@ export const revokeIssuer: Operation = defineOperation({
     revokedAtMs: {
       type: 'uint64',
       httpName: 'revocation_time',
-      toHttp: (_: never, answer: Readonly<Record<string, unknown>>) =>
-        Math.floor(Number(answer['revokedAtMs']) / 1000),
+      toHttp: unixSeconds,
       about: 'When it was revoked',
     },
   },

@@ -15,7 +15,7 @@ import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
 import { storeCertificate } from '../issue-certificate.ts';
 import { allIssuers, hasSigned, type Issuer } from '../issuers.ts';
-import { mount, sentPem, warnings } from '../messages.ts';
+import { mount, sentPem, unixSeconds, warnings } from '../messages.ts';
 import { readRecord, type WriteIn } from '../mount-records.ts';
 import type { CertificateRecord, RevocationRecord } from '../records.ts';
 import { revoke } from '../revocations.ts';
@@ -34,10 +34,7 @@ const revocation = message(
     revokedAtMs: {
       type: 'uint64',
       httpName: 'revocation_time',
-      toHttp: (_: never, answer: Readonly<Record<string, unknown>>) =>
-        answer['revokedAtMs'] === undefined
-          ? undefined
-          : Math.floor(Number(answer['revokedAtMs']) / 1000),
+      toHttp: unixSeconds,
       about: 'When it was revoked',
     },
     state: { type: 'string', httpUnset: 'left-out', about: '"revoked"' },

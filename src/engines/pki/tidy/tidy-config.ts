@@ -18,7 +18,7 @@ export const tidyFields = {
   issuerSafetyBufferMs: duration('How long expired issuers are kept'),
   pauseDurationMs: {
     ...duration('Pause after each thousand'),
-    toHttp: shortDuration('pauseDurationMs'),
+    toHttp: shortDuration,
   },
 } as const satisfies MessageSpec;
 

@@ -1,5 +1,5 @@
 import { createPrivateKey } from 'node:crypto';
-import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
+import { defineOperation, type Operation } from '../../../vault/index.ts';
 import { invalid, refused } from '../keys/faults.ts';
 import { type KeyRecord, readVersion } from '../keys/key-record.ts';
 import { isRsa, pairTypeOf } from '../keys/key-type.ts';
@@ -7,7 +7,7 @@ import { useKey } from '../keys/use-key.ts';
 import { wrappedFor, wrappingHash } from '../keys/wrapping-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 import { usable } from './change-key.ts';
-import { versionsRequested } from './export.ts';
+import { exportedKeyFields, versionField, versionsRequested } from './export.ts';
 import { keys } from './keys.ts';
 
 /**
@@ -25,13 +25,11 @@ export function exportWrappedOperation(): Operation {
     request: {
       ...keyFields,
       destination: { ...keyFields.name, about: 'An RSA key for wrapping; a public key is enough' },
-      version: { type: 'string', max: 16, about: 'A version, or "latest"; empty: all versions' },
+      version: versionField,
       hash: { type: 'string', max: 8, about: 'Like `hashFunction` of an import; empty: SHA256' },
     },
     response: {
-      revision,
-      name: { type: 'string', about: 'Name of the key' },
-      type: { type: 'string', about: 'Its type' },
+      ...exportedKeyFields,
       keys: { type: 'map', sensitive: true, about: 'The keys by version, in base64' },
     },
     run: {

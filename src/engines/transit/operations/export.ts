@@ -18,6 +18,18 @@ import { ENGINE, keyFields } from '../messages.ts';
 import { usable } from './change-key.ts';
 import { keys } from './keys.ts';
 
+export const versionField = {
+  type: 'string',
+  max: 16,
+  about: 'A version, or "latest"; empty: all versions',
+} as const;
+
+export const exportedKeyFields = {
+  revision,
+  name: { type: 'string', about: 'Name of the key' },
+  type: { type: 'string', about: 'Its type' },
+} as const;
+
 export function exportOperation(): Operation {
   return defineOperation({
     name: 'transit.exportKey',
@@ -29,13 +41,11 @@ export function exportOperation(): Operation {
     request: {
       ...keyFields,
       part: { type: 'string', max: 32, about: `"${exportable.join('", "')}"` },
-      version: { type: 'string', max: 16, about: 'A version, or "latest"; empty: all versions' },
+      version: versionField,
       format: { type: 'string', max: 8, about: '"raw", "der" or "pem"; the type decides if empty' },
     },
     response: {
-      revision,
-      name: { type: 'string', about: 'Name of the key' },
-      type: { type: 'string', about: 'Its type' },
+      ...exportedKeyFields,
       keys: { type: 'map', sensitive: true, about: 'The keys, by version' },
     },
     run: {

@@ -1,11 +1,10 @@
-import type { Payload } from '../../../lib/index.ts';
 import {
   decodeRecord,
   defineOperation,
   encodeRecord,
-  type MessageSpec,
   type Operation,
   revision,
+  type WriteContext,
 } from '../../../vault/index.ts';
 import { invalid } from '../keys/faults.ts';
 import { type InMount, SETTING } from '../keys/key-record.ts';
@@ -34,53 +33,63 @@ const size = {
   about: 'No effect; stored for tools that set it',
 } as const;
 
+const keyConfig = {
+  pathTemplate: '{mount}/config/keys',
+  engine: ENGINE,
+  response: { revision, disableUpsert },
+} as const;
+const cacheConfig = {
+  pathTemplate: '{mount}/cache-config',
+  engine: ENGINE,
+  response: { revision, size },
+} as const;
+
 export const settingOperations: readonly Operation[] = [
-  ...settingPair('Settings', 'config/keys', { disableUpsert }),
-  ...settingPair('CacheSettings', 'cache-config', { size }, ({ size: request = 0 }) => {
-    if (request > 0 && request < 10) throw invalid('"size" is less than 10, and not 0');
+  defineOperation({
+    ...keyConfig,
+    name: 'transit.getSettings',
+    summary: 'Shows the settings for all keys of the mount',
+    capability: 'read',
+    request: { mount },
+    run: { kind: 'read', handle: (c) => ({ disableUpsert: settingsOf(c).disableUpsert }) },
+  }),
+  defineOperation({
+    ...keyConfig,
+    name: 'transit.putSettings',
+    summary: 'Changes the settings for all keys of the mount',
+    capability: 'update',
+    request: { mount, disableUpsert },
+    run: {
+      kind: 'write',
+      handle: (c, request) => change(c, { disableUpsert: request.disableUpsert }),
+    },
+  }),
+  defineOperation({
+    ...cacheConfig,
+    name: 'transit.getCacheSettings',
+    summary: 'Shows the cache size',
+    capability: 'read',
+    request: { mount },
+    run: { kind: 'read', handle: (c) => ({ size: settingsOf(c).size }) },
+  }),
+  defineOperation({
+    ...cacheConfig,
+    name: 'transit.putCacheSettings',
+    summary: 'Stores a cache size, which has no effect',
+    capability: 'update',
+    request: { mount, size },
+    run: {
+      kind: 'write',
+      handle(c, request) {
+        if (request.size > 0 && request.size < 10)
+          throw invalid('"size" is less than 10, and not 0');
+        return change(c, { size: request.size });
+      },
+    },
   }),
 ];
 
-/** Operations that read and change some of the settings. Both return the current values. */
-function settingPair(
-  what: string,
-  path: string,
-  fields: MessageSpec,
-  check: (request: Partial<Settings>) => void = () => {},
-): readonly Operation[] {
-  const response: MessageSpec = { revision, ...fields };
-  const face = {
-    pathTemplate: `{mount}/${path}`,
-    engine: ENGINE,
-    response,
-  };
-  return [
-    defineOperation({
-      ...face,
-      name: `transit.get${what}`,
-      summary: `Reads settings at ${path}`,
-      capability: 'read',
-      request: { mount },
-      run: { kind: 'read', handle: (c) => ({ ...settingsOf(c) }) },
-    }),
-    defineOperation({
-      ...face,
-      name: `transit.put${what}`,
-      summary: `Changes settings at ${path}`,
-      capability: 'update',
-      request: { mount, ...fields },
-      run: {
-        kind: 'write',
-        handle(c, request: Payload) {
-          const changes: Partial<Settings> = Object.fromEntries(
-            Object.keys(fields).map((name) => [name, request[name]]),
-          );
-          check(changes);
-          const changed = { ...settingsOf(c), ...changes };
-          c.storage.put(c.mount.area(SETTING), [NAME], encodeRecord(changed));
-          return changed;
-        },
-      },
-    }),
-  ];
+function change<Changes extends Partial<Settings>>(c: WriteContext, changes: Changes): Changes {
+  c.storage.put(c.mount.area(SETTING), [NAME], encodeRecord({ ...settingsOf(c), ...changes }));
+  return changes;
 }
