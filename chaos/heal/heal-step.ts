@@ -103,7 +103,7 @@ function runStrongroom(step: HealStep & { readonly kind: 'strongroom' }): string
   } catch {
     return `cannot read ${tokenFile}`;
   }
-  if (tokenFile !== undefined && token === undefined) return `${tokenFile} is no text`;
+  if (tokenFile !== undefined && token === undefined) return `${tokenFile} does not contain text`;
   const failure = failureOf(
     spawnSync(process.execPath, [strongroomProgram, ...args, '--format', 'json'], {
       stdio: ['ignore', 'ignore', 'pipe'],

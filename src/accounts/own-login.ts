@@ -51,7 +51,8 @@ export async function workingLogin(
       () => false,
     );
     if (!works) throw error;
-    const warning = 'The password is no longer valid: the one that the vault has set since is kept';
+    const warning =
+      'The password is no longer valid, so the vault keeps the one that it has set since';
     return { login: own, warnings: [warning] };
   }
 }
@@ -79,7 +80,7 @@ export async function unlessOwnWorks(
   }
   return {
     login: own,
-    warnings: ['The password is not the one that the vault has set since: its own is kept'],
+    warnings: ['The vault has changed the password since, and keeps its own'],
   };
 }
 

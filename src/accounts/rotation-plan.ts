@@ -24,12 +24,12 @@ export const planFields = {
     max: 256,
     httpUnset: 'left-out',
     about:
-      'When it changes instead: five fields of cron, in UTC unless "CRON_TZ=Europe/Berlin" stands before them',
+      'Schedule instead of a period: five cron fields, in UTC unless they begin with "CRON_TZ=Europe/Berlin"',
   },
   rotationWindowMs: {
     type: 'uint64',
     httpUnset: 'left-out',
-    about: 'How late it may begin; then it waits for the next time; 0: at any time',
+    about: 'How late a scheduled change may begin before it is skipped; 0: unlimited',
   },
 } as const;
 

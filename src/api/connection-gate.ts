@@ -68,17 +68,17 @@ export class ConnectionGate {
     const { metrics } = parts;
     this.#open = metrics.gauge({
       name: 'strongroom_connections',
-      help: 'Connections that are open, by port.',
+      help: 'Open connections, by port.',
       labels,
     });
     this.#refused = metrics.counter({
       name: 'strongroom_connections_refused_total',
-      help: 'Connections that were closed: no room on the port ("port"), or for their address ("address"), or no greeting in time ("silent").',
+      help: 'Connections that were closed because the port was full ("port"), their address had too many ("address"), or they sent nothing in time ("silent").',
       labels: ['port', 'because'],
     });
     const most = metrics.gauge({
       name: 'strongroom_connections_max',
-      help: 'Connections that a port takes.',
+      help: 'Maximum number of connections of a port.',
       labels,
     });
     most.set(bounds.connectionsMax, { port });

@@ -5,7 +5,7 @@ export function idleMethods(): readonly Plugin[] {
   return Object.entries(IDLE_METHODS).map(([type, owner]) => ({
     kind: 'auth',
     type,
-    about: `Can be mounted, and lets nobody in: there are no logins of ${owner} here.`,
+    about: `Can be mounted, but accepts no logins, because logins with ${owner} are not supported.`,
     operations: [],
   }));
 }

@@ -21,7 +21,7 @@ export function signedIdentity(
 ): Readonly<Record<string, string>> {
   const sts = region === '' || region === GLOBAL_STS.region ? GLOBAL_STS : stsOf(region);
   if (sts === undefined)
-    throw new StrongroomError('cli.usage', `"${region}" is no region of AWS, such as "eu-west-1"`);
+    throw new StrongroomError('cli.usage', `"${region}" is not an AWS region, such as "eu-west-1"`);
   const request = queryRequest(
     sts.url,
     { region: sts.region, service: 'sts' },

@@ -187,7 +187,7 @@ function requireName(name: string): void {
   if (isValid) return;
   throw new StrongroomError(
     'cli.usage',
-    `Cannot make an identity for this name: write 1 to ${NAME_CHARS_MAX} characters, as the person signs`,
+    `Cannot create an identity for this name: write 1 to ${NAME_CHARS_MAX} characters, as the person signs`,
   );
 }
 

@@ -27,11 +27,11 @@ function convert(bytes: Uint8Array, at: number, depth: number): Converted {
   const tag = bytes[at];
   const first = bytes[at + 1];
   if (tag === undefined || first === undefined || (tag & LONG_TAG) === LONG_TAG)
-    throw new RangeError('This is no BER');
+    throw new RangeError('This is not BER');
   if (depth > DEPTH_MAX) throw new RangeError('The values are nested too deeply');
   const isConstructed = (tag & CONSTRUCTED) !== 0;
   if (first === UNKNOWN_LENGTH) {
-    if (!isConstructed) throw new RangeError('This is no BER');
+    if (!isConstructed) throw new RangeError('This is not BER');
     const { parts, end } = partsUntilEnd(bytes, at + 2, depth);
     return { der: joined(tag, parts), end, isSame: false };
   }
@@ -83,9 +83,9 @@ export function contentAt(
   const sizeBytes = first < UNKNOWN_LENGTH ? 0 : first - UNKNOWN_LENGTH;
   const from = at + 2 + sizeBytes;
   if (first === UNKNOWN_LENGTH || sizeBytes > 4 || from > bytes.length)
-    throw new RangeError('This is no BER');
+    throw new RangeError('This is not BER');
   let length = sizeBytes === 0 ? first : 0;
   for (const byte of bytes.subarray(at + 2, from)) length = length * 256 + byte;
-  if (from + length > bytes.length) throw new RangeError('This is no BER');
+  if (from + length > bytes.length) throw new RangeError('This is not BER');
   return { from, end: from + length };
 }

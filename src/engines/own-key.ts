@@ -22,8 +22,11 @@ import { mountField } from './common-fields.ts';
 /** The API fields that schedule the rotation of the key with which the vault manages a cloud. */
 export const ownKeyFields = {
   rotationPeriodMs: { type: 'uint64', about: "How often the vault's key changes; 0: on request" },
-  rotationSchedule: { type: 'string', max: 256, about: 'When it changes instead, as cron says it' },
-  rotationWindowMs: { type: 'uint64', about: 'How late it may begin; 0: at any time' },
+  rotationSchedule: { type: 'string', max: 256, about: 'A schedule instead, in cron format' },
+  rotationWindowMs: {
+    type: 'uint64',
+    about: 'How late a scheduled change may begin; 0: unlimited',
+  },
   disableAutomatedRotation: { type: 'bool', about: 'It changes only on request' },
 } as const satisfies MessageSpec;
 

@@ -74,7 +74,7 @@ function itemOf(whole: Value, at: Value): Value {
   if (value instanceof GoMap) {
     const key = at instanceof Numeral ? at.text : at;
     if (key === undefined || typeof key === 'object')
-      throw new TypeError(`${kindOf(at)} is no key of a map`);
+      throw new TypeError(`${kindOf(at)} cannot be a key of a map`);
     return value.has(key) ? value.get(key) : value.missing;
   }
   if (value instanceof GoStruct && typeof at === 'string' && value.fields.has(at))
@@ -82,7 +82,7 @@ function itemOf(whole: Value, at: Value): Value {
   if (!isList(value) && typeof value !== 'string')
     throw new TypeError(`it looks into a list or a map, and got ${kindOf(value)}`);
   const index = typeof at === 'bigint' ? at : -1n;
-  if (typeof at !== 'bigint') throw new TypeError(`${kindOf(at)} is no place in a list`);
+  if (typeof at !== 'bigint') throw new TypeError(`${kindOf(at)} cannot be an index of a list`);
   if (index < 0n || index >= BigInt(sizeOf(value))) throw new RangeError('index out of range');
   if (isList(value)) return value[Number(index)];
   return BigInt(bytesOfText(value)[Number(index)] ?? 0);

@@ -205,7 +205,7 @@ export class Evaluation {
       return this.#inside(this.#function(operand.name, own), operand, args);
     }
     if (args.length > 0 && path.length === 0)
-      throw this.#error('a value is given to what is no function');
+      throw this.#error('an argument is passed to something that is not a function');
     return this.#inside(this.#start(operand, context), operand, args);
   }
 
@@ -260,7 +260,7 @@ export class Evaluation {
         continue;
       }
       if (isLast && args.length > 0)
-        throw this.#error(`${before()}.${name} is no function, and takes no values`);
+        throw this.#error(`${before()}.${name} is not a function, so it takes no arguments`);
       if (found === undefined && at === 0 && !this.#isStrict) {
         this.#isNilPointer = false;
         return undefined;
@@ -273,7 +273,8 @@ export class Evaluation {
         found = found.has(name) ? found.get(name) : found.missing;
       } else if (found instanceof GoStruct && found.fields.has(name))
         found = found.fields.get(name);
-      else throw this.#error(`can't evaluate field ${name}: ${before()} is no map that has it`);
+      else
+        throw this.#error(`can't evaluate field ${name}: ${before()} is not a map with this key`);
     }
     this.#isNilPointer = isField && found === undefined;
     return found;

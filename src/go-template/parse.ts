@@ -90,10 +90,10 @@ class Parser {
       case 'break':
       case 'continue':
         this.#requireEnd();
-        if (this.#ranges === 0) throw this.#error(`"${word}" stands outside of a range`);
+        if (this.#ranges === 0) throw this.#error(`"${word}" is outside a range`);
         return { kind: word, line };
       case 'define':
-        if (this.#depth > 1) throw this.#error('"define" stands inside of another block');
+        if (this.#depth > 1) throw this.#error('"define" is inside another block');
         this.#define(word);
         return undefined;
       case 'block': {

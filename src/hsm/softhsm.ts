@@ -41,7 +41,7 @@ export async function initSoftHsmToken(token: {
   if (module === undefined) {
     throw new StrongroomError(
       'hsm.module-missing',
-      'Cannot make a SoftHSM token: SoftHSM is not installed, `apt-get install softhsm2` does it',
+      'Cannot create a SoftHSM token: SoftHSM is not installed; run `apt-get install softhsm2`',
     );
   }
   const tokens = join(token.directory, 'tokens');

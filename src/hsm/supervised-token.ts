@@ -79,13 +79,13 @@ export class SupervisedToken implements Token {
     this.#breaker = new Breaker(options.clock, options.random, address.label);
     this.#callSeconds = options.metrics.histogram({
       name: 'strongroom_hsm_call_seconds',
-      help: 'Calls to the HSM, with the way to its agent.',
+      help: 'Calls to the HSM, including the time to reach its agent.',
       labels: ['method', 'outcome'],
       buckets: [0.0005, 0.001, 0.005, 0.02, 0.1, 0.5, 2, 10],
     });
     this.#replacements = options.metrics.counter({
       name: 'strongroom_hsm_agent_replacements_total',
-      help: 'Agents that were killed or had died, by reason.',
+      help: 'Agents that were killed or died, by reason.',
       labels: ['reason'],
     });
   }

@@ -48,7 +48,7 @@ export async function runGuarded<T>(
 export function failuresOf({ metrics }: Pick<JobParts, 'metrics'>, job: string): Counter {
   const failures = metrics.counter({
     name: 'strongroom_background_job_failures_total',
-    help: 'Rounds of background jobs that failed and are repeated. Reason "unavailable": the node is sealed, restores a snapshot or reaches no leader.',
+    help: 'Rounds of background jobs that failed and are retried. Reason "unavailable": the node is sealed, is restoring a snapshot or cannot reach a leader.',
     labels: ['job', 'reason'],
   });
   for (const reason of ['failed', 'unavailable']) failures.add(0, { job, reason });

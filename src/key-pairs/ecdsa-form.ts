@@ -24,10 +24,11 @@ export function x509Signature(type: KeyPairType, signature: Uint8Array): Uint8Ar
 function concatenated(der: Uint8Array, halfBytes: number): Buffer {
   const parts = derInside(der).map(({ tag, content }) => {
     const digits = Buffer.from(content).subarray(content[0] === 0 ? 1 : 0);
-    if (tag !== INTEGER || digits.length > halfBytes) throw new RangeError('This is no signature');
+    if (tag !== INTEGER || digits.length > halfBytes)
+      throw new RangeError('This is not a signature');
     return Buffer.concat([Buffer.alloc(halfBytes - digits.length), digits]);
   });
-  if (parts.length !== 2) throw new RangeError('This is no signature');
+  if (parts.length !== 2) throw new RangeError('This is not a signature');
   return Buffer.concat(parts);
 }
 

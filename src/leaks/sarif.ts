@@ -51,7 +51,7 @@ const TEXT_MAX = 1024;
 /** The severity of findings: high, on a scale up to 10. */
 const SEVERITY = '8.0';
 const HELP =
-  'Anyone with a copy of this file can use the secret. Replace it first, then remove it. If it is none, add the comment strongroom:allow to its line.';
+  'Anyone with a copy of this file can use the secret. Replace it first, then remove it. If it is not a secret, add the comment strongroom:allow to its line.';
 
 function resultOf(found: ReportedFinding, ruleIndex: number) {
   const { stored, commit, about, rule } = found;

@@ -18,5 +18,5 @@ export function schemaFault(message: string): string {
   const [, wanted, input] = /^expected (\w+), received (\w+)$/.exec(text) ?? [];
   if (wanted === undefined || input === undefined) return text;
   if (input === 'undefined') return 'is missing';
-  return `is ${KINDS[input] ?? input} where ${KINDS[wanted] ?? wanted} should stand`;
+  return `is ${KINDS[input] ?? input} instead of ${KINDS[wanted] ?? wanted}`;
 }

@@ -14,7 +14,7 @@ export class BreakGlass {
     this.#log = log;
     this.#gauge = metrics.gauge({
       name: 'strongroom_seal_break_glass_ratio',
-      help: '1 while this node works with a root key that was opened with shares, beside HSMs.',
+      help: '1 while this node uses a root key that was opened with shares although the seal has HSMs.',
     });
     this.#gauge.set(0);
   }

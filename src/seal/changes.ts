@@ -292,7 +292,7 @@ async function sealSlot(
       if (counts.shares > 0) {
         throw new StrongroomError(
           'seal.slot-unfit',
-          `Cannot make shares for slot "${config.name}": only shamir slots have them, this one is of kind ${config.kind}`,
+          `Cannot create shares for slot "${config.name}": only shamir slots have them, this one is of kind ${config.kind}`,
         );
       }
       const key = parts.slots.requireKey(config.name);

@@ -89,11 +89,11 @@ class NodeSeal implements Seal {
     });
     this.#readyGauge = metrics.gauge({
       name: 'strongroom_seal_restart_ready_ratio',
-      help: '1 when this node proved lately that it could unseal after a restart, else 0.',
+      help: '1 if this node has recently proved that it could unseal after a restart, else 0.',
     });
     this.#outcomes = metrics.counter({
       name: 'strongroom_seal_unseal_tries_total',
-      help: 'Tries to unseal, by how they ended.',
+      help: 'Attempts to unseal, by result.',
       labels: ['outcome'],
     });
     this.#seen = records.read(LAYOUT_RECORD);

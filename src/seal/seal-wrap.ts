@@ -51,7 +51,7 @@ export class SealWrap implements Disposable {
     this.#clock = clock;
     this.#closed = metrics.gauge({
       name: 'strongroom_seal_wrap_closed',
-      help: '1 while there are seal-wrapped mounts that this node cannot open, for want of an HSM.',
+      help: '1 while this node cannot open its seal-wrapped mounts, because no HSM is available.',
     });
   }
 
@@ -392,6 +392,6 @@ function overwrite({ secret, timer }: OpenKey): void {
 function noHsm(): StrongroomError {
   return new StrongroomError(
     'seal.slot-unfit',
-    'Cannot make a seal-wrapped mount: only key shares open this seal, and people cannot enter them all the time; add an HSM first (strongroom operator slot add)',
+    'Cannot create a seal-wrapped mount: only key shares open this seal, and people cannot enter them all the time; add an HSM first (strongroom operator slot add)',
   );
 }

@@ -23,7 +23,7 @@ export class ShareEvents {
     this.#clock = clock;
     this.#gauge = metrics.gauge({
       name: 'strongroom_seal_new_shares_timestamp_seconds',
-      help: 'When shares last became void, or were made in a cluster that had its keys; 0: never.',
+      help: "When shares were last invalidated, or created after the cluster's initialisation; 0: never.",
     });
     this.#lastMs = lastOf(layout);
     this.#slots = slotsOf(layout);

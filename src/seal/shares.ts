@@ -188,7 +188,7 @@ export function requireFitCounts(total: number, threshold: number): void {
   if (fits && (threshold > 1 || total === 1)) return;
   throw new StrongroomError(
     'seal.slot-unfit',
-    `Cannot make ${total} shares of which ${threshold} unseal: at most ${SHARES_MAX} shares, a threshold from 2 up to their number, or a single one`,
+    `Cannot create ${total} shares of which ${threshold} unseal: at most ${SHARES_MAX} shares, a threshold from 2 up to their number, or a single one`,
   );
 }
 

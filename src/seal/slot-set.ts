@@ -58,7 +58,7 @@ export class SlotSet implements AsyncDisposable {
     this.#options = options;
     this.#slotOk = options.metrics.gauge({
       name: 'strongroom_seal_slot_ok_ratio',
-      help: '1 when the slot last opened on this node, else 0.',
+      help: '1 if the last attempt to open the slot on this node succeeded, else 0.',
       labels: ['slot'],
     });
     for (const config of options.slots) this.add(config);

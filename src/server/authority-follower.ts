@@ -77,7 +77,7 @@ export class AuthorityFollower {
     if (issuerAmong(certificatePem, caPem) === undefined) {
       throw new StrongroomError(
         'cluster.certificate-invalid',
-        'Cannot use the renewed certificate: it is of a CA that this node does not know yet; it asks again',
+        'Cannot use the renewed certificate: this node does not know its CA yet, and will request another one',
       );
     }
     const trusted = issuerFirst(certificatePem, caPem);

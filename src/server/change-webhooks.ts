@@ -46,7 +46,7 @@ export async function openChangeWebhooks(
 ): Promise<AsyncDisposable> {
   const posts = metrics.counter({
     name: 'strongroom_change_webhook_posts_total',
-    help: 'Messages to webhooks for changed secrets, by whether they were taken.',
+    help: 'Messages to webhooks about changed secrets, by whether they were accepted.',
     labels: ['outcome'],
   });
   const parts: Parts = { records, changes, clock, log, posts };

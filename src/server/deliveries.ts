@@ -45,11 +45,11 @@ export function countLag(foundation: Foundation, { keyring, deliveries }: Servic
   const { participation } = foundation;
   const consumers = leaderGauge(foundation, {
     name: 'strongroom_drift_lagging_consumers',
-    help: 'Programs that gave a name and have an older version of a secret. The node that leads counts them.',
+    help: 'Named programs that have an older version of a secret, as counted by the leader.',
   });
   const oldest = leaderGauge(foundation, {
     name: 'strongroom_drift_oldest_lag_seconds',
-    help: 'For how long the last of them has been without the newest version. The node that leads counts it.',
+    help: 'The longest time that one of these programs has lacked the newest version, as measured by the leader.',
   });
   const count = async (signal: Cancellation) => {
     if (participation.isLeader() && keyring.barrier() !== undefined) {

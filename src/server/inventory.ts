@@ -39,7 +39,7 @@ export async function inventoryRun(
   const gauges = gaugesOf(foundation);
   const posts = metrics.counter({
     name: 'strongroom_ending_webhook_posts_total',
-    help: 'Messages to webhooks for what ends soon, by whether they were taken.',
+    help: 'Messages to webhooks about items that expire soon, by whether they were accepted.',
     labels: ['outcome'],
   });
   const hooks: { readonly hook: Webhook; readonly address: ReceiverAddress }[] = [];
@@ -99,17 +99,17 @@ type Webhook = Foundation['config']['inventory']['webhooks'][number];
 function gaugesOf(foundation: Foundation) {
   const secrets = leaderGauge(foundation, {
     name: 'strongroom_secrets',
-    help: 'Secrets by the age of their value: up to 30 days, 90 days, a year, or older. The node that leads counts them.',
+    help: 'Secrets by the age of their value: up to 30 days, 90 days, a year, or older. The leader counts them.',
     labels: ['age'],
   });
   const ending = leaderGauge(foundation, {
     name: 'strongroom_ending_soon',
-    help: 'What ends within 2 or 14 days and no program renews, by its kind. The node that leads counts it.',
+    help: 'Items that expire within 2 or 14 days and that no program renews, by kind. The leader counts them.',
     labels: ['kind', 'within'],
   });
   const reach = leaderGauge(foundation, {
     name: 'strongroom_reach_secrets',
-    help: 'How many secrets an identity can read: half of them no more than this (0.5), and so on. The node that leads estimates it.',
+    help: 'Number of secrets that an identity can read, by quantile, as estimated by the leader.',
     labels: ['quantile'],
   });
   return {

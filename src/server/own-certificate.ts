@@ -32,7 +32,7 @@ export class OwnCertificate {
     this.identity = new PortIdentity(found);
     this.#ends = parts.metrics.gauge({
       name: 'strongroom_api_certificate_end_timestamp_seconds',
-      help: 'When the certificate of api.tls ends.',
+      help: 'When the certificate of api.tls expires.',
     });
     this.#reportExpiry(found);
   }

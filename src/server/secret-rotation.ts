@@ -24,7 +24,7 @@ export async function secretRotation(
   }
   const rotations = metrics.counter({
     name: 'strongroom_rotations_total',
-    help: 'Changes of secrets and passwords that were due or asked for, by their result. The node that leads counts them.',
+    help: 'Scheduled and requested rotations of secrets and passwords, by result. The leader counts them.',
     labels: ['result', 'engine'],
   });
   // The counters exist from the start, so that the first event after a restart shows as an increase.

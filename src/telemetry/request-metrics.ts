@@ -41,14 +41,14 @@ export class RequestMetrics {
     });
     this.#seconds = metrics.histogram({
       name: 'strongroom_vault_request_seconds',
-      help: 'From decoded request to answer, by operation',
+      help: 'Time from the decoded request to the response, by operation',
       labels: ['operation'],
       buckets: SECONDS,
       alsoAs: [{ name: 'strongroom_api_call_seconds' }],
     });
     this.#inFlight = metrics.gauge({
       name: 'strongroom_vault_requests_in_flight',
-      help: 'Requests being handled on this node, with those that other nodes hand on',
+      help: 'Requests in progress on this node, including those that other nodes have forwarded',
       alsoAs: [
         { name: 'strongroom_api_in_flight_calls' },
         { name: 'strongroom_vault_requests_in_flight_count' },
@@ -56,19 +56,19 @@ export class RequestMetrics {
     });
     this.#fetches = metrics.counter({
       name: 'strongroom_fetches_total',
-      help: 'Reads of stored secrets and passwords: "ok", "refused" for a reason that lies with the client, or "failed"',
+      help: 'Reads of stored secrets and passwords: "ok", "refused" because of the client, or "failed"',
       labels: ['outcome'],
     });
     // The series are created at the start, so that the first failure after a restart is an increase.
     for (const outcome of OUTCOMES) this.#fetches.add(0, { outcome });
     this.#fetchSeconds = metrics.histogram({
       name: 'strongroom_fetch_seconds',
-      help: 'How long reads of stored secrets and passwords took that were answered with one',
+      help: 'Duration of successful reads of stored secrets and passwords',
       buckets: SECONDS,
     });
     this.#unauthorised = metrics.counter({
       name: 'strongroom_unauthorised_total',
-      help: 'Requests and logins that were refused for want of rights, by the code of the refusal',
+      help: 'Requests and logins that were refused for lack of rights, by error code',
       labels: ['code'],
     });
     for (const code of REFUSALS) this.#unauthorised.add(0, { code });

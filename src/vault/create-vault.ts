@@ -156,7 +156,7 @@ export interface FullVault<Features extends VaultFeatures> extends RunningVault 
 const noBackups: BackupControls = {
   status: () => ({}),
   make() {
-    throw new StrongroomError('request.unknown-operation', 'Cannot make backups here');
+    throw new StrongroomError('request.unknown-operation', 'This node cannot create backups');
   },
   restoreSecrets() {
     throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
@@ -182,7 +182,7 @@ function configured(storeLifetimes: () => Promise<void>): Plugin {
   return {
     kind: 'system',
     type: 'configured',
-    about: 'What the configuration of the node that leads says of all.',
+    about: "Cluster-wide settings from the leader's configuration.",
     operations: [],
     duties: [{ name: 'lifetimes', run: storeLifetimes }],
   };
@@ -240,7 +240,7 @@ export function createVault<Features extends VaultFeatures>(
       clock,
       overdue: metrics.gauge({
         name: 'strongroom_lease_overdue',
-        help: 'Leases that should have ended and have not: what they gave may still be used',
+        help: 'Expired leases that have not been revoked yet, so their credentials may still work',
       }),
       wake: () => worker.wake(),
     },
@@ -250,7 +250,7 @@ export function createVault<Features extends VaultFeatures>(
       revoked: () => worker.wake(),
       ended: metrics.counter({
         name: 'strongroom_token_ended_total',
-        help: 'Tokens whose records were removed after they ended',
+        help: 'Tokens whose records were removed after they expired',
       }),
     },
     wrapping: {

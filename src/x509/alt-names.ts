@@ -61,7 +61,7 @@ function readOther(bytes: Uint8Array): OtherName {
   const [id, wrapped] = derValues(bytes);
   const [value] = derValues(wrapped?.content ?? new Uint8Array());
   if (id === undefined || value?.tag !== tags.utf8String)
-    throw new RangeError('Another name of the subject is no text');
+    throw new RangeError('Another name of the subject is not a text');
   return { id: dottedId(id.content), value: utf8Text(value.content) };
 }
 

@@ -61,7 +61,7 @@ export function parseRequest(der: Uint8Array): ReadRequest {
       return derValues(values?.content ?? new Uint8Array());
     },
   );
-  if (requested.length > 1) throw new RangeError('It asks for extensions twice');
+  if (requested.length > 1) throw new RangeError('It requests extensions twice');
   const extensions = readExtensions(derValues(requested[0]?.content ?? new Uint8Array()));
   const names = extensions.get(extensionIds.altNames);
   return {

@@ -10,25 +10,34 @@ export const canaryFields = {
     type: { list: 'string' },
     max: 64,
     itemMax: 256,
-    about: 'Consumers that get a new value first, by their names; "*" stands for any text',
+    about: 'Names of the consumers that get a new value first; "*" matches any text',
   },
   canaryPercent: {
     type: 'uint32',
     max: 100,
-    about: 'So many of all others get it first, too: always the same ones',
+    about: 'Percentage of the other consumers that also get it first; always the same ones',
   },
-  canaryMs: { type: 'uint64', max: CANARY_MS_MAX, about: 'How long they try it before the rest' },
+  canaryMs: {
+    type: 'uint64',
+    max: CANARY_MS_MAX,
+    about: 'How long they use it before all others get it',
+  },
   canaryUrl: {
     type: 'string',
     max: 2048,
-    about: 'Tells how they are meanwhile: any status of 200 to 299 is well; "": nobody is asked',
+    about:
+      'Address of a health check during the trial; a status of 200 to 299 means healthy; "": no check',
   },
   canaryQuery: {
     type: 'string',
     max: 4096,
-    about: 'A query for one number, where that address is a Prometheus',
+    about: 'A query that returns one number, if that address is a Prometheus server',
   },
-  canaryBound: { type: 'string', max: 64, about: 'What the number has to be, such as "< 0.01"' },
+  canaryBound: {
+    type: 'string',
+    max: 64,
+    about: 'The condition that the number must meet, such as "< 0.01"',
+  },
 } as const satisfies MessageSpec;
 
 export type CanarySettings = MessageOf<typeof canaryFields>;

@@ -11,7 +11,7 @@ export const afterField = {
     itemMax: 4096,
     sensitive: true,
     about:
-      'What changes before it: secrets of the same mount such as "shop/db", others with their mount, and static roles such as "database/static-roles/app"; without a time of its own it changes whenever they have',
+      'Rotations that must come first: secrets of the same mount such as "shop/db", others with their mount, and static roles such as "database/static-roles/app". Without its own schedule, it is rotated whenever they have been',
   },
 } as const satisfies MessageSpec;
 
@@ -20,16 +20,20 @@ export const statusFields = {
   phase: {
     type: 'string',
     about:
-      '"resting"; "changing" while nobody knows yet whether a new value works; "trying" while some consumers have it; "waiting" for another rotation; or "failed"',
+      '"resting"; "changing" until it is known whether a new value works; "trying" while only some consumers have it; "waiting" for another rotation; or "failed"',
   },
-  why: { type: 'string', httpUnset: 'left-out', about: 'What went wrong last, or why it waits' },
+  why: {
+    type: 'string',
+    httpUnset: 'left-out',
+    about: 'The last error, or the reason for waiting',
+  },
   waitsFor: {
     type: 'string',
     sensitive: true,
     httpUnset: 'left-out',
-    about: 'What has to change before it, and has not',
+    about: 'Earlier rotations that are still pending',
   },
-  remedy: { type: 'string', httpUnset: 'left-out', about: 'What helps' },
+  remedy: { type: 'string', httpUnset: 'left-out', about: 'What you can do about it' },
 } as const satisfies MessageSpec;
 
 /** The fields in which a static role reports its position in the order. */
@@ -38,7 +42,7 @@ export const orderFields = {
     type: 'uint64',
     httpName: 'next_vault_rotation',
     httpUnset: 'left-out',
-    about: 'When the next change is due, or the next try',
+    about: 'When the next rotation or retry is due',
   },
   ...statusFields,
   ...afterField,

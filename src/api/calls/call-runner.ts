@@ -75,11 +75,11 @@ export class CallRunner {
     this.#requests = new RequestMetrics(metrics);
     this.#streams = metrics.gauge({
       name: 'strongroom_api_open_streams',
-      help: 'Pipelines, watches and snapshot transfers that are open.',
+      help: 'Open pipelines, watches and snapshot transfers.',
     });
     const limit = metrics.gauge({
       name: 'strongroom_api_limit',
-      help: 'What this node takes at once, by what it is a limit of.',
+      help: 'The concurrency limits of this node, by limit.',
       labels: ['of'],
     });
     limit.set(parts.bounds.nodeInFlightMax, { of: 'in-flight calls' });

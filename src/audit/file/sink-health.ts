@@ -28,7 +28,7 @@ export class SinkHealth {
     this.#options = options;
     this.#gauge = options.metrics.gauge({
       name: 'strongroom_audit_sink_healthy',
-      help: '1 while the sink takes records, 0 from a failed or hanging write until one that ends well',
+      help: '1 while the sink accepts records; 0 after a failed or hanging write, until one succeeds',
       labels: ['sink'],
     });
     this.#publish();

@@ -69,7 +69,7 @@ export class Shipper {
     this.#options = options;
     this.#behind = options.metrics.gauge({
       name: 'strongroom_audit_target_behind_records',
-      help: 'Audit records that were written here and not yet sent on to the target',
+      help: 'Audit records that were written here and have not been sent to the target yet',
       labels: ['target'],
     });
   }

@@ -65,7 +65,11 @@ export const readableRole = {
   ...readableTokenSettings,
 } as const satisfies MessageSpec;
 
-const field = { type: 'string', max: 64, about: 'Such as "secret-id-ttl"' } as const;
+const field = {
+  type: 'string',
+  max: 64,
+  about: 'Name of the setting, such as "secret-id-ttl"',
+} as const;
 export const roleFieldRequest = { ...inRole, field } as const satisfies MessageSpec;
 export const putRoleFieldRequest = {
   ...inRole,
@@ -137,7 +141,7 @@ export const lookupResponse = {
   secretIdAccessor: accessor,
   secretIdTtlMs: { type: 'uint64', about: 'Lifetime; 0: unlimited' },
   secretIdNumUses: { ...uses, about: 'Remaining logins; 0: unlimited' },
-  creationAtMs: { type: 'uint64', about: 'When it was made' },
+  creationAtMs: { type: 'uint64', about: 'When it was created' },
   expirationAtMs: { type: 'uint64', about: '0: never' },
   metadata: { type: 'map', about: 'Metadata of its tokens' },
   cidrList: networks,

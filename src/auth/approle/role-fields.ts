@@ -42,7 +42,7 @@ export function roleFieldOperations(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'approle.getRoleField',
-      summary: 'One setting of a role',
+      summary: 'Shows one setting of a role',
       capability: 'read',
       request: messages.roleFieldRequest,
       response: messages.roleFieldResponse,

@@ -90,7 +90,7 @@ function roleIds(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'approle.getRoleId',
-      summary: 'The role id of a role',
+      summary: 'Returns the role id of a role',
       capability: 'read',
       request: messages.roleRequest,
       response: messages.roleIdResponse,

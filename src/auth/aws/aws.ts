@@ -73,7 +73,10 @@ function login(): Operation {
     auth: 'aws',
     request: {
       mount: mountField,
-      role: { ...nameField, about: 'The role; "": that with the name of the role or user in AWS' },
+      role: {
+        ...nameField,
+        about: 'The role; "": the one named like the caller\'s role or user in AWS',
+      },
       iamHttpRequestMethod: { type: 'string', max: 16, about: 'The method of the request: "POST"' },
       iamRequestUrl: { type: 'bytes', max: 2048, about: 'Its URL, which is never opened' },
       iamRequestBody: { type: 'bytes', max: 256, about: 'Its body', sensitive: true },

@@ -43,13 +43,14 @@ export const clientFields = {
   nodeIdentity: text(
     'Instead of a key, the role of the node: "environment" (pod, container) or "instance" (EC2)',
   ),
-  stsEndpoint: text('Address of STS; "": that of AWS'),
+  stsEndpoint: text('Address of STS; "": AWS\'s own'),
   stsRegion: text('Region of STS; "": the global one, in us-east-1'),
   useStsRegionFromClient: {
     type: 'bool',
-    about: "Ask AWS's STS in the region that the client has signed for, whatever is set above",
+    about:
+      'Call STS in the region that the client has signed for, regardless of the settings above',
   },
-  iamEndpoint: text('Address of IAM; "": that of AWS'),
+  iamEndpoint: text('Address of IAM; "": AWS\'s own'),
   iamServerIdHeaderValue: text(
     'Required value of the signed header X-Vault-AWS-IAM-Server-ID; "": not checked',
   ),
@@ -92,7 +93,7 @@ const config = mountConfig<ClientConfig>({
   kind: kinds.client,
   path: 'config/client',
   summaries: [
-    'Configures how AWS is asked about those who log in',
+    'Configures how the vault calls AWS to check logins',
     'Shows that configuration, but never the secret key',
   ],
   fields: clientFields,
@@ -117,7 +118,7 @@ export const clientOperations = [
   ...config.operations,
   defineOperation({
     name: 'aws.deleteConfig',
-    summary: 'Deletes the configuration for AWS, with the key; logins then ask the global STS',
+    summary: 'Deletes the configuration for AWS, including the key; logins then use the global STS',
     pathTemplate: 'auth/{mount}/config/client',
     capability: 'delete',
     auth: 'aws',

@@ -35,14 +35,18 @@ const fields = {
   },
   resolveAwsUniqueIds: {
     type: 'bool',
-    about: 'Bind to their unique ids, so that one of the same name made later is refused',
+    about:
+      'Bind the role to their unique ids, so that a later role or user with the same name is refused',
   },
 } as const satisfies MessageSpec;
 
 const responseFields = {
   ...fields,
   boundIamPrincipalId: { type: { list: 'string' }, about: 'The unique ids that it is bound to' },
-  roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
+  roleId: {
+    type: 'string',
+    about: 'The id of this role, which can be the alias of all its callers',
+  },
   ...readableTokenSettings,
 } as const satisfies MessageSpec;
 

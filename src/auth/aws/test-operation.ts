@@ -19,14 +19,14 @@ const FIELDS = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
 export function testOperation(): Operation {
   return defineOperation({
     name: 'aws.test',
-    summary: 'Asks STS with settings that are not saved yet',
+    summary: 'Calls STS with settings that are not saved yet',
     pathTemplate: 'sys/auth-test/aws',
     capability: 'update',
     needsSudo: () => true,
     request: changeOf(clientFields),
     response: {
       revision,
-      arn: { type: 'string', about: 'Whose key the vault has; "": it has none' },
+      arn: { type: 'string', about: 'The owner of the vault\'s key; "": it has no key' },
     },
     run: {
       kind: 'procedure',

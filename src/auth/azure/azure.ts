@@ -38,7 +38,7 @@ const claimed = (about: string) =>
   ({
     type: 'string',
     max: 1024,
-    about: `${about}; not needed, because the token says it`,
+    about: `${about}; not needed, because the token contains it`,
   }) as const;
 
 function login(): Operation {

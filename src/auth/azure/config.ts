@@ -28,13 +28,15 @@ const SERVERS = ['authority', 'management'];
 const text = (about: string) => ({ type: 'string', max: 1024, about }) as const;
 const fields = {
   tenantId: text('The tenant (directory) whose identities can log in'),
-  resource: text('For which application tokens are issued, such as "api://vault.example.com"'),
+  resource: text(
+    'The application that tokens must be issued for, such as "api://vault.example.com"',
+  ),
   environment: text(`The cloud: ${AZURE_CLOUDS.join(', ')}; "": the first`),
-  clientId: text('The application as which the vault asks Azure, or its managed identity'),
+  clientId: text('The application or managed identity with which the vault calls Azure'),
   clientSecret: { ...text('The secret of that application'), sensitive: true, isTyped: true },
   useManagedIdentity: {
     type: 'bool',
-    about: "Ask Azure as the managed identity of the vault's node instead",
+    about: "Call Azure with the managed identity of the vault's node instead",
   },
   customEndpoint: {
     type: 'map',
@@ -54,7 +56,7 @@ const config = mountConfig<AzureConfig>({
   auth: 'azure',
   kind: kinds.config,
   summaries: [
-    'Sets whose identities can log in, and how Azure is asked about them',
+    'Sets whose identities can log in, and how the vault calls Azure to check them',
     'Shows the configuration, but never the secret',
   ],
   fields,

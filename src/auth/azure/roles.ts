@@ -23,7 +23,7 @@ const BOUNDS_MAX = 100;
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const fields = {
   boundServicePrincipalIds: texts('Accepted service principals, by object id; "*": all'),
-  boundGroupIds: texts('Groups, one of which the caller is in, by object id; "*": all'),
+  boundGroupIds: texts('The caller must be in one of these groups, by object id; "*": all'),
   boundSubscriptionIds: texts("Accepted subscriptions of the caller's resource"),
   boundResourceGroups: texts('Accepted resource groups'),
   boundLocations: texts('Accepted locations of virtual machines and scale sets'),

@@ -110,7 +110,7 @@ async function requireReachable(
   const odd = ocspServersOverride.find((address) => responderAt(address) === undefined);
   if (odd !== undefined)
     throw invalidRequest(
-      `Cannot ask ${JSON.stringify(odd)}: an OCSP responder has an address such as "http://ocsp.example"`,
+      `Cannot use ${JSON.stringify(odd)}: an OCSP responder needs an address such as "http://ocsp.example"`,
     );
   const isPinned = trusted !== undefined && trusted.authoritiesBelowMax === undefined;
   if (ocsp.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))

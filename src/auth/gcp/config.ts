@@ -45,7 +45,7 @@ const alias = (other: string, whose: string) =>
   ({
     type: 'string',
     max: 64,
-    about: `What identifies ${whose}: "role_id" (all of a role are one) or "${other}"`,
+    about: `What identifies ${whose}: "role_id" (one alias for all callers of a role) or "${other}"`,
   }) as const;
 
 const fields = {
@@ -53,11 +53,11 @@ const fields = {
     type: 'string',
     max: 16_384,
     sensitive: true,
-    about: 'JSON file with the key of a service account, as which the vault asks Google',
+    about: 'JSON file with the key of the service account with which the vault calls Google',
   },
   useInstanceIdentity: {
     type: 'bool',
-    about: "Ask Google as the machine or pod of the vault's node instead",
+    about: "Call Google with the identity of the node's machine or pod instead",
   },
   iamAlias: alias('unique_id', 'a service account'),
   iamMetadata: metadata(OF_ACCOUNTS),
@@ -105,7 +105,7 @@ const config = mountConfig<GcpConfig>({
   auth: 'gcp',
   kind: kinds.config,
   summaries: [
-    'Configures how Google is asked about those who log in',
+    'Configures how the vault calls Google to check logins',
     'Shows the configuration, but never the key',
   ],
   fields,

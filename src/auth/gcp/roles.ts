@@ -38,11 +38,11 @@ const fields = {
   boundProjects: texts('Accepted projects, by id'),
   addGroupAliases: {
     type: 'bool',
-    about: 'Callers are in groups with the names of their project, its folders and organisation',
+    about: 'Add callers to groups named after their project, its folders and its organisation',
   },
   maxJwtExpMs: {
     type: 'uint64',
-    about: 'For "iam": how long a token may be valid that a service account has signed itself',
+    about: 'For "iam": maximum lifetime of a token that a service account has signed itself',
   },
   allowGceInference: {
     type: 'bool',
@@ -50,10 +50,10 @@ const fields = {
   },
   boundZones: texts('For "gce": accepted zones'),
   boundRegions: texts('For "gce": accepted regions, if no zones are named'),
-  boundInstanceGroups: texts('For "gce": instance groups, one of which the instance is in'),
+  boundInstanceGroups: texts('For "gce": the instance must be in one of these instance groups'),
   boundLabels: {
     type: 'map',
-    about: 'For "gce": labels that the instance has',
+    about: 'For "gce": labels that the instance must have',
   },
 } as const satisfies MessageSpec;
 
@@ -76,7 +76,10 @@ export const roles = new NamedRecords<GcpRole>({
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
   readableFields: {
     ...fields,
-    roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
+    roleId: {
+      type: 'string',
+      about: 'The id of this role, which can be the alias of all its callers',
+    },
     ...readableTokenSettings,
   },
   listAlsoAt: 'auth/{mount}/roles',
@@ -151,8 +154,8 @@ function editOperation(
     request: {
       mount: mountField,
       name: nameField,
-      add: texts('What is added'),
-      remove: texts('What is removed'),
+      add: texts('Entries to add'),
+      remove: texts('Entries to remove'),
     },
     response: { revision },
     run: {

@@ -42,7 +42,7 @@ export const fields = {
   oidcResponseMode: text('How the browser returns: only "query" (default)', 16),
   oidcResponseTypes: {
     type: { list: 'string' },
-    about: 'What the issuer answers a browser with: only "code"',
+    about: 'The response type of the issuer: only "code"',
   },
   oidcClientSecret: { ...text('The client secret'), sensitive: true },
   jwtValidationPubkeys: { type: { list: 'string' }, about: 'Public keys, instead of an address' },

@@ -31,8 +31,8 @@ export function jwt(
     type,
     about:
       type === 'jwt'
-        ? 'Lets in who has a signed token (JWT) of an identity provider.'
-        : 'The same as jwt, under the name that it has for people with a browser.',
+        ? 'Logs callers in with a signed token (JWT) of an identity provider.'
+        : 'The same as jwt, under its usual name for logins with a browser.',
     operations: [
       login(type, ring, roles),
       ...browserOperations(type, ring, roles),

@@ -56,7 +56,12 @@ function begin(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     },
     response: {
       revision,
-      authUrl: { type: 'string', sensitive: true, max: 16_384, about: 'Open it in a browser' },
+      authUrl: {
+        type: 'string',
+        sensitive: true,
+        max: 16_384,
+        about: 'The address to open in a browser',
+      },
     },
     run: {
       kind: 'login',
@@ -105,9 +110,24 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     auth: type,
     request: {
       mount: mountField,
-      state: { type: 'string', sensitive: true, max: 8192, about: 'What the browser returned' },
-      code: { type: 'string', sensitive: true, max: 8192, about: 'What the browser returned' },
-      clientNonce: { type: 'string', sensitive: true, max: 256, about: 'The nonce from the start' },
+      state: {
+        type: 'string',
+        sensitive: true,
+        max: 8192,
+        about: 'A value that the browser returned',
+      },
+      code: {
+        type: 'string',
+        sensitive: true,
+        max: 8192,
+        about: 'A value that the browser returned',
+      },
+      clientNonce: {
+        type: 'string',
+        sensitive: true,
+        max: 256,
+        about: 'The nonce that was sent when the login began',
+      },
       nonce: {
         type: 'string',
         sensitive: true,

@@ -40,7 +40,7 @@ const fields = {
   boundClaimsType: text('"string", or "glob" for patterns with "*"'),
   groupsClaim: text('The claim with the groups'),
   maxAgeMs: { type: 'uint64', about: 'Maximum time since the last login at the provider' },
-  clockSkewLeewayMs: leeway('How far clocks may differ; 0: a minute; 1: not at all'),
+  clockSkewLeewayMs: leeway('Allowed difference between clocks; 0: a minute; 1: none'),
   expirationLeewayMs: leeway('How long a token is accepted after it has expired'),
   notBeforeLeewayMs: leeway('How long a token is accepted before it becomes valid'),
   boundAudiences: texts('Accepted audiences'),

@@ -17,7 +17,7 @@ const NO_TOKEN = 'strongroom-tests-its-settings';
 export function testOperation(outside: Reach): Operation {
   return defineOperation({
     name: 'kubernetes.test',
-    summary: 'Asks the API server of a cluster with settings that are not saved yet',
+    summary: 'Calls the API server of a cluster with settings that are not saved yet',
     pathTemplate: 'sys/auth-test/kubernetes',
     capability: 'update',
     needsSudo: () => true,

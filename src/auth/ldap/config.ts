@@ -139,10 +139,10 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
     requestOnly: {
       ...tokenSettings,
       clientTlsCert: {
-        ...text('PEM: the certificate that the directory is shown', 65_536),
+        ...text('The client certificate for the directory, in PEM', 65_536),
         optional: true,
       },
-      clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true, optional: true },
+      clientTlsKey: { ...text('Its private key, in PEM', 65_536), sensitive: true, optional: true },
     },
     responseOnly: readableTokenSettings,
     warnings: (config, request) => [

@@ -65,7 +65,7 @@ export function scep(): Plugin {
   return {
     kind: 'auth',
     type: auth,
-    about: 'Lets devices in by a shared challenge, for SCEP.',
+    about: 'Logs SCEP devices in with a shared challenge.',
     operations: [
       login,
       putRole,
@@ -84,7 +84,7 @@ const login: Operation = defineOperation({
   auth,
   request: {
     mount: mountField,
-    role: { ...nameField, about: 'The role; by default, the first whose challenge it is' },
+    role: { ...nameField, about: 'The role; by default, the first one with this challenge' },
     challenge,
   },
   response: authAnswer,
@@ -139,7 +139,7 @@ const putRole: Operation = roles.put({
     });
     if (authType !== 'static-challenge')
       throw invalidRequest(
-        'auth_type has to be "static-challenge": other services are not asked about devices',
+        'auth_type has to be "static-challenge": checking devices at other services is not supported',
       );
     if (changed.challenge.length < CHALLENGE_MIN)
       throw invalidRequest(

@@ -134,4 +134,4 @@ async function registeredKey({ environment, step, firstToken }: Work): Promise<s
 const fingerprintOf = ({ publicKey }: KeyPair): string => sha256Hex(publicKey);
 
 const stopped = (why: string) =>
-  new StrongroomError('ceremony.stopped', `Cannot make the key of an authority: ${why}`);
+  new StrongroomError('ceremony.stopped', `Cannot create the key of an authority: ${why}`);

@@ -123,8 +123,7 @@ export function decodeQuestion(bytes: Uint8Array, source: string): Question {
     }
     const first = reader.u8();
     const kindIndex = QUESTION_KINDS[first % REHEARSAL];
-    if (kindIndex === undefined)
-      throw invalid(source, 'it asks for what only a later Strongroom knows');
+    if (kindIndex === undefined) throw invalid(source, 'it needs a newer release of Strongroom');
     const purpose: Purpose = kindIndex === 'lend' ? 'holds' : kindIndex;
     const matter: Signed = {
       rehearsal: first >= REHEARSAL,

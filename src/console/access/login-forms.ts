@@ -139,7 +139,7 @@ export const LOGIN_FORMS: Readonly<Record<string, LoginForm>> = {
       {
         name: 'iamServerIdHeaderValue',
         label: 'Name of this vault',
-        hint: 'Programs must sign it, so that a login for another vault is no login here.',
+        hint: 'Programs must sign it, so that a login for another vault is not accepted here.',
         placeholder: 'vault.example.com',
         isOptional: true,
       },

@@ -106,7 +106,7 @@ function Traffic() {
 }
 
 function groupOf(row: Row, by: string): string {
-  const many = (text: string) => (text === '*' ? 'Too many to tell apart' : text);
+  const many = (text: string) => (text === '*' ? 'Too many to list' : text);
   const inside = row.namespace === '' ? '' : `${row.namespace}: `;
   switch (by) {
     case 'address':
@@ -194,7 +194,7 @@ function Locked() {
           caption="Locked out"
           rows={loaded.value.names}
           keyOf={({ name, accessor }) => `${accessor} ${name}`}
-          empty="Nobody. Whoever types a wrong password too often appears here."
+          empty="Nobody. People who type a wrong password too often appear here."
           columns={[
             { title: 'Name', isName: true, show: ({ name }) => name },
             { title: 'Logs in by', show: ({ method }) => method },

@@ -112,7 +112,7 @@ function Nodes() {
           },
           {
             title: 'Certificate ends',
-            show: ({ certificateEndsMs: ms }) => (ms === 0 ? 'Not told' : <When ms={ms} />),
+            show: ({ certificateEndsMs: ms }) => (ms === 0 ? 'Not reported' : <When ms={ms} />),
           },
         ]}
       />
@@ -127,7 +127,7 @@ function calledBy({ name, node }: Member): string {
 const ROLES: Readonly<Record<string, string>> = {
   leader: 'Leader',
   follower: 'Voter',
-  candidate: 'Voter, asks to lead',
+  candidate: 'Voter, candidate for leader',
   replica: 'Read replica',
 };
 

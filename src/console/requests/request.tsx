@@ -125,7 +125,7 @@ export function Answers(props: {
         >
           <p>
             Nobody can approve or use it afterwards.{' '}
-            {isMine ? 'You' : asked?.name || 'Whoever needs it'} can ask again.
+            {isMine ? 'You' : asked?.name || 'The requester'} can ask again.
           </p>
         </FormDialog>
       )}

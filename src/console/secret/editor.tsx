@@ -152,12 +152,12 @@ function readRows(rows: readonly Row[], json: string | undefined): Read {
     } catch {
       const at = faultInJson(json);
       if (at !== undefined) return { fault: `Line ${at.line}: ${at.why}`, at };
-      return { fault: 'This is no JSON object yet: {"name": "value"}' };
+      return { fault: 'This is not a JSON object yet: {"name": "value"}' };
     }
   }
   const wrong = rows.find(({ typed }) => typed !== undefined);
   if (wrong !== undefined)
-    return { fault: `"${wrong.member.name}" is no text, so that its value has to be JSON` };
+    return { fault: `"${wrong.member.name}" is not a text, so its value has to be JSON` };
   // Lines without any input are ignored.
   const members = rows
     .map(({ member }) => member)

@@ -242,7 +242,7 @@ function optionalText(value: unknown, at: Path, fault: Fault): string | undefine
 function requiredText(value: unknown, at: Path, fault: Fault): string {
   const text = typeof value === 'number' ? String(value) : value;
   if (typeof text === 'string' && text !== '') return text;
-  throw fault(at, `${nameOf(at)} ${value === undefined ? 'is missing' : 'is no text'}`);
+  throw fault(at, `${nameOf(at)} ${value === undefined ? 'is missing' : 'is not a text'}`);
 }
 
 function nameOf(at: Path): string {

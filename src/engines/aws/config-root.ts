@@ -33,7 +33,7 @@ const request = {
     max: 2048,
     sensitive: true,
     isTyped: true,
-    about: 'Its secret access key; "": the one that the vault has for this id',
+    about: 'Its secret access key; "": keep the stored one for this id',
   },
 } as const;
 
@@ -182,7 +182,7 @@ function check(root: Omit<AwsRoot, 'account' | 'isOutsideOnly'>): void {
       throw invalidRequest(`${name} begins with https://, or is on this machine`);
   for (const [name, one] of Object.entries({ region, sts_region: stsRegion }))
     if (one !== '' && endpointOf('sts', one) === undefined)
-      throw invalidRequest(`${name} is no region of AWS, such as "eu-west-1"`);
+      throw invalidRequest(`${name} is not an AWS region, such as "eu-west-1"`);
   if ((roleArn === '') !== (identityTokenAudience === ''))
     throw invalidRequest('role_arn and identity_token_audience are needed together');
   if (roleArn !== '' && !/^arn:aws[\w-]*:iam::\d{12}:role\/[\w+=,.@/-]+$/.test(roleArn))

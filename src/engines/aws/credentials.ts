@@ -69,7 +69,7 @@ const request = {
   roleArn: {
     type: 'string',
     max: 2048,
-    about: 'Which of the roles in role_arns, if it has several',
+    about: 'One of the roles in role_arns, if there are several',
   },
   roleSessionName: { type: 'string', max: 64, about: 'Name of the session; "": from the template' },
   mfaCode: {
@@ -88,7 +88,7 @@ const response = {
   secretKey: secret('The secret access key'),
   securityToken: { ...secret('The token of a session'), httpUnset: 'null' },
   sessionToken: { ...secret('The same, by the name that AWS uses'), httpUnset: 'null' },
-  arn: { type: 'string', httpUnset: 'left-out', about: 'Whose credentials they are' },
+  arn: { type: 'string', httpUnset: 'left-out', about: 'The owner of the credentials' },
 } as const;
 
 /** The two operations that issue AWS credentials: clients read or write the same path, with different rights. */
@@ -103,7 +103,7 @@ export function issuingOperations(parts: AwsParts, random: Random): readonly Ope
       summary:
         capability === 'read'
           ? 'Issues credentials for AWS that expire'
-          : 'The same for clients that write what they want',
+          : 'The same, for clients that send their parameters in a write',
       pathTemplate: '{mount}/creds/{name}',
       http: { alsoAt: ['{mount}/sts/{name}'] },
       capability,

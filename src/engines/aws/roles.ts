@@ -35,7 +35,7 @@ const fields = {
   maxStsTtlMs: { type: 'uint64', about: 'Their maximum lifetime; 0: as set for the mount' },
   userPath: text('Path of users in IAM; "": "/"'),
   permissionsBoundaryArn: text('A managed policy that limits the rights of users'),
-  mfaSerialNumber: text("The device of the vault's user that session tokens require"),
+  mfaSerialNumber: text("The MFA device of the vault's user, which session tokens require"),
 } as const satisfies MessageSpec;
 
 export type AwsRole = MessageOf<typeof fields>;
@@ -131,5 +131,5 @@ function compact(policy: string): string {
   } catch {
     // Invalid JSON is rejected below.
   }
-  throw invalidRequest('policy_document is no JSON object');
+  throw invalidRequest('policy_document is not a JSON object');
 }

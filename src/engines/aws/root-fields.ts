@@ -15,16 +15,16 @@ export const rootFields = {
     sensitive: true,
   },
   credentialSource: text(
-    `Where a node finds its own identity: ${CREDENTIAL_SOURCES.join(', ')}; "": in one of the first two`,
+    `Where a node finds its own identity: ${CREDENTIAL_SOURCES.join(', ')}; "": try the first two`,
   ),
   roleArn: text(
-    'The role as which the vault asks AWS, with an identity token of its own instead of a key',
+    'The role that the vault assumes in AWS with its own identity token, instead of a key',
   ),
   identityTokenAudience: text('The audience of this token, as AWS expects it'),
   identityTokenTtlMs: { type: 'uint64', about: 'How long it is valid; 0: an hour' },
   region: text('Region of STS if no other is set; "": the global one, in us-east-1'),
-  iamEndpoint: text('Address of IAM; "": that of AWS'),
-  stsEndpoint: text('Address of STS; "": that of AWS'),
+  iamEndpoint: text('Address of IAM; "": AWS\'s own'),
+  stsEndpoint: text('Address of STS; "": AWS\'s own'),
   stsRegion: text('Region of STS; "": as in region'),
   maxRetries: {
     type: 'uint32',

@@ -75,7 +75,7 @@ export function chosenArn({ roleArns }: AwsRole, wanted: string): string {
   throw invalidRequest(
     wanted === ''
       ? 'role_arn is needed, because the role has several role_arns'
-      : 'role_arn is none of the role_arns of the role',
+      : 'role_arn is not among the role_arns of the role',
   );
 }
 

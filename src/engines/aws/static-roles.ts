@@ -70,7 +70,8 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
           const before = staticRoles.read(at, name);
           const role = changedFields(fields, request, before);
           const { username, rotationPeriodMs: periodMs } = role;
-          if (!/^[\w+=,.@-]{1,64}$/.test(username)) throw invalidRequest('username is no IAM user');
+          if (!/^[\w+=,.@-]{1,64}$/.test(username))
+            throw invalidRequest('username is not an IAM user');
           if (periodMs < PERIOD_MS_MIN) throw invalidRequest('rotation_period is a minute or more');
           if (before !== undefined && before.username !== username)
             throw invalidRequest('cannot change the username of a static role');

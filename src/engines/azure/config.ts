@@ -46,11 +46,11 @@ const text = (about: string) => ({ type: 'string', max: 1024, about }) as const;
 const readableFields = {
   subscriptionId: text('The subscription'),
   tenantId: text('The tenant (directory)'),
-  clientId: text('The application as which the vault asks Azure, or its managed identity'),
+  clientId: text('The application or managed identity with which the vault calls Azure'),
   environment: text(`The cloud: ${AZURE_CLOUDS.join(', ')}; "": the first`),
   useManagedIdentity: {
     type: 'bool',
-    about: "Ask Azure as the managed identity of the vault's node, without a secret",
+    about: "Call Azure with the managed identity of the vault's node, without a secret",
   },
   customEndpoint: {
     type: 'map',
@@ -138,7 +138,7 @@ export function configOperations(): readonly Operation[] {
         mount: mountField,
         ...changeOf(readableFields),
         clientSecret: {
-          ...text('The secret of the application; "": the one that the vault has'),
+          ...text('The secret of the application; "": keep the stored one'),
           sensitive: true,
           isTyped: true,
         },

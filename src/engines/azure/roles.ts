@@ -45,7 +45,10 @@ const fields = {
       'Delete such an application at once, instead of after 30 days in which it can be restored',
   },
   ...lifetimeFields,
-  explicitMaxTtlMs: { type: 'uint64', about: 'The same, by another name; the shorter one counts' },
+  explicitMaxTtlMs: {
+    type: 'uint64',
+    about: 'Another name for the maximum lifetime; the shorter of the two applies',
+  },
 } as const satisfies MessageSpec;
 
 export type AzureRole = MessageOf<typeof fields>;

@@ -19,7 +19,7 @@ const staticFields = {
     max: 512,
     httpUnset: 'left-out',
     about:
-      'A second account with the same rights: the two take turns, so that each password works until the change after the next one',
+      'A second account with the same rights. The two alternate, so that each password works until the change after the next one',
   },
   ...planFields,
   ...canaryFields,

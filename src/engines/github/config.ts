@@ -27,7 +27,7 @@ const readableFields = {
   appId: { type: 'string', max: 64, about: 'The id of the GitHub App, or its client id' },
   installationId: {
     type: 'uint64',
-    about: 'Where it is installed, if a role does not name another installation',
+    about: 'The installation, unless a role names another one',
   },
   baseUrl: {
     type: 'string',

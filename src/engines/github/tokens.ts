@@ -78,7 +78,7 @@ export function issueToken(parts: GithubParts): Operation {
       revision,
       ...leaseAnswer,
       token: { type: 'string', sensitive: true, about: 'The token' },
-      expiresAtMs: { type: 'uint64', httpName: 'expires_at', about: 'When GitHub ends it' },
+      expiresAtMs: { type: 'uint64', httpName: 'expires_at', about: 'When it expires at GitHub' },
     },
     run: {
       kind: 'procedure',

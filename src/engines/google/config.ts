@@ -56,7 +56,7 @@ const readableFields = {
   maxTtlMs: { type: 'uint64', about: 'Their maximum lifetime; 0: as set for the mount' },
   useInstanceIdentity: {
     type: 'bool',
-    about: "Ask Google as the machine or pod of the vault's node, without credentials",
+    about: "Call Google with the identity of the node's machine or pod, without credentials",
   },
   customEndpoint: {
     type: 'map',
@@ -119,7 +119,7 @@ export function configOperations(): readonly Operation[] {
           type: 'string',
           max: 16_384,
           sensitive: true,
-          about: 'JSON file with the key of a service account; "": the one that the vault has',
+          about: 'JSON file with the key of a service account; "": keep the stored one',
         },
       },
       response: { revision, warnings: warningsField },

@@ -105,7 +105,7 @@ export function issuingKeys(
       summary:
         capability === 'read'
           ? 'Issues a key of a service account, which is deleted with its lease'
-          : 'The same for clients that write what they want',
+          : 'The same, for clients that send their parameters in a write',
       pathTemplate: `{mount}/${folder}/{name}/key`,
       capability,
       engine: 'gcpcredentials',
@@ -124,7 +124,7 @@ export function issuingKeys(
         privateKeyData: {
           type: 'string',
           sensitive: true,
-          about: 'The JSON file that programs for Google read, in base 64',
+          about: "The JSON key file that Google's libraries read, in base64",
         },
         keyAlgorithm: { type: 'string', about: 'Its algorithm' },
         keyType: { type: 'string', about: 'The format of the file' },

@@ -131,7 +131,7 @@ export function rolesetOperations(parts: GoogleParts): readonly Operation[] {
           optional: true,
           fromHttp: (sent: unknown) => (typeof sent === 'object' ? JSON.stringify(sent) : sent),
           about:
-            'Its roles: resource "//pubsub.googleapis.com/projects/P/topics/T" { roles = ["roles/pubsub.publisher"] }. Other ones take a new account',
+            'Its roles: resource "//pubsub.googleapis.com/projects/P/topics/T" { roles = ["roles/pubsub.publisher"] }. Changing them creates a new account',
         },
       },
       async put(c, { bindings: bindingsText, ...request }, name) {

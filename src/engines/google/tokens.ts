@@ -70,7 +70,7 @@ export function issuingTokens(
         revision,
         ...leaseAnswer,
         token: { type: 'string', sensitive: true, about: 'The access token' },
-        expiresAtSeconds: { type: 'uint64', about: 'When it ends, in seconds since 1970' },
+        expiresAtSeconds: { type: 'uint64', about: 'When it expires, in seconds since 1970' },
         tokenTtlMs: { type: 'uint64', about: 'How long it is still valid' },
       },
       run: {

@@ -64,13 +64,11 @@ const CAS_OVERRULED =
 
 export function withSettings<T extends MountConfig>(before: T, request: Settings): T {
   if ((request.maxVersions ?? 0) > MAX_VERSIONS_MAX) {
-    throw invalidRequest(
-      `Cannot keep so many versions of a secret: maxVersions is at most ${MAX_VERSIONS_MAX}`,
-    );
+    throw invalidRequest(`Too many versions to keep: maxVersions is at most ${MAX_VERSIONS_MAX}`);
   }
   if ((request.deleteVersionAfterMs ?? 0) > DELETE_AFTER_MS_MAX) {
     throw invalidRequest(
-      `Cannot keep versions so long: deleteVersionAfterMs is at most ${DELETE_AFTER_MS_MAX}, a hundred years; 0 is forever`,
+      `The time until versions are deleted is too long: deleteVersionAfterMs is at most ${DELETE_AFTER_MS_MAX}, a hundred years; 0 is forever`,
     );
   }
   if ((request.offlineTtlMs ?? 0) > OFFLINE_TTL_MS_MAX) {

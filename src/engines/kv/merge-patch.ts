@@ -100,7 +100,7 @@ class Reader {
   #take(pattern: RegExp): string {
     pattern.lastIndex = this.#at;
     const found = pattern.exec(this.#json);
-    invariant(found !== null, 'A secret that was checked is no JSON', { at: this.#at });
+    invariant(found !== null, 'A secret that was checked is not JSON', { at: this.#at });
     this.#at += found[0].length;
     return found[0];
   }

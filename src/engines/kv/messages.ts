@@ -189,6 +189,6 @@ export const putConfigRequest = {
   deleteVersionAfterMs: {
     ...settings.deleteVersionAfterMs,
     about:
-      'Time after which new versions are deleted; 0: as each secret says; 1: never, whatever it says',
+      "Time after which new versions are deleted; 0: as set for each secret; 1: never, regardless of the secret's setting",
   },
 } as const satisfies MessageSpec;

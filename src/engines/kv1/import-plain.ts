@@ -22,7 +22,7 @@ export const importPlain = defineOperation({
       optional: true,
       about: 'Absent: it was deleted in the source, so delete it here',
     },
-    overwrite: { type: 'bool', about: 'Even if somebody has changed or deleted it here' },
+    overwrite: { type: 'bool', about: 'Import it even if it was changed or deleted here' },
   },
   response: { revision },
   run: {

@@ -170,7 +170,7 @@ function allowAddresses(role: Role, addresses: readonly string[]): readonly stri
   for (const address of addresses) {
     // An IPv6 address with a zone index is rejected, because the index only has a meaning on one machine.
     if (isIP(address) === 0 || address.includes('%'))
-      throw invalidRequest(`${JSON.stringify(address)} is no IP address`);
+      throw invalidRequest(`${JSON.stringify(address)} is not an IP address`);
     if (role.allowedIpSansCidr.length > 0 && !networks.has(address))
       throw invalidRequest(`The role does not allow the IP address ${address}`);
   }

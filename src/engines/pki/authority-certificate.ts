@@ -22,7 +22,7 @@ export function authorityNames(request: RequestedAuthority): {
   // title.
   const isHost = (name: string) => /^[\w*-]+(?:\.[\w-]+)*$/.test(name);
   const wrong = request.altNames.find((name) => !isEmail(name) && !isHost(name));
-  if (wrong !== undefined) throw refused(`${quotedName(wrong)} in alt_names is no host name`);
+  if (wrong !== undefined) throw refused(`${quotedName(wrong)} in alt_names is not a host name`);
   for (const address of request.ipSans) requireAddress(address);
   return {
     subject: distinguishedName({
@@ -44,7 +44,7 @@ function requireAddress(address: string): void {
   try {
     addressBytes(address);
   } catch {
-    throw refused(`${JSON.stringify(address)} is no IP address`);
+    throw refused(`${JSON.stringify(address)} is not an IP address`);
   }
 }
 

@@ -80,7 +80,7 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
   const type = keyPairTypeOf(key);
   if (type === undefined)
     throw refused(
-      'Cannot use the private key: it is none of RSA 2048, 3072, 4096, P-256, 384, 521, Ed25519',
+      'Cannot use the private key: its type must be RSA 2048, 3072 or 4096, P-256, P-384, P-521 or Ed25519',
     );
   return { id, name, type, pkcs8: key.export({ type: 'pkcs8', format: 'der' }) };
 }

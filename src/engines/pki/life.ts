@@ -143,7 +143,7 @@ function withinIssuer(
 export function moment(text: string, field: string): number {
   const isTime = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[+-]\d\d:\d\d)$/.test(text);
   const ms = isTime ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(ms)) throw refused(`"${field}" is no time: write 2030-01-31T12:00:00Z`);
+  if (Number.isNaN(ms)) throw refused(`"${field}" is not a time: write 2030-01-31T12:00:00Z`);
   return ms;
 }
 

@@ -56,7 +56,7 @@ const endsAtMs = {
   type: 'uint64',
   httpName: 'expiration',
   toHttp: unixSeconds,
-  about: 'When it ends',
+  about: 'When it expires',
 } as const;
 
 const certificate = text('The certificate, or the bundle');
@@ -67,7 +67,7 @@ const caChain = texts('The certificate and those above it');
 const serial = {
   type: 'string',
   httpName: 'serial_number',
-  about: 'Its number, such as "4f:01:…"',
+  about: 'Its serial number, such as "4f:01:…"',
 } as const;
 export const privateKeyFields = {
   privateKey: {

@@ -45,7 +45,7 @@ export const roleFields = {
   ),
   allowBareDomains: flag('Allows the domains themselves'),
   allowSubdomains: flag('Allows names below these domains'),
-  allowGlobDomains: flag('Each "*" in a domain stands for any text'),
+  allowGlobDomains: flag('Each "*" in a domain matches any text'),
   allowWildcardCertificates: flag('Allows names such as "*.example.com"'),
   allowAnyName: flag('Allows every name'),
   allowTokenDisplayname: flag('Allows the display name of the token'),

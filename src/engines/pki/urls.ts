@@ -63,7 +63,7 @@ export function requireUrls(input: UrlsConfig): UrlsConfig | undefined {
   for (const field of Object.keys(urlFields) as (keyof typeof urlFields)[]) {
     const wrong = input[field].find((url) => !isAddress(url, input.isTemplate));
     if (wrong !== undefined)
-      throw refused(`${wrong} in ${field} is no address: write http://example.com/ca`);
+      throw refused(`${wrong} in ${field} is not an address: write http://example.com/ca`);
   }
   const { issuingCertificates, crlDistributionPoints, deltaCrlDistributionPoints, ocspServers } =
     input;

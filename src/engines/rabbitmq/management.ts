@@ -47,11 +47,11 @@ const HINTS: Readonly<Record<string, string>> = {
   ),
   'User can only log in via localhost':
     'the login of the connection may only come from its machine',
-  'Not management user': 'the login of the connection is no administrator',
-  'Not administrator user': 'the login of the connection is no administrator',
+  'Not management user': 'the login of the connection is not an administrator',
+  'Not administrator user': 'the login of the connection is not an administrator',
   vhost_or_user_not_found: 'there is no such vhost',
   vhost_not_found: 'there is no such vhost',
-  invalid_regexp: 'a pattern of the role is no regular expression',
+  invalid_regexp: 'a pattern of the role is not a regular expression',
 };
 
 /** The management API of a broker, which creates its logins. */

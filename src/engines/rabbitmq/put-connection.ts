@@ -46,8 +46,11 @@ export const connectionFields = {
   passwordPolicy: { type: 'string', max: 128, about: 'A password policy of this namespace' },
   usernameTemplate: { type: 'string', max: 4096, about: 'Template for names; "": the default' },
   rotationPeriodMs: { type: 'uint64', about: 'How often its own password changes; 0: on request' },
-  rotationSchedule: { type: 'string', max: 256, about: 'When it changes instead, as cron says it' },
-  rotationWindowMs: { type: 'uint64', about: 'How late it may begin; 0: at any time' },
+  rotationSchedule: { type: 'string', max: 256, about: 'A schedule instead, in cron format' },
+  rotationWindowMs: {
+    type: 'uint64',
+    about: 'How late a scheduled change may begin; 0: unlimited',
+  },
   disableAutomatedRotation: { type: 'bool', about: 'It changes only on request' },
 } as const satisfies MessageSpec;
 
@@ -60,7 +63,7 @@ const request = {
     sensitive: true,
     isTyped: true,
     about:
-      'Its password; `rotate-root` changes it, so that nobody else knows it. "": the one that the vault has for this account',
+      'Its password; `rotate-root` changes it, so that nobody else knows it. "": keep the stored one for this account',
   },
   verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
 } as const satisfies MessageSpec;

@@ -75,5 +75,5 @@ export async function objectIn(text: string, what: string): Promise<Payload> {
   } catch {
     // The error below leaves out the parser's message, which quotes the input.
   }
-  throw invalidRequest(`${what}: it is no object in JSON or YAML`);
+  throw invalidRequest(`${what}: it is not an object in JSON or YAML`);
 }

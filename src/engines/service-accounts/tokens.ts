@@ -58,7 +58,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
       mount: mountField,
       name: roleField,
       kubernetesNamespace: { type: 'string', max: 63, about: "The account's Kubernetes namespace" },
-      clusterRoleBinding: { type: 'bool', about: 'Give its rights in the whole cluster' },
+      clusterRoleBinding: { type: 'bool', about: 'Grant its rights in the whole cluster' },
       ttlMs: { type: 'uint64', about: 'Lifetime of the token; 0: as set for the role' },
       audiences: { type: { list: 'string' }, about: 'Audiences; none: as set for the role' },
     },
@@ -83,7 +83,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
         const namespace = request.kubernetesNamespace || onlyNamespace(role);
         if (namespace === undefined) throw invalidRequest("'kubernetes_namespace' is required");
         if (!/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(namespace))
-          throw invalidRequest('kubernetes_namespace is no name of a namespace');
+          throw invalidRequest('kubernetes_namespace is not a valid name for a namespace');
         if (request.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
           throw invalidRequest('a ClusterRoleBinding cannot ref a Role');
         const api = await ClusterApi.of(config, outside);

@@ -42,7 +42,7 @@ export function keyTypeOf(
   const type = keyPairTypes.find((one) => one === found);
   if (named !== undefined && type !== undefined) return type;
   throw invalidRequest(
-    `Cannot make a key of ${keyBits} bits and of this type: there are ${keyPairTypes.join(', ')}`,
+    `Cannot create a key of ${keyBits} bits and this type: choose one of ${keyPairTypes.join(', ')}`,
   );
 }
 

@@ -136,7 +136,7 @@ function requireHost(found: Role, isAnywhere: boolean, address: string): void {
 function requireAddress(address: string): void {
   if (isIP(address) !== 0) return;
   throw invalidRequest(
-    address === '' ? 'Give the address of the host in ip' : `ip is no address: ${address}`,
+    address === '' ? 'Give the address of the host in ip' : `ip is not an address: ${address}`,
   );
 }
 

@@ -39,7 +39,7 @@ const ofCertificates = {
     'Allow the value of a template to be several names, separated by commas',
   ),
   ttlMs: { type: 'uint64', about: 'Lifetime of certificates; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'How long they last at most; 0: as the mount says' },
+  maxTtlMs: { type: 'uint64', about: 'Maximum lifetime of certificates; 0: as set for the mount' },
   notBeforeDurationMs: {
     type: 'uint64',
     optional: true,

@@ -37,7 +37,7 @@ function passwordRole(role: Role): Role {
   if (role.defaultUser === '') throw refused('one-time passwords need a default_user');
   const networks = partsOf(`${role.cidrList},${role.excludeCidrList}`);
   const wrong = networks.find((network) => !isNetwork(network));
-  if (wrong !== undefined) throw refused(`${JSON.stringify(wrong)} is no network`);
+  if (wrong !== undefined) throw refused(`${JSON.stringify(wrong)} is not a network`);
   return { ...role, port: role.port || PORT };
 }
 
@@ -51,7 +51,7 @@ function certificateRole(role: Role): Role {
     throw refused(`algorithm_signer is one of ${SIGNERS.slice(1).join(', ')}`);
   for (const [type, lengths] of Object.entries(allowedUserKeyLengths))
     if (!lengthsIn(lengths).every((bits) => Number.isSafeInteger(bits) && bits >= 0))
-      throw refused(`in allowed_user_key_lengths those of ${type} are no numbers`);
+      throw refused(`the lengths of ${type} in allowed_user_key_lengths are not numbers`);
   return {
     ...role,
     algorithmSigner: algorithmSigner || 'default',

@@ -30,7 +30,7 @@ const signedResponse = {
   signedKey: { type: 'string', about: 'The certificate, as in id_ed25519-cert.pub' },
   issuerId: { type: 'string', about: 'The issuer that signed it' },
   principals: { type: { list: 'string' }, httpName: [], about: 'Its users or hosts' },
-  endsAtMs: { type: 'uint64', httpName: [], about: 'When it ends' },
+  endsAtMs: { type: 'uint64', httpName: [], about: 'When it expires' },
   warnings: warningsField,
 } as const satisfies MessageSpec;
 

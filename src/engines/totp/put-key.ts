@@ -21,7 +21,12 @@ const PERIOD_MS = 30_000;
 const keyRequestFields = {
   generate: { type: 'bool', about: 'Create a new key, to check codes with' },
   exported: { type: 'bool', optional: true, about: 'Return a new key; default true' },
-  keySize: { type: 'uint32', optional: true, max: KEY_BYTES_MAX, about: 'Its bytes; default 20' },
+  keySize: {
+    type: 'uint32',
+    optional: true,
+    max: KEY_BYTES_MAX,
+    about: 'Its length in bytes; default 20',
+  },
   url: {
     type: 'string',
     sensitive: true,
@@ -93,7 +98,7 @@ export function putKey(): Operation {
 function pictureOf(url: string, pixels: number): Uint8Array {
   if (Buffer.byteLength(url) > QR_BYTES_MAX)
     throw invalidRequest(
-      'Cannot make a QR code: the key and its names are too long for one, shorten them or set qr_size to 0',
+      'Cannot create a QR code: the key and its names are too long for one, shorten them or set qr_size to 0',
     );
   return pngOf(qrCodeOf(url), pixels);
 }

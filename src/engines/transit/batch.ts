@@ -15,7 +15,7 @@ export const itemFields = {
   unreadable: {
     type: 'string',
     httpName: [],
-    about: "Set by a forwarding node that couldn't read the item: the reason, with which it fails",
+    about: "Set by a forwarding node that couldn't read the item: the reason why it fails",
   },
 } as const satisfies MessageSpec;
 

@@ -24,8 +24,11 @@ const none: Bookmarks = { recent: [], favourites: [] };
 const paths = { type: { list: 'string' }, sensitive: true } as const;
 const response = {
   revision,
-  recent: { ...paths, about: `The last ${RECENT_MAX} that they have opened, latest first` },
-  favourites: { ...paths, about: 'Those that they have marked' },
+  recent: {
+    ...paths,
+    about: `The last ${RECENT_MAX} secrets that the caller has opened, latest first`,
+  },
+  favourites: { ...paths, about: 'The secrets that the caller has marked' },
 } as const;
 
 /**

@@ -120,7 +120,8 @@ function listUsable(): Operation {
 function use(deliveries: DeliveryOutlet | undefined): Operation {
   return defineOperation({
     name: 'broker.use',
-    summary: 'Asks whether one request to a service is allowed with its credential, and records it',
+    summary:
+      'Checks whether one request to a service is allowed with its credential, and records it',
     pathTemplate: 'sys/broker/use/{service}',
     // The handler checks the caller's rights for the service's secrets.
     capability: 'none',

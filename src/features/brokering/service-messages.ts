@@ -73,7 +73,11 @@ export const serviceFields = {
   },
   readOnly: { type: 'bool', about: 'Sessions of a database can only read' },
   database: { type: 'string', max: 256, about: 'The database for programs that name none' },
-  caCert: { type: 'string', max: 65_536, about: "CA certificates (PEM) for the server's own" },
+  caCert: {
+    type: 'string',
+    max: 65_536,
+    about: "CA certificates for the server's certificate, in PEM",
+  },
 } as const satisfies MessageSpec;
 
 export const serviceName = {
@@ -115,7 +119,7 @@ export const results = {
     list: {
       message: message('BrokerResult', {
         useId,
-        status: { type: 'uint32', about: 'Of the answer; 0: there was none' },
+        status: { type: 'uint32', about: 'HTTP status of the response; 0: there was no response' },
       }),
     },
   },

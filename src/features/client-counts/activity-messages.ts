@@ -13,7 +13,7 @@ const mount = message('CounterMountClients', {
 });
 const namespace = message('CounterNamespaceClients', {
   id: { type: 'string', about: 'Its id' },
-  path: { type: 'string', about: 'Where it is' },
+  path: { type: 'string', about: 'Path of the namespace' },
   ...counts,
   mounts: {
     type: { list: { message: mount } },

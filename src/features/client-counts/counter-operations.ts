@@ -23,12 +23,12 @@ export function counterPlugin(): Plugin {
     type: 'counter',
     about: 'Counts tokens, entities and clients.',
     operations: [
-      counter('counter.tokens', 'How many tokens there are; batch tokens are stored nowhere', {
+      counter('counter.tokens', 'Counts the tokens, except batch tokens, which are not stored', {
         httpName: 'service_tokens',
         pathTemplate: 'sys/internal/counters/tokens',
         areaIn: (namespace) => systemArea(namespace, systemKind.token),
       }),
-      counter('counter.entities', 'How many entities there are', {
+      counter('counter.entities', 'Counts the entities', {
         httpName: 'entities',
         pathTemplate: 'sys/internal/counters/entities',
         // Counts names, because entities that were merged into others have left a record but no name.

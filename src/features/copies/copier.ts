@@ -370,7 +370,7 @@ function metricsOf({ metrics }: Pick<VaultCore, 'metrics'>) {
   return {
     attempts: metrics.counter({
       name: 'strongroom_copy_attempts_total',
-      help: 'Attempts to bring the copies of a secret at another store up to date, by the type of store and the result.',
+      help: 'Attempts to update the copies of a secret at another store, by type of store and result.',
       labels: ['type', 'result'],
     }),
     troubled: metrics.gauge({

@@ -111,7 +111,7 @@ export const destinationResponse = {
   ending: {
     type: 'bool',
     httpName: 'purging',
-    about: 'It is deleted as soon as its copies are',
+    about: 'Whether it will be deleted as soon as its copies are deleted',
   },
 } as const;
 
@@ -151,7 +151,7 @@ const copy = message('SyncedSecret', {
     about: 'The version of the secret in the vault; 0: it has no value now, or is being rotated',
   },
   lagging: { type: 'bool', about: 'Whether the secret has changed since it was last copied' },
-  updatedAtMs: { type: 'uint64', httpName: 'updated_at', about: 'When this has last changed' },
+  updatedAtMs: { type: 'uint64', httpName: 'updated_at', about: 'When this state last changed' },
 });
 
 interface CopyDescription {

@@ -36,7 +36,7 @@ const response = {
           ending: {
             type: 'bool',
             httpName: 'purging',
-            about: 'It is deleted as soon as its copies are',
+            about: 'Whether it will be deleted as soon as its copies are deleted',
           },
         }),
       },

@@ -23,7 +23,7 @@ const holding = message('DriftHolding', {
 
 const drifting = {
   version: { type: 'uint64', about: 'The current version' },
-  changedAtMs: { type: 'uint64', about: 'Since when' },
+  changedAtMs: { type: 'uint64', about: 'When the current version was written' },
   holdings: { type: { list: { message: holding } }, about: 'Programs, the latest reader first' },
 } as const;
 

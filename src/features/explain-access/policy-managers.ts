@@ -11,7 +11,7 @@ export function policyManagers(parts: HolderParts): Operation {
   return defineOperation({
     name: 'why.policyManagers',
     summary:
-      'Names a few groups or people who may change policies here, so that others know whom to ask',
+      'Lists a few groups or people who may change policies here, so that others know who to ask',
     pathTemplate: 'sys/policy-managers',
     capability: 'read',
     request: {},

@@ -77,7 +77,7 @@ function capabilityOf(text: string): Capability {
   const found = allowable.find((one) => one === text);
   // `sudo` counts only together with another capability.
   if (found !== undefined && found !== 'sudo') return found;
-  throw invalidRequest(`Cannot ask for ${JSON.stringify(text)}: it is not a capability`);
+  throw invalidRequest(`Cannot search for ${JSON.stringify(text)}: it is not a capability`);
 }
 
 async function holdersOf(

@@ -8,7 +8,11 @@ const names = { type: { list: 'string' } } as const;
 
 export const whyResponse = {
   revision,
-  explanation: { type: 'string', sensitive: true, about: 'Who was refused what, by which rule' },
+  explanation: {
+    type: 'string',
+    sensitive: true,
+    about: 'A sentence that names the caller, the request and the rule',
+  },
   operation: { type: 'string', about: 'The operation, such as "kv.put"' },
   path: { type: 'string', sensitive: true, about: 'The path, as in policies' },
   capabilities: { ...names, about: 'The capabilities that the request needs' },
@@ -34,11 +38,11 @@ export const whyResponse = {
     sensitive: true,
     about: 'The smallest rule that would allow it, in HCL; empty if no rule can',
   },
-  changePolicies: { ...names, about: 'Where it belongs' },
+  changePolicies: { ...names, about: 'The policy to which the rule belongs' },
   replaces: {
     type: 'bool',
     about: 'Whether this rule replaces the one for the same path; otherwise it is added',
   },
   allowedByNow: { type: 'bool', about: 'Whether the policies have changed since and now allow it' },
-  remedy: { type: 'string', sensitive: true, about: 'What helps, if it isn\'t a policy, or ""' },
+  remedy: { type: 'string', sensitive: true, about: 'Advice if no policy can help, or ""' },
 } as const satisfies MessageSpec;

@@ -93,16 +93,16 @@ export const listResponse = {
 
 const ending = message('InventoryEnding', {
   kind: { type: 'string', about: '"secret", "certificate", "secret-id" or "token"' },
-  path: { type: 'string', sensitive: true, about: 'Where it is' },
+  path: { type: 'string', sensitive: true, about: 'Its path' },
   name: { type: 'string', sensitive: true, about: 'A name for people' },
   owner: { type: 'string', sensitive: true, about: 'The owner, if known' },
-  endsAtMs: { type: 'uint64', about: 'When it ends' },
+  endsAtMs: { type: 'uint64', about: 'When it expires' },
 });
 
 export const endingRequest = {} as const satisfies MessageSpec;
 export const endingResponse = {
   revision,
-  endings: { type: { list: { message: ending } }, about: 'What ends soon, earliest first' },
+  endings: { type: { list: { message: ending } }, about: 'Items that expire soon, earliest first' },
   more: { type: 'bool', about: 'Whether there are more' },
   lookedAtMs: { type: 'uint64', about: 'When the list was last updated; 0: not yet' },
 } as const satisfies MessageSpec;

@@ -26,12 +26,12 @@ export function inventoryPlugin(parts: InventoryParts): Plugin {
   return {
     kind: 'system',
     type: 'inventory',
-    about: 'An inventory of secrets with their owners, ages, last readers and ends.',
+    about: 'An inventory of secrets with their owners, ages, last readers and expiry times.',
     operations: [
       defineOperation({
         name: 'inventory.list',
         summary:
-          'Lists the secrets that the caller may list, with owner, age, last rotation, last reader and end',
+          'Lists the secrets that the caller may list, with owner, age, last rotation, last reader and expiry time',
         pathTemplate: 'sys/inventory',
         // The response contains only what the caller may see in the folder and the metadata of each secret.
         capability: 'none',
@@ -45,7 +45,7 @@ export function inventoryPlugin(parts: InventoryParts): Plugin {
       defineOperation({
         name: 'inventory.listEnding',
         summary:
-          'Lists secrets, certificates, secret ids and tokens that end soon and that no program renews, if the caller may see them',
+          'Lists secrets, certificates, secret ids and tokens that expire soon and that no program renews, if the caller may see them',
         pathTemplate: 'sys/inventory/ending',
         capability: 'none',
         request: messages.endingRequest,

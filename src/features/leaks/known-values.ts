@@ -62,7 +62,7 @@ export class KnownValues implements Disposable {
     this.#parts = { ...parts, storage: parts.storage.aside() };
     const size = parts.metrics.gauge({
       name: 'strongroom_fingerprint_index_bytes',
-      help: 'Fingerprints of stored secrets that the leader keeps in memory, to know them when they leak.',
+      help: 'Fingerprints of stored secrets that the leader holds in memory to recognise leaks.',
     });
     this.#updateMetrics = () => size.set(this.bytes);
   }

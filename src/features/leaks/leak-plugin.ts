@@ -29,13 +29,15 @@ export function leakPlugin(parts: LeakParts, engines: readonly Plugin[]): Plugin
       ...leakOperations(parts, engines),
       defineOperation({
         name: 'leak.findLogin',
-        summary: 'The leases of a login, such as one found in the log of a database',
+        summary: 'Finds the leases of a login, such as one found in the log of a database',
         pathTemplate: 'sys/leaks/logins/{username}',
         capability: 'read',
-        request: { username: { type: 'string', max: 512, about: 'As the server calls it' } },
+        request: {
+          username: { type: 'string', max: 512, about: 'The name of the login at the server' },
+        },
         response: {
           revision,
-          leases: { type: { list: 'string' }, about: 'Ids of the leases that it ends with' },
+          leases: { type: { list: 'string' }, about: 'Ids of the leases that revoke it' },
         },
         run: {
           kind: 'read',

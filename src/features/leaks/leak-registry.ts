@@ -223,7 +223,7 @@ const EXPOSED_SECONDS = [
 function metricsOf(metrics: Metrics) {
   const found = metrics.counter({
     name: 'strongroom_leaks_total',
-    help: 'Secrets that were found where they should not be, by who found them.',
+    help: 'Secrets that were found where they should not be, by source.',
     labels: ['source'],
   });
   // Starts each counter at 0, so that the first leak shows as an increase.
@@ -236,11 +236,11 @@ function metricsOf(metrics: Metrics) {
     }),
     oldest: metrics.gauge({
       name: 'strongroom_exposure_oldest_timestamp_seconds',
-      help: 'When the oldest leak was found that is still open; 0: there is none.',
+      help: 'When the oldest open leak was found; 0: there is none.',
     }),
     exposure: metrics.histogram({
       name: 'strongroom_exposure_seconds',
-      help: 'From when something leaked until it was changed or revoked. The node that leads counts it.',
+      help: 'Time from a leak until the secret was changed or revoked, as measured by the leader.',
       buckets: EXPOSED_SECONDS,
     }),
   };

@@ -9,9 +9,9 @@ export interface ListedParts {
 }
 
 const listedMount = message('ListedMount', {
-  path: { type: 'string', about: 'Where it is' },
+  path: { type: 'string', about: 'Path of the mount' },
   type: { type: 'string', about: 'The type, such as "oidc"' },
-  description: { type: 'string', about: 'For people' },
+  description: { type: 'string', about: 'Text for people to read' },
   options: { type: 'map', about: 'Options of that type' },
 });
 
@@ -20,7 +20,7 @@ export function listedMounts({ storage, namespaces }: ListedParts): Operation {
   return defineOperation({
     name: 'namespace.listedMounts',
     summary:
-      'Engines and auth methods shown to callers without a token (listing visibility "unauth")',
+      'Lists the engines and auth methods that callers without a token may see (listing visibility "unauth")',
     pathTemplate: 'sys/internal/ui/mounts',
     capability: 'read',
     access: 'anonymous',

@@ -30,7 +30,7 @@ export const scope = {
     'Claims as a JSON object, with placeholders such as {{identity.entity.name}}',
     16_384,
   ),
-  description: text('For people'),
+  description: text('Text for people to read'),
 } as const satisfies MessageSpec;
 
 export const assignment = {
@@ -58,7 +58,10 @@ const clientId = text('Client id of the application', 256);
 const clientSettings = { clientType, key, ...changeable } as const satisfies MessageSpec;
 export const client = {
   clientId,
-  clientSecret: { ...secret('Proves that'), httpUnset: 'left-out' },
+  clientSecret: {
+    ...secret('The client secret, with which the application authenticates'),
+    httpUnset: 'left-out',
+  },
   ...clientSettings,
 } as const satisfies MessageSpec;
 export const listedClient = message('ClientListItem', {
@@ -129,7 +132,7 @@ export const discoveryResponse = {
 const method = message('ProviderLoginMethod', {
   path: text('Path of the auth method below "auth/"'),
   type: text('"userpass" or "ldap", or "jwt" or "oidc" for a login at an identity provider'),
-  description: text('For people'),
+  description: text('Text for people to read'),
 });
 export const describeLoginRequest = {
   ...named,

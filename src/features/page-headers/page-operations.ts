@@ -15,7 +15,7 @@ const VALUES_MAX = 16;
 const OWN =
   /^(?:content-(?:type|length|encoding)|transfer-encoding|connection|proxy-connection|keep-alive|upgrade|trailer|te|http2-settings|x-vault-.*|x-strongroom-.*)$/i;
 
-const name = { type: 'string', max: 128, about: 'Of the header' } as const;
+const name = { type: 'string', max: 128, about: 'Name of the header' } as const;
 const values = {
   type: { list: 'string' },
   max: VALUES_MAX,
@@ -24,7 +24,7 @@ const values = {
 const header = message('PageHeader', { name, values });
 const listResponse = {
   revision,
-  headers: { type: { list: { message: header } }, about: 'By name' },
+  headers: { type: { list: { message: header } }, about: 'Sorted by name' },
 } as const satisfies MessageSpec;
 const change = message('PageHeaderChangeResponse', { revision });
 
@@ -44,7 +44,7 @@ function pageOperations(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'cluster.pageHeaders',
-      summary: 'Headers for web pages outside the API',
+      summary: 'Lists the headers for web pages outside the API',
       pathTemplate: PATH,
       capability: 'list',
       request: {},

@@ -42,7 +42,7 @@ export class SearchPace implements Disposable {
     this.names = new SearchedNames(parts, () => this.#wake());
     const size = parts.metrics.gauge({
       name: 'strongroom_search_index_bytes',
-      help: 'Names and tags of secrets that this node keeps in memory for searching.',
+      help: 'Names and tags of secrets that this node holds in memory for searching.',
     });
     this.#updateMetrics = () => size.set(this.names.bytes);
   }

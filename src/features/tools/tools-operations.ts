@@ -44,7 +44,7 @@ export function toolsPlugin(): Plugin {
       }),
       defineOperation({
         name: 'tools.random',
-        summary: 'Random bytes',
+        summary: 'Returns random bytes',
         pathTemplate: 'sys/tools/random',
         // Clients may name a source, which makes no difference.
         alsoAt: ['', 'platform/', 'seal/', 'all/'].map(

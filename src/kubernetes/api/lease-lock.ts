@@ -133,7 +133,7 @@ export class LeaseLock {
     };
     const method = found === undefined ? 'POST' : 'PUT';
     const path = this.#path(found !== undefined);
-    await this.#parts.api.request('Cannot take the lease', { method, path, body, signal });
+    await this.#parts.api.request('Cannot acquire the lease', { method, path, body, signal });
   }
 
   /** Releases the lease, so that the next candidate need not wait. */

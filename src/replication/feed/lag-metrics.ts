@@ -14,7 +14,7 @@ export function replicaLagMetrics(metrics: Metrics): ReplicaLagMetrics {
   });
   const seconds = metrics.gauge({
     name: 'strongroom_replication_lag_seconds',
-    help: 'How old the state of a replica can be at most',
+    help: "Maximum age of a replica's state",
     labels: ['region'],
   });
   return {

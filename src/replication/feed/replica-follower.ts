@@ -125,7 +125,7 @@ export class ReplicaFollower implements AsyncDisposable {
     });
     this.#snapshots = metrics.counter({
       name: 'strongroom_replication_snapshots_total',
-      help: 'Snapshots that this replica was fed',
+      help: 'Snapshots that this replica has received',
     });
   }
 

@@ -36,7 +36,7 @@ export class HeadWatch implements Disposable {
     this.#log = options.log;
     this.#wrong = options.metrics.counter({
       name: 'strongroom_audit_wrong_heads_total',
-      help: 'Committed audit heads that are not rightly signed, go back in their chain, or were deleted',
+      help: 'Committed audit heads that have an invalid signature, go back in their chain, or were deleted',
     });
     this.#unsubscribe = options.records.onChange(HEADS_PREFIX, (names) => {
       for (const name of names) this.#checkRecord(name);

@@ -17,7 +17,7 @@ export function renewCertificate(foundation: Foundation, { authority }: Service)
   const hosts = new CertificateHosts(foundation);
   const ends = metrics.gauge({
     name: 'strongroom_certificate_end_timestamp_seconds',
-    help: 'When the certificate that this node shows ends.',
+    help: "When this node's certificate expires.",
   });
   const updateGauge = () =>
     ends.set(describeCertificate(peers.tls().certificatePem).notAfterMs / 1000);

@@ -7,15 +7,15 @@ import { provedAgeMaxMs } from './backup-status.ts';
 export function backupMetrics(metrics: Metrics) {
   const proved = metrics.gauge({
     name: 'strongroom_backup_proved_timestamp_seconds',
-    help: 'When the last backup was taken that was restored to prove it; 0: none was',
+    help: 'When the last backup that passed its test restore was taken; 0: never',
   });
   const ageMax = metrics.gauge({
     name: 'strongroom_backup_proved_age_max_seconds',
-    help: 'How old the last proved backup may be, as this node is configured',
+    help: 'Maximum age of the last proved backup, as configured on this node',
   });
   const ok = metrics.gauge({
     name: 'strongroom_backup_ok',
-    help: 'How the last backup of the cluster went: 1 proved, 0 not; NaN before the first one',
+    help: "Result of the cluster's last backup: 1 proved, 0 not proved; NaN before the first one",
   });
   const bytes = metrics.gauge({
     name: 'strongroom_backup_bytes',
@@ -24,11 +24,11 @@ export function backupMetrics(metrics: Metrics) {
   return {
     duration: metrics.gauge({
       name: 'strongroom_backup_duration_seconds',
-      help: 'How long the last backup of this node took, with its proof',
+      help: "Duration of this node's last backup, including its test restore",
     }),
     sent: metrics.gauge({
       name: 'strongroom_backup_sent_bytes',
-      help: 'How much the last backup of this node sent: less than its size where it shares pieces',
+      help: "Bytes that this node's last backup uploaded; less than its size if it shares pieces with earlier ones",
     }),
     update(state: BackupState, config: NonNullable<NodeConfig['backups']>): void {
       proved.set((state.proved?.takenAtMs ?? 0) / 1000);

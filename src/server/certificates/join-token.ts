@@ -63,7 +63,7 @@ export function createJoinToken(options: {
 }): { readonly text: string; readonly record: JoinTokenRecord } {
   if (!(options.ttlMs >= TTL_MS_MIN && options.ttlMs <= TTL_MS_MAX)) {
     throw invalidRequest(
-      `Cannot make a join token that lives ${options.ttlMs} ms: choose from ${TTL_MS_MIN} to ${TTL_MS_MAX}`,
+      `Cannot create a join token that is valid for ${options.ttlMs} ms: choose from ${TTL_MS_MIN} to ${TTL_MS_MAX}`,
     );
   }
   const id = options.random.bytes(ID_BYTES);

@@ -65,7 +65,7 @@ export function checkHostNames({ dnsNames, ips }: HostNames): void {
   if (dnsNames.length + ips.length > HOST_NAMES_MAX) {
     throw new StrongroomError(
       'cluster.certificate-invalid',
-      `Cannot make a certificate for ${dnsNames.length + ips.length} names, at most ${HOST_NAMES_MAX} are allowed`,
+      `Cannot create a certificate for ${dnsNames.length + ips.length} names, at most ${HOST_NAMES_MAX} are allowed`,
     );
   }
   const bad = [
@@ -75,7 +75,7 @@ export function checkHostNames({ dnsNames, ips }: HostNames): void {
   if (bad.length > 0) {
     throw new StrongroomError(
       'cluster.certificate-invalid',
-      `Cannot make a certificate for ${JSON.stringify(bad[0])}: it is not a DNS name or IP address (wildcards are not accepted)`,
+      `Cannot create a certificate for ${JSON.stringify(bad[0])}: it is not a DNS name or IP address (wildcards are not accepted)`,
     );
   }
 }

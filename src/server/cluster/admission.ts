@@ -398,7 +398,7 @@ export class Admission {
     if (host === undefined) return;
     const why = others.has(host)
       ? 'another member has it'
-      : `it does not lead to ${requester.from}, where the node asks from, nor does the node answer there`;
+      : `it does not lead to ${requester.from}, where the node's request comes from, and the node does not answer there`;
     throw new StrongroomError(
       'cluster.join-refused',
       `Cannot admit the node with the host "${host}" in its certificate: ${why}; correct the node's advertised addresses, or make a join token that allows it (--host ${host})`,

@@ -146,7 +146,7 @@ export class CaRotation {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#parts;
     if (previousCaMs > PREVIOUS_CA_MS_MAX) {
       throw invalidRequest(
-        `Cannot keep the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+        `Cannot trust the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
       );
     }
     const barrier = this.#openBarrier();

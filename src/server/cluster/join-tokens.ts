@@ -64,7 +64,7 @@ export class JoinTokens {
     if (kind !== 'voter' && kind !== 'replica') {
       throw new StrongroomError(
         'request.invalid',
-        `Cannot make a join token for a node of kind "${kind}": choose voter or replica`,
+        `Cannot create a join token for a node of kind "${kind}": choose voter or replica`,
       );
     }
     requirePlainNames(request);
@@ -128,7 +128,7 @@ export class JoinTokens {
     if ((await this.#stored()).length < TOKENS_MAX) return;
     throw new StrongroomError(
       'request.overloaded',
-      `Cannot make a join token: there are ${TOKENS_MAX} already; withdraw those that are not needed`,
+      `Cannot create a join token: there are ${TOKENS_MAX} already; withdraw those that are not needed`,
     );
   }
 

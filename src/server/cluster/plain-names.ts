@@ -10,7 +10,7 @@ export function requirePlainNames(token: { readonly region: string; readonly nam
   for (const text of [token.region, token.name]) {
     const fault = text === '' ? undefined : faultOfName(text);
     if (fault === undefined) continue;
-    throw invalidRequest(`Cannot make a join token: the name of a node or region ${fault}`);
+    throw invalidRequest(`Cannot create a join token: the name of a node or region ${fault}`);
   }
 }
 

@@ -40,7 +40,7 @@ export async function requirePeople(
   if (fault === undefined) return;
   throw new StrongroomError(
     'seal.shares-needed',
-    `Cannot make new shares of slot "${request.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${request.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
+    `Cannot create new shares of slot "${request.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${request.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
     { details: { slot: request.slot, needed: present.threshold } },
   );
 }

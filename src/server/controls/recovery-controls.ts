@@ -50,8 +50,8 @@ export function createRecoveryControls(parts: {
         throw new StrongroomError(
           'auth.permission-denied',
           outcome === 'wrong'
-            ? 'Cannot make a root token: the proof is not for this root key'
-            : 'Cannot make a root token: the proof came more than a minute after it was asked for; try again, and look at the clocks',
+            ? 'Cannot create a root token: the proof is not for this root key'
+            : 'Cannot create a root token: the proof came more than a minute after the challenge; try again, and check the clocks',
         );
       }
       const made = await parts.newRootToken(request.ttlMs);

@@ -59,17 +59,17 @@ export class SpaceWatch implements AsyncDisposable {
     const labels = ['folder'];
     this.#free = metrics.gauge({
       name: 'strongroom_disk_free_bytes',
-      help: 'What is left on the volume of a folder that the node writes to',
+      help: 'Free space on the volume of a folder that the node writes to',
       labels,
     });
     this.#warnLimit = metrics.gauge({
       name: 'strongroom_disk_warn_bytes',
-      help: 'Make room when less is free',
+      help: 'Free space below which the node warns',
       labels,
     });
     this.#limit = metrics.gauge({
       name: 'strongroom_disk_refuse_bytes',
-      help: 'Writes that add data are refused when less is free',
+      help: 'Free space below which writes that add data are refused',
       labels,
     });
     this.#reserveAtMs = clock.monotonicMs() + RESERVE_AFTER_MS;

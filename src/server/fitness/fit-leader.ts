@@ -25,7 +25,7 @@ export function leadOnlyFit(parts: {
   const { raft, clock, log } = parts;
   const fit = parts.metrics.gauge({
     name: 'strongroom_node_fit_to_lead',
-    help: '0 while another node should lead: this one is sealed, say, or its audit log cannot be written',
+    help: '0 while another node should lead, for example because this one is sealed or cannot write its audit log',
   });
   let since: { readonly atMs: number; readonly because: string } | undefined;
 

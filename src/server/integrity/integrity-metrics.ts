@@ -4,7 +4,7 @@ export function integrityMetrics(metrics: Metrics) {
   return {
     outOfService: metrics.gauge({
       name: 'strongroom_integrity_out_of_service',
-      help: '1 while this node serves and votes not, because its state was damaged or differs; 0 else',
+      help: '1 while this node neither serves nor votes, because its state is damaged or differs from the others; else 0',
     }),
     rebuilds: metrics.counter({
       name: 'strongroom_integrity_rebuilds_total',
@@ -16,19 +16,19 @@ export function integrityMetrics(metrics: Metrics) {
     }),
     unresolved: metrics.gauge({
       name: 'strongroom_integrity_unresolved',
-      help: '1 on a leader that sees voters differ and cannot tell which is wrong, 0 else',
+      help: '1 on a leader that sees voters differ and cannot determine which is wrong; else 0',
     }),
     verifyOk: metrics.gauge({
       name: 'strongroom_integrity_verify_ok',
-      help: 'Result of the last pass over the whole state: 1 it was whole, 0 it was not; NaN before the first one',
+      help: 'Result of the last check of the whole state: 1 intact, 0 damaged; NaN before the first one',
     }),
     verifyTime: metrics.gauge({
       name: 'strongroom_integrity_verify_timestamp_seconds',
-      help: 'When the last pass over the whole state ended, in Unix time',
+      help: 'When the last check of the whole state ended, in Unix time',
     }),
     verifyDuration: metrics.gauge({
       name: 'strongroom_integrity_verify_duration_seconds',
-      help: 'How long the last pass over the whole state took',
+      help: 'Duration of the last check of the whole state',
     }),
   };
 }

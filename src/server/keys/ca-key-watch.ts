@@ -13,7 +13,7 @@ export function caKeyWatch(
 ): () => void {
   const lost = metrics.gauge({
     name: 'strongroom_ca_key_lost',
-    help: "1 when the private key of the cluster's CA does not open: nobody can join, and certificates end.",
+    help: "1 if the private key of the cluster's CA cannot be decrypted, so that no node can join and certificates are not renewed.",
   });
   let isLost = false;
   return () => {

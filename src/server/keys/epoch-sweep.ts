@@ -32,7 +32,7 @@ export class EpochSweep {
     this.#keyring = keyring;
     this.#records = parts.metrics.gauge({
       name: 'strongroom_barrier_epoch_records',
-      help: 'Records under each epoch of the keyring, as the leader found them when it last looked',
+      help: 'Records under each epoch of the keyring, as last counted by the leader',
       labels: ['epoch'],
     });
   }

@@ -81,7 +81,7 @@ export class Hsms implements HsmKeys, AsyncDisposable {
 
   /** Random bytes of the first HSM that answers. @throws StrongroomError `hsm.*` if none does. */
   async randomBytes(count: number): Promise<Uint8Array> {
-    let failure: unknown = new StrongroomError('hsm.unavailable', 'There is no HSM to ask');
+    let failure: unknown = new StrongroomError('hsm.unavailable', 'No HSM is configured');
     for (const { token } of this.#hsms.values()) {
       try {
         return await token.randomBytes(count);

@@ -36,7 +36,7 @@ export async function prepareSealWrap(
       );
       throw new StrongroomError(
         'cluster.change-refused',
-        `Cannot make the first seal-wrapped mount while a node may run a release that does not know them: ${nodes.join(', ')}. Update or start these nodes, or remove them, first`,
+        `Cannot create the first seal-wrapped mount while a node may run a release that does not know them: ${nodes.join(', ')}. Update or start these nodes, or remove them, first`,
       );
     }
   }

@@ -89,7 +89,7 @@ function promptFor(what: string, askPin: AskPin): Promise<string> {
     if (typed !== undefined && typed !== '') return typed;
     throw new StrongroomError(
       'hsm.pin-unreadable',
-      `Cannot ask for the PIN of ${what}: ${typed === '' ? 'nothing was typed' : 'there is no terminal, name a pinFile or a pinFd'}`,
+      `Cannot read the PIN of ${what}: ${typed === '' ? 'nothing was typed' : 'there is no terminal, name a pinFile or a pinFd'}`,
     );
   });
 }

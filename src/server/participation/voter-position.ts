@@ -36,7 +36,7 @@ export class VoterPosition implements Disposable {
     });
     this.#seconds = options.metrics.gauge({
       name: 'strongroom_raft_lag_seconds',
-      help: 'How old the state of this voter can be; 0 while it is confirmed every second.',
+      help: "Maximum age of this voter's state; 0 while it is confirmed every second.",
     });
     this.#job = new BackgroundJob(options, {
       name: 'replication-lag',

@@ -157,7 +157,7 @@ export class PeerCalls {
 function cannotShow(node: number): StrongroomError {
   return new StrongroomError(
     'seal.sealed',
-    `Cannot ask node ${node} for a client: it does not show that it is unsealed, or is of an earlier release`,
+    `Cannot forward a client's request to node ${node}: it has not proved that it is unsealed, or runs an earlier release`,
   );
 }
 

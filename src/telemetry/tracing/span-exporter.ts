@@ -40,7 +40,7 @@ export class SpanExporter implements Disposable {
     this.#log = parts.log;
     this.#spans = parts.metrics.counter({
       name: 'strongroom_trace_spans_total',
-      help: 'Spans of traces that were sent to the collector, or dropped because it did not take them in time',
+      help: 'Spans of traces that were sent to the collector, or dropped because it did not accept them in time',
       labels: ['outcome'],
     });
     for (const outcome of ['sent', 'dropped']) this.#spans.add(0, { outcome });

@@ -73,7 +73,7 @@ export class DutyWorker {
     this.#leftoverKinds = new LeftoverKinds(parts.plugins);
     this.#failing = parts.metrics.gauge({
       name: 'strongroom_duty_failing_records',
-      help: 'Records whose deadline has come and that could not be ended yet: each is tried again.',
+      help: 'Records that are past their deadline and could not be ended yet. Each is retried.',
     });
   }
 

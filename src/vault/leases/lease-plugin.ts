@@ -20,7 +20,8 @@ export function leasePlugin(parts: LeaseParts): Plugin {
   return {
     kind: 'system',
     type: 'lease',
-    about: 'Leases of what engines issue for a limited time: look them up, renew and revoke them.',
+    about:
+      'Leases of credentials that engines issue for a limited time: look them up, renew and revoke them.',
     operations: [
       ...lookupOperations(parts),
       renewOperation(parts),

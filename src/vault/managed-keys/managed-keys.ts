@@ -20,7 +20,7 @@ export function managedKeys(hsms: HsmKeys): ManagedKeys {
       if (id === undefined || key === undefined) {
         throw new StrongroomError(
           'hsm.key-not-found',
-          'Cannot find the managed key: there is none of this name or id in the root namespace, where all are; one that was deleted works again as soon as the same key is registered, under any name',
+          'Cannot find the managed key: the root namespace, which has all managed keys, has none with this name or id. A deleted key works again as soon as the same key is registered, under any name',
         );
       }
       const names = key.names.includes(name) ? [name] : key.names;

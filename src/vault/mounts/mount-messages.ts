@@ -8,7 +8,7 @@ const path = {
   about: 'The path, such as "secret", without a final "/"',
 } as const;
 const type = { type: 'string', max: 64, about: 'Its type, such as "kv"' } as const;
-const description = { type: 'string', max: 512, about: 'For people' } as const;
+const description = { type: 'string', max: 512, about: 'Text for people to read' } as const;
 const options = { type: 'map', max: 32, about: 'Options of that type' } as const;
 
 const ttl = { type: 'uint64', max: TOKEN_LIFE_MAX_MS } as const;

@@ -6,14 +6,14 @@ import type { Plugin } from '../plugin/plugin.ts';
 const plugin = message('KnownPlugin', {
   kind: { type: 'string', about: '"secrets" or "auth"' },
   type: { type: 'string', about: 'The type, as in a mount' },
-  about: { type: 'string', about: 'What it is for' },
+  about: { type: 'string', about: 'A description' },
 });
 
 /** Lists the built-in plug-ins. None can be added through the API, which would let callers run code. */
 export function catalogueOperation(plugins: readonly Plugin[]): Operation {
   return defineOperation({
     name: 'namespace.listPlugins',
-    summary: 'Engines and auth methods that can be mounted',
+    summary: 'Lists the engines and auth methods that can be mounted',
     pathTemplate: 'sys/plugins/catalog',
     alsoAt: ['sys/plugins/catalog/{kind}', 'sys/plugins/catalog/{kind}/{name}'],
     capability: 'read',

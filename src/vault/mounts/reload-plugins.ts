@@ -13,7 +13,7 @@ export function reloadOperation(): Operation {
     http: { responseForm: 'nothing' },
     request: {
       plugin: { type: 'string', max: 128, about: 'A type of engine or auth method' },
-      mounts: { type: { list: 'string' }, max: 1000, about: 'Or paths of mounts' },
+      mounts: { type: { list: 'string' }, max: 1000, about: 'Paths of mounts, instead of a type' },
       scope: { type: 'string', max: 16, about: '"global" for the whole cluster; no effect' },
     },
     response: { revision },

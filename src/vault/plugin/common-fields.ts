@@ -15,7 +15,7 @@ export const textList = message('TextList', {
 
 /** An optional map of texts, which distinguishes "empty" from "not provided". */
 export const textMap = message('NamedTexts', {
-  entries: { type: 'map', about: 'The texts by their names' },
+  entries: { type: 'map', about: 'The texts by name' },
 });
 
 /** Warnings about a write that succeeded, but may not be what was intended. */

@@ -48,7 +48,7 @@ export class Logins {
     this.#guard = new LoginGuard(parts.clock);
     this.#logins = parts.metrics.counter({
       name: 'strongroom_logins_total',
-      help: 'Logins by auth method and by how they ended.',
+      help: 'Logins by auth method and result.',
       labels: ['method', 'outcome'],
     });
     // Starts all counters at 0, so that Prometheus also sees the first event after a restart.

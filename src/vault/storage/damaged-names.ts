@@ -63,7 +63,7 @@ export function damagedNames(log: Logger, metrics: Metrics): OnDamagedName {
   const known = new Set<string>();
   const count = metrics.gauge({
     name: 'strongroom_barrier_damaged_names',
-    help: 'Records whose names this node cannot read and leaves out of lists',
+    help: 'Records whose names this node cannot read, and which it omits from lists',
   });
   count.set(0);
   return (key) => {

@@ -106,11 +106,11 @@ class BackgroundSweeper implements RewrapSweeper {
     this.#options = options;
     this.#rewrapped = options.metrics.counter({
       name: 'strongroom_barrier_rewrapped_records_total',
-      help: 'Records sealed again under the present epoch',
+      help: 'Records that were encrypted again under the present epoch',
     });
     this.#damaged = options.metrics.counter({
       name: 'strongroom_barrier_damaged_records_total',
-      help: 'Records that a rewrap sweep found it cannot open',
+      help: 'Records that a rewrap sweep could not decrypt',
     });
   }
 

@@ -63,7 +63,8 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     {
       kind: 'system',
       type: 'namespace',
-      about: 'Namespaces are tenants with a key of their own; mounts are what serves inside one.',
+      about:
+        'Namespaces, which are tenants with their own key, and the engines and auth methods mounted in them.',
       operations: [
         ...namespaceOperations(backend, deletion, namespacesBelowMax, {
           ...issued,

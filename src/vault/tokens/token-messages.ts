@@ -23,7 +23,7 @@ export const createRequest = {
             .replace(/[^a-z0-9-]/gi, '-')
             .replace(/-$/, '')
         : (sent ?? ''),
-    about: 'For people',
+    about: 'Text for people to read',
   },
   meta,
   id: {
@@ -69,11 +69,11 @@ export const lookupResponse = message('TokenLookupResponse', {
   policies,
   path: { type: 'string', about: 'The path at which it was created' },
   meta,
-  displayName: { type: 'string', about: 'For people' },
+  displayName: { type: 'string', about: 'Text for people to read' },
   name: { type: 'string', about: 'The name of the person or program behind it' },
   numUses: { type: 'uint32', about: 'Remaining uses; 0: unlimited' },
   orphan: { type: 'bool', about: 'Has no parent' },
-  createdAtMs: { type: 'uint64', about: 'When it was made' },
+  createdAtMs: { type: 'uint64', about: 'When it was created' },
   expiresAtMs: { type: 'uint64', about: '0: never' },
   ttlMs: { type: 'uint64', about: 'Time left' },
   creationTtlMs: { type: 'uint64', about: 'The lifetime with which it was created' },
@@ -83,7 +83,7 @@ export const lookupResponse = message('TokenLookupResponse', {
   lastRenewedAtMs: { type: 'uint64', about: '0: never' },
   namespace: { type: 'string', about: 'Its namespace' },
   token: { ...token, about: 'The token; empty if it was looked up by accessor' },
-  type: { type: 'string', about: '"service", or "batch" for one that is stored nowhere' },
+  type: { type: 'string', about: '"service", or "batch" for a token that isn\'t stored' },
   role: { type: 'string', about: 'The role with which it was created' },
   boundCidrs: { type: { list: 'string' }, about: 'Networks from which it is accepted; none: all' },
   entityId,

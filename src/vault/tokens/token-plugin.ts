@@ -18,7 +18,7 @@ export function tokenPlugin(parts: TokenParts & { readonly endHeld: HeldEnd }): 
   return {
     kind: 'system',
     type: 'token',
-    about: 'Who may ask: tokens are made, looked up, renewed and revoked.',
+    about: 'Tokens, which authenticate callers: create, look up, renew and revoke them.',
     operations: [
       createOperation(parts),
       ...lookupOperations(parts),

@@ -40,7 +40,7 @@ describe('a mount over HTTP', () => {
         expect(await http.ask(line)).toMatchObject({
           status: 404,
           json: {
-            errors: [unsupported, expect.stringContaining(`there are no logins of ${owner}`)],
+            errors: [unsupported, expect.stringContaining(`does not support logins with ${owner}`)],
           },
         });
       expect((await http.ask(`DELETE /v1/sys/auth/${type}`)).status).toBe(204);

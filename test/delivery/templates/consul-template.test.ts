@@ -136,7 +136,7 @@ describe('values come out as consul-template writes them', () => {
 
 describe('what is wrong is told with its place', () => {
   test.each([
-    ['\n{{ key "a" }}', 'line 2: key reads from Consul, which is not asked here'],
+    ['\n{{ key "a" }}', 'line 2: key reads from Consul, which is not supported'],
     ['{{ nomadVar "a" }}', 'line 1: nomadVar reads from Nomad'],
     ['{{ nope }}', 'line 1: function "nope" not defined'],
   ])('%j before anything is asked', (text, why) => {

@@ -36,7 +36,7 @@ describe('what is written can be read again', () => {
 });
 
 test.each([
-  ['a: [', 'the text is no YAML, see its line 1'],
+  ['a: [', 'the text is not YAML, see line 1'],
   ['a: &a [*a]', 'used before its value is complete'],
   ['['.repeat(1_000), 'no YAML'],
   [`${'['.repeat(500)}${']'.repeat(500)}`, 'nested too deep'],

@@ -617,7 +617,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
       ...config(),
       verify_connection: false,
     });
-    expect(warningOf(unasked)).toContain('its own is kept');
+    expect(warningOf(unasked)).toContain('keeps its own');
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 

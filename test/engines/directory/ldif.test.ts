@@ -112,7 +112,7 @@ unicodePwd::{{ printf "%q" .Password | utf16le | base64 }}
     ['dn: {{.Username}},dc=shop\ncn: a', 'line 1: in a distinguished name'],
     ['dn: cn=a\nchangetype: modrdn\nnewrdn: b', 'line 2: a changetype is'],
     ['dn: cn=a\njpegPhoto:< file:///etc/passwd', 'line 2: a value is not read'],
-    ['dn: cn=a\nuserPassword:: {{.Password}}', 'line 2: what follows "::"'],
+    ['dn: cn=a\nuserPassword:: {{.Password}}', 'line 2: the text after "::"'],
     ['dn: cn=a\nchangetype: modify\nreplace: sn\ncn: b', 'line 4: "sn" is changed there'],
     ['dn: cn=a\ncn: {{.Secret}}', 'it names an unknown value'],
     ['dn: cn=a\ncn: {{.Username', 'line 2: an action is not closed'],

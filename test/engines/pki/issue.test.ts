@@ -189,7 +189,7 @@ it('a date past max_ttl of the role is accepted with a warning by the profile va
 
 it.each([
   [{ common_name: 'a.example.org' }, '400 The role does not allow the common name a.example.org'],
-  [{ common_name: 'a.example.com', ip_sans: 'x' }, '400 "x" is no IP address'],
+  [{ common_name: 'a.example.com', ip_sans: 'x' }, '400 "x" is not an IP address'],
   [{ common_name: 'a.example.com', format: 'x' }, '400 format can be pem, pem_bundle or der'],
   [
     { common_name: 'a.example.com', ttl: '1h', not_after: '2027-01-01T00:00:00Z' },

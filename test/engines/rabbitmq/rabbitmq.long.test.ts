@@ -124,9 +124,9 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await expect(wrong({ connectionUri: '' })).rejects.toThrow('missing connection_uri');
     await expect(wrong({ username: 'other', password: '' })).rejects.toThrow('missing password');
     await v.call('rabbitmq.putRole', { mount, name: 'odd', vhosts: '{"/": {"read": "["}}' });
-    await expect(login('odd')).rejects.toThrow('a pattern of the role is no regular expression');
+    await expect(login('odd')).rejects.toThrow('a pattern of the role is not a regular expression');
     const { username, password } = await login();
-    await expect(wrong({ username, password })).rejects.toThrow('is no administrator');
+    await expect(wrong({ username, password })).rejects.toThrow('is not an administrator');
   });
 
   it("the vault's own password changes, and it stays an administrator", async () => {

@@ -189,7 +189,7 @@ it('allows namespaces by name or by their labels', async () => {
     "'blue' is not present in role's",
   );
   await expect(makeToken({ kubernetesNamespace: '../x' })).rejects.toThrow(
-    'no name of a namespace',
+    'not a valid name for a namespace',
   );
 });
 

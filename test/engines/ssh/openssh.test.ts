@@ -79,7 +79,7 @@ test.each([
   ['nothing', ''],
   ['a point that is not on its curve', lineOf({ type: '', blob: offCurve() })],
 ])('refuses %s as a public key', (_, line) => {
-  expect(() => readPublicKey(line)).toThrow('public_key is no key of SSH');
+  expect(() => readPublicKey(line)).toThrow('public_key is not an SSH key');
 });
 
 function offCurve(): Uint8Array {

@@ -97,7 +97,7 @@ describe('what a role demands', () => {
     [{ extensions: { 'permit-pty': '' } }, 'The role does not allow these extensions: permit-pty'],
     [{ ttl: '2h' }, 'The role allows a ttl of 3600 seconds at most'],
     [{ cert_type: 'host' }, 'The role signs no certificates for a host'],
-    [{ public_key: 'AAAA' }, 'public_key is no key of SSH'],
+    [{ public_key: 'AAAA' }, 'public_key is not an SSH key'],
   ])('refuses %j', async (fields, why) => {
     await role('strict', { default_user: 'alice', max_ttl: '1h' });
     const { status, json } = await http.ask('POST /v1/ssh/sign/strict', {

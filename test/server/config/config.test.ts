@@ -176,11 +176,9 @@ describe('node configuration', () => {
   });
 
   it('says in plain words what stands in the wrong place, and whose file it is', () => {
-    expect(refusal({ ...minimal, name: [7] })).toMatch(
-      /"name" is a list where a text should stand/,
-    );
+    expect(refusal({ ...minimal, name: [7] })).toMatch(/"name" is a list instead of a text/);
     expect(() => parseNodeConfig('just words', 'x')).toThrow(
-      'it is a text where names with values should stand',
+      'it is a text instead of names with values',
     );
     const other = 'storage "raft" {\n  path = "/opt/vault"\n}\nlistener "tcp" {\n}\n';
     expect(() => parseNodeConfig(other, 'vault.hcl')).toThrow('it is written for Vault (HCL)');

@@ -79,7 +79,7 @@ export async function useNodeVault(ground: Ground): Promise<Steps> {
   check('sealed', (await call('status')).sealed === false);
   check('initialized', (await call('initialized')).initialized === true);
   await refused('init', { secret_shares: 1, secret_threshold: 1 }, 'Vault is already initialized');
-  await refused('unseal', { key: '00' }, "'key' is no share, neither in hex nor in base64");
+  await refused('unseal', { key: '00' }, "'key' is not a share in hex or base64");
   await call('health');
   await call('leader');
 

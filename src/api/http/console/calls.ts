@@ -84,7 +84,7 @@ async function sessionByToken(call: HttpCall, by: CallHeaders): Promise<Session>
   const sent = bodyOf(call)['token'];
   const token = typeof sent === 'string' ? sent.trim() : '';
   if (!/^[!-~]{1,4096}$/.test(token))
-    throw new StrongroomError('request.invalid', 'This is no token: it has spaces, or none of it');
+    throw new StrongroomError('request.invalid', 'The token is empty or contains spaces');
   try {
     await call.invoke('token.lookupSelf', {}, { ...by, token });
   } catch (error) {

@@ -105,7 +105,7 @@ export function readObject(
   const members = cut(text, itemsMax);
   const values = parse(text);
   if (values === null) return undefined;
-  if (typeof values !== 'object' || Array.isArray(values)) throw unreadable('it is no object');
+  if (typeof values !== 'object' || Array.isArray(values)) throw unreadable('it is not an object');
   const texts = new Map(members.map(([name, value]) => [String(JSON.parse(name)), value]));
   return { texts, values: values as Payload };
 }

@@ -53,7 +53,7 @@ export async function startProviderLogin(
   };
   const stored = deflateRawSync(JSON.stringify(away)).toString('base64url');
   if (stored.length > COOKIE_BYTES_MAX)
-    return errorPage(400, 'The application asks for this in too many words.');
+    return errorPage(400, "The application's request is too long.");
   try {
     const begun = { mount: path, role: '', redirectUri, clientNonce };
     const { authUrl } = await invoke(`${type}.authUrl` as 'oidc.authUrl', begun, anonymous);

@@ -46,7 +46,7 @@ function periodOf(fields: Fields) {
     if (text === '') return 0;
     const ms = /^\d{1,12}$/.test(text) ? Number(text) * 1000 : Date.parse(text);
     if (Number.isSafeInteger(ms) && ms >= 0) return ms;
-    throw new HttpFault(400, `${name} is no time such as 2026-01-31T00:00:00Z`);
+    throw new HttpFault(400, `${name} is not a time such as 2026-01-31T00:00:00Z`);
   };
   return { startAtMs: timeOf('start_time'), endAtMs: timeOf('end_time') };
 }

@@ -4,6 +4,6 @@ import { IDLE_METHODS } from '../../../vault/index.ts';
 export function idleWarning(type: unknown): string | undefined {
   const name = String(type);
   return Object.hasOwn(IDLE_METHODS, name)
-    ? `The auth method "${name}" can be mounted here, and lets nobody in: there are no logins of ${IDLE_METHODS[name]}`
+    ? `The auth method "${name}" can be mounted, but accepts no logins, because this vault does not support logins with ${IDLE_METHODS[name]}`
     : undefined;
 }

@@ -113,10 +113,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
   if (before.sealed === true) return await c.invoke('seal.unseal', { share, reset });
   // If somebody else has unsealed the node by now, a mistyped share is still reported.
   if (reset || isShare(share)) return before;
-  throw new StrongroomError(
-    'seal.share-invalid',
-    "'key' is no share, neither in hex nor in base64",
-  );
+  throw new StrongroomError('seal.share-invalid', "'key' is not a share in hex or base64");
 }
 
 function statusJson(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {

@@ -18,7 +18,7 @@ export function proxyOf(top: ConfigBlock): Pick<AgentConfig, 'proxy' | 'persist'
   proxy?.idle(more);
   cache?.idle({ ...more, cache_static_secrets: 'they always are' });
   cache?.idle({
-    disable_caching_dynamic_secrets: 'leave cache out to have everything asked for',
+    disable_caching_dynamic_secrets: 'leave cache out to send every request to the vault',
     static_secret_token_capability_refresh_interval: 'each token reads for itself',
   });
   const persist = cache && persistOf(cache);

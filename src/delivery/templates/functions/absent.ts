@@ -8,8 +8,8 @@ const MADE =
   'sprig_bcrypt sprig_buildCustomCert sprig_decryptAES sprig_derivePassword sprig_encryptAES sprig_genCA sprig_genCAWithKey sprig_genPrivateKey sprig_genSelfSignedCert sprig_genSelfSignedCertWithKey sprig_genSignedCert sprig_genSignedCertWithKey sprig_htpasswd';
 
 const REASONS: ReadonlyMap<string, string> = new Map([
-  ...reasons(CONSUL, 'reads from Consul, which is not asked here: keep the value in a secret'),
-  ...reasons(NOMAD, 'reads from Nomad, which is not asked here: keep the value in a secret'),
+  ...reasons(CONSUL, 'reads from Consul, which is not supported: store the value in a secret'),
+  ...reasons(NOMAD, 'reads from Nomad, which is not supported: store the value in a secret'),
   ...reasons(
     PROGRAMS,
     'runs a program, which no template may: let the command of the template do it',
@@ -24,7 +24,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ...reasons('sprig_b32dec', 'is not there: keep the text in Base64'),
   ...reasons('sprig_shuffle', 'makes another text each time, and is not there'),
   ['sockaddr', 'sockaddr is not there: hand the address over as a variable, and read it with env'],
-  ['sprig_getHostByName', 'sprig_getHostByName asks name servers, which no template may'],
+  ['sprig_getHostByName', 'sprig_getHostByName queries name servers, which templates may not do'],
 ]);
 
 /** Why a function of consul-template is missing here, and what to use instead. */

@@ -70,7 +70,7 @@ export function parsedJson(text: string): Value {
   try {
     found = JSON.parse(text);
   } catch {
-    throw new TypeError('the text is no JSON');
+    throw new TypeError('the text is not JSON');
   }
   return valueOfJson(found, 0);
 }

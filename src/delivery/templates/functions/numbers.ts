@@ -20,7 +20,7 @@ export const numberFunctions: Functions = {
       ? Number(text)
       : Number.NaN;
     if (!Number.isFinite(value) && !/^nan$/i.test(text))
-      throw new TypeError('the text is no number');
+      throw new TypeError('the text is not a number');
     return value;
   }),
 };
@@ -29,7 +29,7 @@ function wholeNumber(text: string, least: bigint, most: bigint): bigint {
   if (text === '') return 0n;
   const isWhole = least < 0n ? /^[-+]?\d{1,100}$/.test(text) : /^\d{1,100}$/.test(text);
   const value = isWhole ? BigInt(text.replace(/^\+/, '')) : undefined;
-  if (value === undefined) throw new TypeError('the text is no whole number');
+  if (value === undefined) throw new TypeError('the text is not a whole number');
   if (value < least || value > most) throw new RangeError('the number is too large');
   return value;
 }

@@ -25,7 +25,7 @@ function compiled(expression: string): RE2JS {
   try {
     made = RE2JS.compile(expression);
   } catch {
-    throw new TypeError('the regular expression is none that Go knows');
+    throw new TypeError('the regular expression is not valid in Go');
   }
   if (cache.size >= CACHED_MAX) cache.clear();
   cache.set(expression, made);

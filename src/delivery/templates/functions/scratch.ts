@@ -5,7 +5,7 @@ export function scratch(): Callable {
   const stored = new GoMap();
   const mapOf = (name: string): GoMap => {
     const found = stored.get(name) ?? new GoMap();
-    if (!(found instanceof GoMap)) throw new TypeError('what has this name is no map');
+    if (!(found instanceof GoMap)) throw new TypeError('the value with this name is not a map');
     stored.set(name, found);
     return found;
   };

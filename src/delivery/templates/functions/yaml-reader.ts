@@ -28,7 +28,7 @@ export function parsedYaml(text: string): Value {
   if (document === undefined) return undefined;
   const [fault] = document.errors;
   if (fault !== undefined)
-    throw new TypeError(`the text is no YAML, see its line ${fault.linePos?.[0].line ?? 1}`);
+    throw new TypeError(`the text is not YAML, see line ${fault.linePos?.[0].line ?? 1}`);
   return new Reader(text).value(document.contents, 0);
 }
 
@@ -104,6 +104,6 @@ function merged(value: Value): Iterable<readonly [Key, Value]> {
 function keyOf(value: Value): Key {
   if (value === undefined) return 'null';
   if (value instanceof Numeral) return value.text;
-  if (typeof value === 'object') throw new TypeError('a list or a map is no name in a map');
+  if (typeof value === 'object') throw new TypeError('a list or a map cannot be a key of a map');
   return value;
 }

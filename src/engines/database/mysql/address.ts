@@ -81,7 +81,7 @@ function hostOf(text: string): MysqlHost {
     /^\s*(\[[^\]]*\]|[^:[\]\s]*)(?::(\d+))?\s*$/.exec(text) ?? refuse();
   const number = Number(port || PORT);
   if (number < 1 || number > 65_535)
-    throw invalidRequest('connection_url has a port that is no number from 1 to 65535');
+    throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
   return { host: host.replace(/^\[|\]$/g, '') || '127.0.0.1', port: number };
 }
 

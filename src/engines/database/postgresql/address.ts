@@ -66,7 +66,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
   const hosts = host.split(',').map((one, at) => {
     const number = Number(ports[at] || ports[0] || PORT);
     if (!Number.isInteger(number) || number < 1 || number > 65_535)
-      throw invalidRequest('connection_url has a port that is no number from 1 to 65535');
+      throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
     return { host: one || 'localhost', port: number };
   });
   return {

@@ -62,8 +62,8 @@ export const configFields = {
 
 /** The fields of the directory's configuration that are stored, but never returned. */
 export const secretFields = {
-  clientTlsCert: { ...text('PEM: the certificate that the directory is shown', 65_536) },
-  clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true },
+  clientTlsCert: { ...text('The client certificate for the directory, in PEM', 65_536) },
+  clientTlsKey: { ...text('Its private key, in PEM', 65_536), sensitive: true },
 } as const satisfies MessageSpec;
 
 export type ConfigFields = MessageOf<typeof configFields> & MessageOf<typeof secretFields>;

@@ -207,14 +207,14 @@ async function workingLogin(
     if (!isRefused && !isChanged)
       return {
         login: wanted,
-        warnings: [`${error.message}: the configuration is kept all the same`],
+        warnings: [`${error.message}: the configuration was stored anyway`],
       };
     if (!isRefused) throw error;
     const works = isChanged && (await testLogin(stored.login).then(yes, no));
     if (!works) throw invalidRequest(`the directory rejects the vault's login: ${error.message}`);
     return {
       login: stored.login,
-      warnings: ['bindpass is no longer valid: the one that the vault has set since is kept'],
+      warnings: ['bindpass is no longer valid, so the vault keeps the one that it has set since'],
     };
   }
 }

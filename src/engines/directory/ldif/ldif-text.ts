@@ -65,7 +65,7 @@ export class LdifValue {
     if (this.#isBase64) {
       const text = this.#parts.map((one) => one.text.trim()).join('');
       if (/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return Buffer.from(text, 'base64');
-      throw new LdifError('what follows "::" is no base 64', this.#line);
+      throw new LdifError('the text after "::" is not base64', this.#line);
     }
     if (this.#isName()) return Buffer.from(this.asName());
     return Buffer.concat(this.#parts.map(({ text }) => bytesOf(text)));

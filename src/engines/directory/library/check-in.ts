@@ -83,7 +83,7 @@ function chosen(
   const wanted = new Set(named.map(accountKey));
   const unknown = named.find((one) => !known.has(accountKey(one)));
   if (unknown !== undefined)
-    throw invalidRequest(`${JSON.stringify(unknown)} is no account of the library`);
+    throw invalidRequest(`${JSON.stringify(unknown)} is not an account of the library`);
   const found = lent.filter(({ username }) => wanted.has(accountKey(username)));
   const others = found.find((one) => !mayReturn(one));
   if (others !== undefined)

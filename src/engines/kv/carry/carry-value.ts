@@ -72,7 +72,7 @@ function currentOf(
   if (how === 'copy' || isPlain) return data;
   data.fill(0);
   throw invalidRequest(
-    'Cannot move the secret: it has older versions, metadata or a rotation, which are not kept where it would go; copy it, and delete it when they are not needed',
+    'Cannot move the secret: it has older versions, metadata or a rotation, which the destination cannot store; copy it, and delete it when they are not needed',
   );
 }
 

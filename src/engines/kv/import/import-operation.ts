@@ -31,7 +31,7 @@ const request = message('KvImportRequest', {
     max: MAX_VERSIONS_MAX,
     about: 'All versions that the secret will have, oldest first',
   },
-  overwrite: { type: 'bool', about: 'Even if somebody has changed or deleted it here' },
+  overwrite: { type: 'bool', about: 'Import it even if it was changed or deleted here' },
   isGone: { type: 'bool', about: 'It was deleted in the source, so delete it here too' },
 });
 

@@ -35,7 +35,7 @@ export class Hooks {
     if (name === '' || this.#programs.has(name)) return;
     const known = [...this.#programs.keys()].map((one) => JSON.stringify(one)).join(', ');
     throw invalidRequest(
-      `Cannot set the rotation: hook_program is no name in rotation.programs of the node's configuration, which has ${known || 'none'}`,
+      `Cannot set the rotation: hook_program is not a name in rotation.programs of the node's configuration, which has ${known || 'none'}`,
     );
   }
 

@@ -51,7 +51,7 @@ export function httpHook(options: HttpHookOptions): Hook {
         const reply = readReply(Buffer.from(bytes).toString(), request);
         const isDone = status >= 200 && status < 300;
         if (isDone && reply !== undefined) return { kind: 'done', values: reply.values };
-        if (isDone) return { kind: 'silent', why: 'its answer is no JSON' };
+        if (isDone) return { kind: 'silent', why: 'its answer is not JSON' };
         const code = reply?.code ?? '';
         const why = `it answers ${status}${code === '' ? '' : ` (${code})`}`;
         const isRefusal = status >= 400 && status < 500 && !LATER.has(status);

@@ -29,7 +29,7 @@ export function programHook(path: string, timeoutMs: number): Hook {
     if (stopped !== '') return { kind: 'silent', why: stopped };
     const reply = readReply(output, request);
     if (status === 0 && reply !== undefined) return { kind: 'done', values: reply.values };
-    if (status === 0) return { kind: 'silent', why: 'its output is no JSON' };
+    if (status === 0) return { kind: 'silent', why: 'its output is not JSON' };
     const code = reply?.code ?? '';
     const how = status === undefined ? 'it was killed' : `it ends with status ${status}`;
     const why = `${how}${code === '' ? '' : ` (${code})`}`;

@@ -191,7 +191,7 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
       force: {
         type: 'bool',
         about:
-          'Even while two values may work, one of which then stays valid; a value that nobody has read yet is kept as the previous version',
+          'Remove it even while two values may work, one of which then stays valid. A value that nobody has read yet is stored as the previous version',
       },
     },
     response: { revision, warnings: warningsField },

@@ -159,7 +159,7 @@ function contactsIn(input: unknown): readonly string[] | undefined {
         'Contacts may be addresses of e-mail: "mailto:…"',
       );
     if (!/^mailto:[^\s,?@]{1,64}@[\w.-]{1,255}$/.test(one))
-      throw new AcmeProblem('invalidContact', 'A contact is no single address of e-mail');
+      throw new AcmeProblem('invalidContact', 'A contact is not a single e-mail address');
   }
   return input as readonly string[];
 }

@@ -201,7 +201,7 @@ const openOperations: readonly Operation[] = [
       }),
     }),
     name: 'pki.acmeNewNonce',
-    summary: 'Gives an ACME client a nonce for its next message',
+    summary: 'Returns a nonce for the next message of an ACME client',
     capability: 'read',
     request: { mount, ...directoryFields },
     run: { kind: 'read', handle: (c, request) => answerAnybody(c, request, () => ({})) },
@@ -210,7 +210,7 @@ const openOperations: readonly Operation[] = [
     ...shared,
     ...inEachDirectory('renewal-info/{name}', { rawAnswer }),
     name: 'pki.acmeRenewalInfo',
-    summary: 'Says when a certificate should be renewed',
+    summary: 'Returns when a certificate should be renewed',
     capability: 'read',
     request: {
       mount,

@@ -29,7 +29,7 @@ const id = {
 const about = {
   keyType: { type: 'string', about: 'The signature type: always "hs" (HMAC)' },
   acmeDirectory: { type: 'string', about: 'The directory that it is for, below the mount' },
-  createdAtMs: { type: 'uint64', httpName: 'created_on', about: 'When it was made' },
+  createdAtMs: { type: 'uint64', httpName: 'created_on', about: 'When it was created' },
 } as const;
 
 const describeBinding = ({ directoryPath: path, createdAtMs }: BindingRecord) => ({

@@ -91,7 +91,7 @@ function certificateIn(der: Uint8Array): ReadCertificate {
   try {
     return readCertificate(der);
   } catch (error) {
-    if (error instanceof RangeError) throw malformed('"certificate" is none');
+    if (error instanceof RangeError) throw malformed('"certificate" is not a certificate');
     throw error;
   }
 }

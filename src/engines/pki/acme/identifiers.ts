@@ -25,15 +25,13 @@ function identifierOf({ type, value }: Readonly<Record<string, unknown>>): Ident
   if (typeof value !== 'string') throw malformed('An identifier has no value');
   if (type === 'ip') {
     if (isIP(value) === 0 || value.includes('%'))
-      throw malformed('An identifier of type "ip" is no address');
+      throw malformed('An identifier of type "ip" is not an IP address');
     return { type, value: plainAddress(value) };
   }
   const host = value.toLowerCase();
   // IP addresses such as "127.0.0.1" look like host names, but need the type "ip".
   if (host.length > 253 || !HOST.test(host) || /(?:^|\.)\d+$/.test(host))
-    throw malformed(
-      'An identifier of type "dns" is no host name, in ASCII and without a dot at its end',
-    );
+    throw malformed('An identifier of type "dns" is not a host name in ASCII without a final dot');
   return { type, value: host };
 }
 

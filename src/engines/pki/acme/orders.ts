@@ -43,7 +43,7 @@ export async function newOrder(r: AcmeRequest): Promise<AcmeReply> {
   requireAllowed(directory.role, wanted);
   const { replaces } = fields;
   if (replaces !== undefined && (typeof replaces !== 'string' || replaces.length > 256))
-    throw malformed('"replaces" is no name of a certificate');
+    throw malformed('"replaces" does not identify a certificate');
   r.allowances.take(`order ${accountId}`, fromOneAccount, nowMs);
   r.allowances.take(openOrdersOf(accountId), openOrders, nowMs);
   const id = newUuid(random);

@@ -37,12 +37,12 @@ export function signedMessageOf(sent: unknown): SignedMessage {
   const { alg, nonce = '', url, kid, jwk } = head;
   // Critical extensions are rejected, because ignoring one could change the meaning of what was signed (RFC 7515
   // 4.1.11, RFC 7797).
-  if ('crit' in head || 'b64' in head) throw malformed('The header asks for extensions of JWS');
+  if ('crit' in head || 'b64' in head) throw malformed('The header requires extensions of JWS');
   if (typeof alg !== 'string' || typeof url !== 'string' || typeof nonce !== 'string')
     throw malformed('The header lacks "alg", "nonce" or "url"');
   if ((kid === undefined) === (jwk === undefined))
     throw malformed('The header needs either "jwk" or "kid"');
-  if (kid !== undefined && typeof kid !== 'string') throw malformed('"kid" is no text');
+  if (kid !== undefined && typeof kid !== 'string') throw malformed('"kid" is not a text');
   return {
     algorithm: alg,
     nonce,
@@ -78,11 +78,11 @@ function jsonIn(bytes: Uint8Array, what: string): unknown {
   try {
     return JSON.parse(utf8Text(bytes));
   } catch {
-    throw malformed(`${what} is no JSON`);
+    throw malformed(`${what} is not JSON`);
   }
 }
 
 function membersOf(value: unknown, what: string): Members {
   if (isPayload(value)) return value;
-  throw malformed(`${what} is no JSON object`);
+  throw malformed(`${what} is not a JSON object`);
 }

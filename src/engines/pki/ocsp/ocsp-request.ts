@@ -34,7 +34,7 @@ export interface OcspRequest {
 /** Parses an OCSP request (RFC 6960 4.1.1). Its signature is ignored. @throws RangeError */
 export function readOcspRequest(bytes: Uint8Array): OcspRequest {
   const [request, ...more] = derValues(bytes);
-  if (request === undefined || more.length > 0) throw new RangeError('It is no request');
+  if (request === undefined || more.length > 0) throw new RangeError('It is not a request');
   const parts = derValues(required(derInside(bytes)[0]).content);
   const list = required(parts.find(({ tag }) => tag === 0x30));
   const certificates = derValues(list.content).map(({ content }) => readId(derValues(content)[0]));

@@ -73,7 +73,7 @@ const rotate = (kind: ListKind, about: Pick<Operation, 'name' | 'pathTemplate' |
     capability: 'read',
     engine: 'pki',
     request: { mount },
-    response: { revision, success: { type: 'bool', about: 'Whether they are there' } },
+    response: { revision, success: { type: 'bool', about: 'Whether the lists were created' } },
     run: {
       kind: 'procedure',
       async handle(c) {
@@ -162,8 +162,8 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       name: kind === 'complete' ? 'pki.getCrl' : 'pki.getDeltaCrl',
       summary:
         kind === 'complete'
-          ? 'Reads the list of what an issuer has revoked'
-          : 'Reads what an issuer has revoked since its last complete list',
+          ? 'Returns the revocation list of an issuer'
+          : 'Returns the revocations of an issuer since its last complete list',
       pathTemplate: `{mount}/issuer/{issuerRef}/crl${kind === 'complete' ? '' : '/delta'}`,
       capability: 'read',
       access: 'anonymous',

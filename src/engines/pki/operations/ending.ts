@@ -24,7 +24,7 @@ const READS_MAX = 500;
 const endingCertificate = message('PkiEndingCertificate', {
   serial: { type: 'string', httpName: 'serial_number', about: 'Serial number' },
   names: { type: { list: 'string' }, about: 'The subject' },
-  endsAtMs: { type: 'uint64', about: 'When it ends' },
+  endsAtMs: { type: 'uint64', about: 'When it expires' },
   holder: { type: 'string', about: 'The display name of the requester' },
   role: { type: 'string', about: 'The role with which it was issued' },
 });

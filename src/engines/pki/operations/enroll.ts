@@ -38,8 +38,12 @@ export const enrollAnswer = {
   revision,
   certificate: { type: 'string', about: 'In PEM' },
   bag,
-  serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
-  endsAtMs: { type: 'uint64', about: 'When it ends' },
+  serial: {
+    type: 'string',
+    httpName: 'serial_number',
+    about: 'Its serial number, such as "4f:01:…"',
+  },
+  endsAtMs: { type: 'uint64', about: 'When it expires' },
 } as const;
 
 /**
@@ -165,7 +169,7 @@ export const revokeDevice: Operation = defineOperation({
     serials: {
       type: { list: 'string' },
       httpName: 'serial_numbers',
-      about: 'The numbers of the certificates that are revoked now',
+      about: 'The serial numbers of the revoked certificates',
     },
   },
   run: {

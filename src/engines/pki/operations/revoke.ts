@@ -23,7 +23,12 @@ import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
 const request = {
   mount,
-  serial: { type: 'string', max: 128, httpName: 'serial_number', about: 'Its number: "4f:01:…"' },
+  serial: {
+    type: 'string',
+    max: 128,
+    httpName: 'serial_number',
+    about: 'Its serial number, such as "4f:01:…"',
+  },
   certificate: sentPem("The certificate itself in PEM, for one that isn't stored"),
 } as const;
 

@@ -115,7 +115,7 @@ export const settingOperations: readonly Operation[] = [
         const config = changedFields(clusterFields, request, clusterConfig(c));
         for (const address of [config.path, config.aiaPath])
           if (address !== '' && !isAddress(address))
-            throw refused(`${address} is no address: write https://vault.example.com/v1/pki`);
+            throw refused(`${address} is not an address: write https://vault.example.com/v1/pki`);
         writeRecord(c, 'config', ['cluster'], config);
         return config;
       },

@@ -144,7 +144,7 @@ export function authenticatorsIn({
   try {
     parsed = JSON.parse(authenticators || '{}');
   } catch {
-    throw refused('authenticators is no JSON');
+    throw refused('authenticators is not JSON');
   }
   return Object.entries(parsed ?? {}).map(([type, settings]) => {
     if (type !== 'cert' && type !== 'scep')

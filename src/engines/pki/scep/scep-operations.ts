@@ -21,13 +21,13 @@ const MESSAGE_BYTES_MAX = 48 * 1024;
 const role = {
   type: 'string',
   max: 128,
-  about: 'The role; empty: that of default_path_policy',
+  about: 'The role; empty: the one in default_path_policy',
 } as const;
 
 const answer = {
   type: { type: 'string', about: 'Media type of the body' },
-  body: { type: 'bytes', sensitive: true, about: 'The answer in the form of SCEP' },
-  failure: { type: 'string', about: 'Why a message failed; empty: it did not' },
+  body: { type: 'bytes', sensitive: true, about: "The response in SCEP's format" },
+  failure: { type: 'string', about: 'Why the message failed; empty: it succeeded' },
 } as const;
 
 const rawAnswer = ({ type, body }: MessageOf<typeof answer>) => ({ type, body });

@@ -20,7 +20,7 @@ const LINE = 70;
 export function readPrivateKey(pem: string): Uint8Array {
   const key = keyIn(pem.trim());
   if (keyPairTypeOf(key) === undefined)
-    throw invalid(`its type is none of ${keyPairTypes.join(', ')}`);
+    throw invalid(`its type is not one of ${keyPairTypes.join(', ')}`);
   return new Uint8Array(key.export({ format: 'der', type: 'pkcs8' }));
 }
 
@@ -35,7 +35,7 @@ function keyIn(pem: string): KeyObject {
       : createPrivateKey({ key: openSshKey(Buffer.from(own, 'base64')), format: 'jwk' });
   } catch (error) {
     if (error instanceof StrongroomError) throw error;
-    throw invalid('it is no private key in PEM, or it has a passphrase');
+    throw invalid('it is not a private key in PEM, or it has a passphrase');
   }
 }
 
@@ -46,7 +46,8 @@ function openSshKey(file: Uint8Array): JsonWebKey {
   const cipher = outer.text();
   outer.string();
   outer.string();
-  if (magic !== MAGIC || outer.uint32() !== 1) throw invalid('it is no file with one key');
+  if (magic !== MAGIC || outer.uint32() !== 1)
+    throw invalid('it is not a file with exactly one key');
   if (cipher !== 'none') throw invalid('it has a passphrase: remove that with ssh-keygen -p');
   outer.string();
   const inner = new SshReader(outer.string());

@@ -41,7 +41,7 @@ export function readPublicKey(line: string): SshPublicKey {
     // A key that is truncated, or not a point of its curve, is rejected below.
   }
   throw invalidRequest(
-    'public_key is no key of SSH: give the line from a file such as id_ed25519.pub',
+    'public_key is not an SSH key: send the line from a file such as id_ed25519.pub',
   );
 }
 

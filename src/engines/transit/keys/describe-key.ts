@@ -9,7 +9,7 @@ import { OpenVersion } from './open-key.ts';
 
 const version = message('TransitKeyVersion', {
   version: { type: 'uint32', about: 'Its number' },
-  createdAtMs: { type: 'uint64', about: 'When it was made or imported' },
+  createdAtMs: { type: 'uint64', about: 'When it was created or imported' },
   publicKey: {
     type: 'string',
     about: 'For key pairs: the public key in PEM, or the 32 bytes of an Ed25519 key in base64',

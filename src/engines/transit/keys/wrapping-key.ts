@@ -82,7 +82,7 @@ export async function unwrapped(
 ): Promise<Buffer> {
   const once = await key.decrypt(wrapped.subarray(0, BLOCK_BYTES), { hash }).catch(() => undefined);
   try {
-    if (once?.length !== 32) throw new RangeError('This is no key of AES-256');
+    if (once?.length !== 32) throw new RangeError('This is not an AES-256 key');
     const cipher = createDecipheriv('id-aes256-wrap-pad', once, WRAP_START);
     return Buffer.concat([cipher.update(wrapped.subarray(BLOCK_BYTES)), cipher.final()]);
   } catch {

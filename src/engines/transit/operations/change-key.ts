@@ -61,7 +61,10 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
   defineOperation({
     ...face('trimKey', 'trim'),
     summary: 'Deletes old versions of a key permanently',
-    request: { ...keyFields, minAvailableVersion: { type: 'uint32', about: 'Oldest to keep' } },
+    request: {
+      ...keyFields,
+      minAvailableVersion: { type: 'uint32', about: 'The oldest version to keep' },
+    },
     run: {
       kind: 'write',
       handle: (c, request) =>

@@ -50,7 +50,7 @@ function newDataKey(key: KeyInUse, request: DataKeyRequest) {
   const { form, bits } = request;
   if (form !== 'plaintext' && form !== 'wrapped')
     throw invalid('the form of a data key is "plaintext" or "wrapped"');
-  if (!BITS.includes(bits || 256)) throw invalid(`"bits" is none of ${BITS.join(', ')}`);
+  if (!BITS.includes(bits || 256)) throw invalid(`"bits" must be one of ${BITS.join(', ')}`);
   const dataKey = key.random.bytes((bits || 256) / 8);
   const sealed = encryptWith(key, { ...request, plaintext: dataKey });
   if (form === 'plaintext') return { ...sealed, plaintext: dataKey };

@@ -55,7 +55,7 @@ export function exportOperation(): Operation {
         const part = exportable.find((one) => one === request.part);
         const format = formats.find((one) => one === request.format);
         if (part === undefined) throw invalid(`what is exported is "${exportable.join('", "')}"`);
-        if (format === undefined) throw invalid('"format" is none of "raw", "der" and "pem"');
+        if (format === undefined) throw invalid('"format" must be "raw", "der" or "pem"');
         if (part !== 'public-key' && key.isExportable !== true)
           throw refused('export', 'private key material is not exportable');
         requireExportable(key.type, part);

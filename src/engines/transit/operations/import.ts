@@ -172,7 +172,7 @@ function pkcs8In(key: KeyRecord, bytes: Buffer): Uint8Array {
 function publicKeyIn(key: KeyRecord, pem: string): KeyObject {
   if (pairTypeOf(key.type) === undefined) throw invalid(`keys of the type ${key.type} are secret`);
   if (key.isDerived === true) throw invalid('others are derived from its private key');
-  if (!pem.includes('PUBLIC KEY')) throw invalid('"publicKey" is no public key in PEM');
+  if (!pem.includes('PUBLIC KEY')) throw invalid('"publicKey" is not a public key in PEM');
   const parsed = parsedKey(() => createPublicKey(pem));
   requireType(key, parsed);
   return parsed;

@@ -35,7 +35,7 @@ export const toolOperations: readonly Operation[] = [
   }),
   defineOperation({
     name: 'transit.random',
-    summary: 'Random bytes',
+    summary: 'Returns random bytes',
     pathTemplate: '{mount}/random',
     http: { alsoAt: ['{mount}/random/{bytes}', '{mount}/random/{source}/{bytes}'] },
     alsoAt: ['platform', 'seal', 'all'].map((source) => `{mount}/random/${source}/{bytes}`),
@@ -44,7 +44,12 @@ export const toolOperations: readonly Operation[] = [
     engine: ENGINE,
     request: {
       mount,
-      bytes: { type: 'uint32', optional: true, max: RANDOM_BYTES_MAX, about: 'Default 32' },
+      bytes: {
+        type: 'uint32',
+        optional: true,
+        max: RANDOM_BYTES_MAX,
+        about: 'Number of bytes; default 32',
+      },
       source: { type: 'string', max: 16, about: 'The source; has no effect, because all are used' },
       format: { type: 'string', max: 8, about: '"hex" or "base64"; base64 if empty' },
     },

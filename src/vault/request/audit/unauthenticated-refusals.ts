@@ -43,7 +43,7 @@ export class UnauthenticatedRefusals {
     this.#parts = parts;
     this.#metric = parts.metrics.counter({
       name: 'strongroom_audit_counted_refusals_total',
-      help: 'Requests refused to strangers that have no audit record of their own, for there were too many.',
+      help: 'Refused requests of unauthenticated clients that have no audit record of their own, because there were too many.',
     });
     this.#node = { left: SAVED_MAX.node, atMs: this.#clock.monotonicMs(), counted: 0 };
     this.#job = new BackgroundJob(parts, {

@@ -19,13 +19,13 @@ export const auditListResponse = {
   sinks: { type: { list: { message: sink } }, about: 'Files and targets of the answering node' },
 } as const satisfies MessageSpec;
 
-const name = { type: 'string', max: 64, about: 'What it is called' } as const;
+const name = { type: 'string', max: 64, about: 'Name of the sink' } as const;
 
 export const auditEnableRequest = {
   name,
   type: { type: 'string', max: 32, about: '"file"' },
   path: { type: 'string', max: 4096, about: 'Path of the file, in an allowed folder' },
-  description: { type: 'string', max: 1024, about: 'For people' },
+  description: { type: 'string', max: 1024, about: 'Text for people to read' },
   sync: { type: 'bool', about: 'Whether records must be on the disk before an answer is sent' },
 } as const satisfies MessageSpec;
 
@@ -80,7 +80,7 @@ const found = message('AuditFound', {
   displayName: { type: 'string', about: 'The display name of the token; empty: unknown' },
   name: { type: 'string', about: 'The name of the person or program behind it; empty: unknown' },
   remoteAddress: { type: 'string', about: "The client's address" },
-  correlationId: { type: 'string', about: 'Of the request' },
+  correlationId: { type: 'string', about: 'Correlation id of the request' },
   error: { type: 'string', about: 'The error code; empty: it succeeded' },
   record: { type: 'string', sensitive: true, about: 'The whole record, as JSON' },
 });

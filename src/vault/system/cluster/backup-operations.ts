@@ -80,9 +80,9 @@ const past = message('ClusterPastBackup', {
     about:
       'proved: it was restored and compared; unproved: this could not be tried; failed; empty: there is none',
   },
-  reason: { type: 'string', about: 'Why it is not proved' },
+  reason: { type: 'string', about: 'Why it was not proved' },
   node: { type: 'uint64', about: 'Id of the node that made it' },
-  name: { type: 'string', about: 'Its name where backups are kept' },
+  name: { type: 'string', about: 'Its name in the backup storage' },
   takenAtMs: { type: 'uint64', about: 'When it was taken' },
   endedAtMs: { type: 'uint64', about: 'When it was finished' },
   revision: { type: 'uint64', about: 'Revision of its state' },
@@ -96,7 +96,7 @@ const backupsResponse = {
   revision,
   isConfigured: { type: 'bool', about: 'Whether the node that answers can make backups' },
   makingNode: { type: 'uint64', about: 'Id of the node that is making one; 0: none' },
-  makingSinceMs: { type: 'uint64', about: 'Since when' },
+  makingSinceMs: { type: 'uint64', about: 'When that node began' },
   last: { type: { message: past }, about: 'The last backup, whether it succeeded or not' },
   proved: { type: { message: past }, about: 'The last proven backup' },
   isOverdue: {
@@ -107,7 +107,10 @@ const backupsResponse = {
 
 const makeBackupResponse = {
   revision,
-  askedAtMs: { type: 'uint64', about: 'A backup that was taken at this time or later is the one' },
+  askedAtMs: {
+    type: 'uint64',
+    about: 'The requested backup is the first one taken at or after this time',
+  },
 } as const satisfies MessageSpec;
 
 export type BackupsResponse = AnswerOf<typeof backupsResponse>;
@@ -138,7 +141,7 @@ export function backupOperations(controls: BackupControls): readonly Operation[]
     }),
     defineOperation({
       name: 'cluster.makeBackup',
-      summary: 'Has a backup made and proved now; `cluster.backups` shows how it went',
+      summary: 'Starts a backup and its test restore now; `cluster.backups` shows the result',
       pathTemplate: 'sys/cluster/backups',
       capability: 'update',
       rootNamespaceOnly: true,

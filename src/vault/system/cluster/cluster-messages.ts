@@ -8,9 +8,9 @@ const member = message('ClusterMember', {
   region: { type: 'string', about: 'Its region' },
   kind: { type: 'string', about: 'voter, learner or replica' },
   role: { type: 'string', about: 'leader, follower, candidate, replica or unreachable' },
-  apiAddress: { type: 'string', about: 'Where clients reach it' },
-  peerAddress: { type: 'string', about: 'Where other nodes reach it' },
-  metricsAddress: { type: 'string', about: 'Where its metrics are' },
+  apiAddress: { type: 'string', about: 'Its address for clients' },
+  peerAddress: { type: 'string', about: 'Its address for other nodes' },
+  metricsAddress: { type: 'string', about: 'Address of its metrics' },
   applied: { type: 'uint64', about: 'Revision applied' },
   commit: { type: 'uint64', about: 'Revision known to be committed' },
   term: { type: 'uint64', about: 'Its Raft term' },
@@ -57,7 +57,7 @@ const joinToken = message('ClusterJoinToken', {
   region: { type: 'string', about: 'Region of the new node' },
   name: { type: 'string', about: 'Name of the only node that can use it; empty: any' },
   hosts: { type: { list: 'string' }, about: 'The additional hosts that it allows' },
-  expiresAtMs: { type: 'uint64', about: 'When it ends' },
+  expiresAtMs: { type: 'uint64', about: 'When it expires' },
 });
 
 export const listJoinTokensResponse = {
@@ -80,7 +80,7 @@ export const allowHostsRequest = {
 export const createJoinTokenResponse = {
   revision,
   joinToken: { type: 'string', sensitive: true, about: 'The token for the new node' },
-  expiresAtMs: { type: 'uint64', about: 'When it ends' },
+  expiresAtMs: { type: 'uint64', about: 'When it expires' },
   id: { type: 'string', about: "The id of the token, which isn't secret" },
 } as const satisfies MessageSpec;
 
@@ -88,9 +88,9 @@ export const joinRequest = {
   joinToken: { type: 'string', sensitive: true, about: 'The token from createJoinToken' },
   certificateRequest: { type: 'string', max: 16_384, about: 'PEM' },
   name: { type: 'string', max: 128, about: 'Name of the new node' },
-  apiAddress: { type: 'string', max: 512, about: 'Where clients reach it' },
-  peerAddress: { type: 'string', max: 512, about: 'Where other nodes reach it' },
-  metricsAddress: { type: 'string', max: 512, about: 'Where its metrics are' },
+  apiAddress: { type: 'string', max: 512, about: 'Its address for clients' },
+  peerAddress: { type: 'string', max: 512, about: 'Its address for other nodes' },
+  metricsAddress: { type: 'string', max: 512, about: 'Address of its metrics' },
   version: { type: 'string', max: 64, about: 'Version of its program' },
   region: { type: 'string', max: 128, about: 'Its region; empty: as in the token' },
   kind: { type: 'string', max: 32, about: 'voter or replica; empty: as in the token' },
@@ -121,7 +121,7 @@ export const locateRequest = {} as const satisfies MessageSpec;
 export const locateResponse = {
   node: { type: 'uint64', about: 'The node that answers' },
   clusterId: { type: 'string', about: 'The cluster' },
-  peerAddress: { type: 'string', about: 'Where other nodes reach it' },
+  peerAddress: { type: 'string', about: 'Its address for other nodes' },
 } as const satisfies MessageSpec;
 
 export const memberRequest = message('ClusterMemberRequest', {

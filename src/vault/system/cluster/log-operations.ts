@@ -29,7 +29,7 @@ const logger = message('NodeLogger', {
 });
 const listRequest = { part } as const satisfies MessageSpec;
 const listResponse = {
-  loggers: { type: { list: { message: logger } }, about: 'By name' },
+  loggers: { type: { list: { message: logger } }, about: 'Sorted by name' },
 } as const satisfies MessageSpec;
 const setRequest = {
   part,

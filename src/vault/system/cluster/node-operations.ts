@@ -43,12 +43,12 @@ const slot = message('ConfiguredSlot', {
 });
 const configuration = {
   name: { type: 'string', about: "The node's name" },
-  region: { type: 'string', about: 'Where it is' },
+  region: { type: 'string', about: 'Its region' },
   kind: { type: 'string', about: 'voter or replica' },
   apiListen: { type: 'string', about: 'Address for clients' },
-  apiAddress: { type: 'string', about: 'Where clients reach it' },
+  apiAddress: { type: 'string', about: 'Its address for clients' },
   apiPlaintext: { type: 'bool', about: 'Whether clients connect without TLS' },
-  peerAddress: { type: 'string', about: 'Where other nodes reach it' },
+  peerAddress: { type: 'string', about: 'Its address for other nodes' },
   metricsListen: { type: 'string', about: 'Address for metrics; empty: none' },
   logLevel: { type: 'string', about: 'The log level in its configuration' },
   profile: { type: 'string', about: 'Its profile; empty: none' },

@@ -67,7 +67,7 @@ const ownMethod = message('MfaOwnMethod', {
   name,
   issuer: form.issuer,
   hasKey: { type: 'bool', about: 'Whether the caller has a key for it' },
-  isNeeded: { type: 'bool', about: 'Whether the caller cannot log in without a code of it' },
+  isNeeded: { type: 'bool', about: 'Whether the caller needs one of its codes to log in' },
 });
 export const listOwnRequest = message('MfaOwnListRequest', {});
 export const listOwnResponse = {
@@ -77,7 +77,7 @@ export const listOwnResponse = {
 export const offeredSecret = message('MfaOfferedSecret', {
   revision,
   url: { type: 'string', sensitive: true, about: 'The address for the authenticator app' },
-  expiresAtMs: { type: 'uint64', about: 'Until then the key can be proven' },
+  expiresAtMs: { type: 'uint64', about: 'Deadline for confirming the key' },
 });
 export const ownCodeRequest = message('MfaOwnCodeRequest', {
   methodId: id,

@@ -150,7 +150,8 @@ async function methodOfName({ storage, namespace }: WriteContext, name: string) 
 
 function oneOf<const Value>(input: unknown, known: readonly Value[]): Value {
   const found = known.find((one) => one === input);
-  if (found === undefined) throw invalid(`${JSON.stringify(input)} is none of ${known.join(', ')}`);
+  if (found === undefined)
+    throw invalid(`${JSON.stringify(input)} is not one of ${known.join(', ')}`);
   return found;
 }
 

@@ -38,7 +38,7 @@ const namespaceId = { type: 'string', about: 'Id of the namespace, or "root"' } 
 const createdAtMs = {
   type: 'uint64',
   httpName: 'creation_time',
-  about: 'When it was made',
+  about: 'When it was created',
 } as const;
 const updatedAtMs = {
   type: 'uint64',

@@ -40,7 +40,7 @@ export function ownFactorOperations(): readonly Operation[] {
 function listOwn(): Operation {
   return defineOperation({
     name: 'mfa.listOwn',
-    summary: 'Lists the one-time password methods, and for which of them the caller has a key',
+    summary: 'Lists the one-time password methods, and whether the caller has a key for each',
     pathTemplate: OWN,
     capability: 'read',
     request: messages.listOwnRequest,
@@ -90,7 +90,8 @@ function neededFactors(
 function offerOwn(): Operation {
   return defineOperation({
     name: 'mfa.offerOwn',
-    summary: 'Creates a one-time password key for the caller, which counts once it is proven',
+    summary:
+      'Creates a one-time password key for the caller, which takes effect once it is confirmed',
     pathTemplate: `${OWN}/offer`,
     capability: 'update',
     addsData: true,
@@ -121,7 +122,7 @@ function offerOwn(): Operation {
 function proveOwn(): Operation {
   return defineOperation({
     name: 'mfa.proveOwn',
-    summary: "Makes the caller's new one-time password key count, by a code of it",
+    summary: "Confirms the caller's new one-time password key with one of its codes",
     pathTemplate: `${OWN}/prove`,
     capability: 'update',
     addsData: true,
@@ -158,7 +159,7 @@ function proveOwn(): Operation {
 function removeOwn(): Operation {
   return defineOperation({
     name: 'mfa.removeOwn',
-    summary: "Deletes the caller's one-time password key, by a code of it",
+    summary: "Deletes the caller's one-time password key, if they send one of its codes",
     pathTemplate: `${OWN}/remove`,
     capability: 'update',
     request: messages.ownCodeRequest,

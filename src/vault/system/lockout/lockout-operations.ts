@@ -10,13 +10,13 @@ import { foldedLogin, forgetGuessed, lockedAt } from './guessed-names.ts';
 const locked = message('LockedName', {
   name: { type: 'string', about: 'The locked name, whether it exists or not' },
   method: { type: 'string', about: 'The auth method, below "auth/"' },
-  accessor: { type: 'string', about: 'The accessor of that' },
+  accessor: { type: 'string', about: 'The accessor of the auth method' },
   untilMs: { type: 'uint64', about: 'When the lock ends' },
 });
 
 /** The locked names of one mount, in the form that tools for Vault expect. */
 const byMount = message('LockedNamesOfMount', {
-  mountAccessor: { type: 'string', about: 'Of the auth method' },
+  mountAccessor: { type: 'string', about: 'The accessor of the auth method' },
   counts: { type: 'uint32', about: 'Number' },
   aliasIdentifiers: { type: { list: 'string' }, about: 'Their names' },
 });
@@ -31,7 +31,7 @@ export function lockoutOperations(): readonly Operation[] {
   return [
     defineOperation({
       name: 'cluster.lockedNames',
-      summary: 'Names that are locked after too many failed logins',
+      summary: 'Lists the names that are locked after too many failed logins',
       pathTemplate: 'sys/locked-users',
       capability: 'read',
       request: {},

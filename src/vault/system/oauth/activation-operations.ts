@@ -27,7 +27,7 @@ export function activationOperations(): readonly Operation[] {
     }),
     defineOperation({
       name: 'oauth.activate',
-      summary: 'Activates a feature, which it already is',
+      summary: 'Activates a feature; has no effect, because all are active',
       pathTemplate: `${PATH}/{feature}/activate`,
       capability: 'update',
       request: { feature: { type: 'string', max: 128, about: 'The name of the feature' } },

@@ -24,7 +24,7 @@ export const recoveryBeginResponse = {
 } as const satisfies MessageSpec;
 
 export const recoveryGenerateRootRequest = {
-  challenge: { type: 'bytes', max: 256, about: 'As it was given' },
+  challenge: { type: 'bytes', max: 256, about: 'The challenge, unchanged' },
   proof: {
     type: 'bytes',
     max: 256,
@@ -40,7 +40,7 @@ export const recoveryGenerateRootResponse = {
 } as const satisfies MessageSpec;
 
 export const recoveryGiveShareRequest = {
-  share: { type: 'string', max: 256, sensitive: true, about: 'Of a shamir slot' },
+  share: { type: 'string', max: 256, sensitive: true, about: 'A key share of a shamir slot' },
   ttlMs,
 } as const satisfies MessageSpec;
 
@@ -63,7 +63,7 @@ const surveyed = message('RecoverySurveyed', {
   name: { type: 'string', about: 'Its name' },
   region: { type: 'string', about: 'Its region' },
   kind: { type: 'string', about: 'voter, learner or replica' },
-  apiAddress: { type: 'string', about: 'Where clients reach it' },
+  apiAddress: { type: 'string', about: 'Its address for clients' },
   answers: { type: 'bool', about: 'Whether it answers' },
   logTerm: {
     type: 'uint64',
@@ -71,7 +71,10 @@ const surveyed = message('RecoverySurveyed', {
       'Term of the last entry in its log; a higher term, or the same term with a higher revision, means more data; 0: unknown',
   },
   logIndex: { type: 'uint64', about: 'Revision of the last entry in its log; 0: unknown' },
-  completeAtMs: { type: 'uint64', about: 'Until when it certainly has everything; 0: unknown' },
+  completeAtMs: {
+    type: 'uint64',
+    about: 'Time up to which it certainly has all writes; 0: unknown',
+  },
 });
 
 export const recoverySurveyRequest = { controlKey } as const satisfies MessageSpec;

@@ -34,7 +34,12 @@ export const rekeyStatus = message('RekeyState', {
   },
 });
 
-const share = { type: 'string', max: 256, sensitive: true, about: 'Of a shamir slot' } as const;
+const share = {
+  type: 'string',
+  max: 256,
+  sensitive: true,
+  about: 'A key share of a shamir slot',
+} as const;
 
 export const rekeyStatusRequest = {} as const satisfies MessageSpec;
 export const startRekeyRequest = {

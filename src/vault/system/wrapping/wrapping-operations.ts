@@ -37,7 +37,12 @@ const token = {
   about: 'The token that opens the answer once',
 } as const;
 const ttlMs = { type: 'uint64', about: 'How long it can be opened' } as const;
-const path = { type: 'string', sensitive: true, max: 4096, about: 'What was asked for' } as const;
+const path = {
+  type: 'string',
+  sensitive: true,
+  max: 4096,
+  about: 'The path of the wrapped request',
+} as const;
 const body = {
   type: 'string',
   sensitive: true,

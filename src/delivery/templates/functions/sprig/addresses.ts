@@ -48,6 +48,6 @@ function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    throw new TypeError('the text is no address');
+    throw new TypeError('the text is not an address');
   }
 }
