@@ -10,7 +10,7 @@ import { checkTrace } from '../trace/check-trace.ts';
 import { runAllSeeds } from './run-seeds.ts';
 
 describe('whole clusters from one seed', () => {
-  it('keep every promise of Raft under mixtures of faults, and come together afterwards', async () => {
+  it('keep every guarantee of Raft under mixtures of faults, and converge afterwards', async () => {
     // The long tests run these seeds and hundreds more (`seeds.long.test.ts`).
     const { kills = 0, partitions = 0 } = await runAllSeeds(6);
     expect(Math.min(kills, partitions)).toBeGreaterThan(6);
@@ -20,11 +20,11 @@ describe('whole clusters from one seed', () => {
     [202_949, 'a founder whose first start broke off before its log was written'],
     [202_319, 'a log that was damaged begins after a state that a power cut takes back'],
     [200_434, 'a node may vote again before it is on disk that it has caught up'],
-  ])('come together with seed %i, which once failed: %s', async (seed) => {
+  ])('converge with seed %i, which once failed: %s', async (seed) => {
     expect((await simulate({ seed })).acked).toBeGreaterThan(0);
   });
 
-  it('give no stale read from a lease while clocks run apart by all that is allowed for', async () => {
+  it('give no stale read from a lease with the maximum allowed clock drift', async () => {
     let reads = 0;
     for (let seed = 1; seed <= cases(6, 60); seed++) {
       const config = {
@@ -43,7 +43,7 @@ describe('whole clusters from one seed', () => {
     expect(reads).toBeGreaterThan(cases(500, 5_000));
   }, 240_000);
 
-  it('catch up who fell behind while writes go on, and feed replicas only what was committed', async () => {
+  it('catch up lagging nodes during writes, and feed replicas only committed entries', async () => {
     let acked = 0;
     for (let seed = 1; seed <= cases(4, 12); seed++) {
       const config = {
@@ -145,7 +145,7 @@ describe('the checker of simulated clusters', () => {
     expect(() => checker.applied(two, entry(1, 1, 'b'), 12)).toThrow(Violation);
   });
 
-  it('notices a write that is applied twice, or though its client was told that it was refused', () => {
+  it('notices a write that is applied twice, or applied although its client got a refusal', () => {
     const checker = new Checker();
     checker.applied(one, entry(1, 1, 'a'), 11);
     expect(() => checker.applied(one, entry(2, 1, 'a'), 12)).toThrow(Violation);

@@ -20,7 +20,7 @@ describe('the name of an account', () => {
     expect(made(template)).toMatch(expected);
   });
 
-  it('is cut to what the server takes, and not within a letter', () => {
+  it("is cut to the server's maximum length, but not within a character", () => {
     expect(made('ääää', 5)).toBe('ää');
   });
 

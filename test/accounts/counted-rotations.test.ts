@@ -5,7 +5,7 @@ import { PasswordRotator, serverRefused } from '../../src/accounts/index.ts';
 import { quietLogger } from '../../src/telemetry/index.ts';
 import type { StorageTransaction } from '../../src/vault/index.ts';
 
-it('counts each change of a password once, also those that the worker makes and fails at', async () => {
+it('each password rotation is counted once, including background and failed ones', async () => {
   const counted: string[] = [];
   const rotator = new PasswordRotator((result) => counted.push(result));
   let nowMs = 1_000;

@@ -9,7 +9,7 @@ const all = { items: ['*'] };
 const known = 'known-to-many';
 const HOUR_MS = 3_600_000;
 
-describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () => {
+describe.runIf(hasPostgres)('the only valid password at a PostgreSQL server', () => {
   let db: Postgres;
   let v: VaultFixture;
   let whileChecked: () => Promise<unknown> = () => Promise.resolve();
@@ -69,7 +69,7 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     expect(await isLetIn()).toBe('ok');
   });
 
-  it('stays known when the connection is written by who knows only the first one, and asks nobody', async () => {
+  it('is kept if the connection is written with the first password and without verification', async () => {
     const again = connection({ username: 'manager', password: known, verifyConnection: false });
     await v.call('database.putConnection', again);
     expect(await isLetIn()).toBe('ok');
@@ -100,7 +100,7 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 
-  it('is not that of a static role', async () => {
+  it('cannot be managed by a static role', async () => {
     await db.query('CREATE ROLE shop LOGIN SUPERUSER');
     const role = { mount, name: 'shop', dbName: 'own', username: 'shop' };
     await v.call('database.putStaticRole', { ...role, rotationPeriodMs: HOUR_MS });
@@ -113,7 +113,7 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     ).rejects.toThrow(/"shop".*static role "shop"/);
   });
 
-  it('is told to applications though a change cannot even begin', async () => {
+  it('is returned to applications even if a rotation cannot begin', async () => {
     await db.query('CREATE ROLE "shop.app" LOGIN');
     const role = { mount, name: 'app', dbName: 'own', username: 'shop.app' };
     await v.call('database.putStaticRole', { ...role, rotationPeriodMs: HOUR_MS });
@@ -127,7 +127,7 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 
-  it('changes in its window alone', async () => {
+  it('changes only within its window', async () => {
     await db.query('CREATE ROLE late LOGIN');
     const role = { mount, name: 'late', dbName: 'own', username: 'late' };
     const plan = { rotationSchedule: '0 3 * * *', rotationWindowMs: HOUR_MS };

@@ -7,7 +7,7 @@ const mount = 'database';
 const all = { items: ['*'] };
 const known = 'known-to-many';
 
-describe.runIf(hasMariadb)('a change of a password that MariaDB makes by half', () => {
+describe.runIf(hasMariadb)('a password change that MariaDB applies only partly', () => {
   let db: Mariadb;
   let v: VaultFixture;
   /** The account at localhost doesn't exist, so the second statement fails, but the first one has an effect. */

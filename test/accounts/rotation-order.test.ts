@@ -135,7 +135,7 @@ afterAll(async () => {
 });
 
 it.runIf(hasRedis && hasDirectory)(
-  'a leaked password counts as replaced once its server takes it no more',
+  'a leaked password counts as replaced once its server rejects it',
   async () => {
     const hour = { rotation_period: '24h' };
     await write('database/static-roles/leaky', { db_name: 'cache', username: 'leaky', ...hour });
@@ -180,7 +180,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     }
   });
 
-  it('change one after the other, and tell what they come after', async () => {
+  it('run in order, and show their predecessors', async () => {
     expect((await read(chain.server))['after']).toEqual(['secret/ca']);
     expect((await read(chain.cache))['after']).toEqual(['other/team/server']);
     expect((await read(chain.client))['after']).toEqual(['ldap/static-role/mail']);
@@ -194,7 +194,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     for (const link of links) expect(await stateOf(link)).toMatchObject({ phase: 'resting' });
   });
 
-  it('stop at the first that fails: all after it say for what they wait, why, and what helps', async () => {
+  it('stop at the first failure, and later ones report what they wait for, why, and the remedy', async () => {
     refused.add('other/team/server');
     expect(await run('ca')).toBe('ok');
     await until(async () => (await stateOf('server'))['phase'] === 'failed');
@@ -221,7 +221,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     await until(async () => (await changedAt('client')) > before);
   });
 
-  it('wait until all have a new password that some try first', async () => {
+  it('wait until all consumers have a password that was on trial', async () => {
     await write(chain.cache, { canary_consumers: ['test-*'], canary: '10m' });
     const before = await changedAt('mail');
     await run('ca');
@@ -237,7 +237,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     await write(chain.cache, { canary_consumers: [], canary: 0 });
   });
 
-  it('never come after themselves, over mounts either', async () => {
+  it('cannot form a cycle, even across mounts', async () => {
     const why = 'the first one in after comes after this one';
     expect(await write(chain.ca, follow(['client']))).toContain(why);
     expect(await write(chain.cache, follow(['mail']))).toContain(why);
@@ -246,7 +246,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
       expect(await write(chain.ca, { after: [none] })).toContain('has no rotation');
   });
 
-  it('are named only by who may see how they go, and within their namespace', async () => {
+  it('can be named only by callers who may see their state, and only within their namespace', async () => {
     const rules = (more: string) =>
       `path "secret/*" { capabilities = ["create", "read", "update"] }\n${more}`;
     const headers = async (more = '') => ({
@@ -301,7 +301,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     expect((await read(chain.server))['after']).toEqual(['secret/ca']);
   });
 
-  it('wait for nothing that is gone, say so, and follow it again once it is back', async () => {
+  it('do not wait for a deleted predecessor, report it, and follow it again once it is back', async () => {
     const gone = { mount: 'database', name: 'cache' };
     expect((await http.vault.call('database.deleteStaticRole', gone)).warnings).toEqual([
       expect.stringMatching(/wait for it: ldap\/static-role\/mail; .* change only on request/),

@@ -12,14 +12,14 @@ test('a period counts from the last change', async () => {
   expect(await nextRotationMs(plan, 1000, 5 * HOUR)).toBe(HOUR + 1000);
 });
 
-test('a schedule is in UTC, or in the time zone that it names, through the change of the clocks', async () => {
+test('a schedule uses UTC or its own time zone, also across daylight saving changes', async () => {
   expect(await next('0 3 * * 1', '2026-03-25T00:00:00Z')).toBe('2026-03-30T03:00:00.000Z');
   const berlin = 'CRON_TZ=Europe/Berlin 0 3 * * *';
   expect(await next(berlin, '2026-03-27T12:00:00Z')).toBe('2026-03-28T02:00:00.000Z');
   expect(await next(berlin, '2026-03-30T12:00:00Z')).toBe('2026-03-31T01:00:00.000Z');
 });
 
-test('a time that was missed is made up for, unless its window is over', async () => {
+test('a missed rotation is caught up, unless its window is over', async () => {
   const [since, late] = ['2026-05-01T03:00:00Z', '2026-05-02T08:00:00Z'];
   expect(await next('0 3 * * *', since, late)).toBe('2026-05-02T03:00:00.000Z');
   expect(await next('0 3 * * *', since, late, 2 * HOUR)).toBe('2026-05-03T03:00:00.000Z');
@@ -38,14 +38,14 @@ test.each([
   await expect(checkPlan(daily(schedule))).rejects.toThrow(why);
 });
 
-test('a plan says one thing', async () => {
+test('a plan cannot have contradictory settings', async () => {
   const both = { periodMs: HOUR, schedule: '0 3 * * *', windowMs: 0 };
   await expect(checkPlan(both)).rejects.toThrow('mutually exclusive');
   await expect(checkPlan({ ...both, schedule: '', periodMs: 4000 })).rejects.toThrow('5 seconds');
   await expect(checkPlan(daily('0 3 * * *', 60_000))).rejects.toThrow('3600 seconds');
 });
 
-test('a new period takes the place of a schedule, and the reverse', () => {
+test('a new period replaces a schedule, and a new schedule replaces a period', () => {
   const scheduled = { rotationPeriodMs: 0, rotationSchedule: '0 3 * * *', rotationWindowMs: HOUR };
   const never = { rotationPeriodMs: 0, rotationSchedule: '', rotationWindowMs: 0 };
   expect(beforeNewPlan(scheduled, { rotationPeriodMs: HOUR })).toEqual(never);

@@ -25,7 +25,7 @@ function servers() {
   return { clock, seen, ask, connections };
 }
 
-test('one is open for all who ask, until its settings change', async () => {
+test('all callers share one connection until its settings change', async () => {
   const { seen, ask } = servers();
   await Promise.all([ask(), ask(), ask()]);
   expect(seen.opened).toBe(1);
@@ -33,14 +33,14 @@ test('one is open for all who ask, until its settings change', async () => {
   await expect.poll(() => seen).toMatchObject({ opened: 2, closed: 1 });
 });
 
-test('one that nobody asks is closed after some minutes', async () => {
+test('an unused connection is closed after some minutes', async () => {
   const { seen, ask, clock } = servers();
   await ask();
   clock.advance(300_000);
   await expect.poll(() => seen.closed).toBe(1);
 });
 
-test('a server that does not answer is asked by one, after ever longer pauses; the others are told at once', async () => {
+test('one caller retries an unreachable server with growing pauses, and the others fail at once', async () => {
   const { seen, ask, clock } = servers();
   seen.isAway = true;
   const refused = () => expect(ask()).rejects.toMatchObject({ code: 'account.server-unreachable' });
@@ -59,7 +59,7 @@ test('a server that does not answer is asked by one, after ever longer pauses; t
   expect(await ask()).toBe('answer');
 });
 
-test('who learns late that a former connection is broken keeps nobody from the new one', async () => {
+test('a late failure of a previous connection does not affect the new one', async () => {
   const { seen, ask, clock, connections } = servers();
   const late = deferred<void>();
   const open = async () => ({ [Symbol.asyncDispose]: async () => {} });

@@ -29,7 +29,7 @@ async function begun({ groups }: ReturnType<typeof server>): Promise<void> {
   await expect.poll(() => groups.length).toBe(1);
 }
 
-test('what is asked for while others are under way is done together', async () => {
+test('requests that arrive while others are running are batched', async () => {
   const s = server();
   const first = s.ask('a');
   await begun(s);
@@ -39,7 +39,7 @@ test('what is asked for while others are under way is done together', async () =
   expect(s.groups).toEqual([['a'], ['b', 'c', 'd']]);
 });
 
-test('one that is refused keeps nobody else', async () => {
+test('a refused request does not block the others in its batch', async () => {
   const s = server('c');
   const first = s.ask('a');
   await begun(s);
@@ -55,7 +55,7 @@ test('one that is refused keeps nobody else', async () => {
   expect(s.groups).toEqual([['a'], ['b', 'c', 'd'], ['b'], ['c'], ['d']]);
 });
 
-test('where the server is away, all are told so, and none is tried alone', async () => {
+test('if the server is unreachable, the whole batch fails without single retries', async () => {
   const s = server();
   const first = s.ask('a');
   await begun(s);
@@ -67,7 +67,7 @@ test('where the server is away, all are told so, and none is tried alone', async
   expect(s.groups).toHaveLength(2);
 });
 
-test('whose time ends before its turn is never done', async () => {
+test('a request that times out in the queue is never run', async () => {
   const s = server();
   const first = s.ask('a');
   await begun(s);

@@ -64,7 +64,7 @@ test('a message over the bound is refused before its end, with the bound', async
   await closed;
 });
 
-test('a deadline is told with its code, also to a caller whose message is still missing', async () => {
+test("an exceeded deadline is reported with its code, even if the caller's message is still missing", async () => {
   const stream = call({ 'grpc-timeout': '20m' });
   const closed = once(stream, 'close');
   stream.write(framed(message).subarray(0, 9));
@@ -78,7 +78,7 @@ test.each([
   ['a large', 1_000_000, 65_535],
   ['a small', 1, 0],
 ])(
-  '%s answer that its caller does not read is kept no longer than the call may take',
+  "%s answer that its caller does not read is dropped at the call's deadline",
   async (_, length, initialWindowSize) => {
     await using api = await ApiFixture.start();
     const customMetadata = { note: 'a'.repeat(length) };
@@ -98,7 +98,7 @@ test.each([
 test.each([
   ['plain', {}],
   ['compressed', { 'grpc-encoding': 'gzip' }],
-])('%s messages that never come whole fill no more than their bound', async (_, headers) => {
+])('%s incomplete messages use no more memory than their limit', async (_, headers) => {
   await using api = await ApiFixture.start({ unfinishedBytesMax: 100_000 });
   const other = connect(`https://${api.address}`, { ca: api.identity.ca });
   const part = framed(Buffer.alloc(60_000)).subarray(0, 50_000);
@@ -129,7 +129,7 @@ test('a caller that goes away in the middle of its call fires the signal in the 
   expect(signal.reason).toMatchObject({ code: 'request.cancelled' });
 });
 
-test('a timeout that cannot be read and a body of another kind are refused as gRPC has it', async () => {
+test('an invalid timeout and a wrong content type are refused as gRPC specifies', async () => {
   const odd = call({ 'grpc-timeout': 'soon' });
   odd.end(framed(message));
   expect((await answerOf(odd)).code).toBe(status.INTERNAL);

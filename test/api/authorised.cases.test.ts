@@ -227,11 +227,11 @@ const FACES: readonly FaceName[] = triesAll
   ? ['unary', 'pipeline', 'http', 'approval']
   : ['pipeline'];
 
-describe.runIf(hasOutside).each(FACES)('asked by %s', (face) => {
+describe.runIf(hasOutside).each(FACES)('a request by %s', (face) => {
   /** Operations that ran and didn't grant any rights. */
   const givingNone = new Set<string>();
 
-  it('no field reaches what is a neighbour’s', { timeout: 300_000 }, async () => {
+  it('reaches no neighbour’s data through any field', { timeout: 300_000 }, async () => {
     const found = new Set<string>();
     // Operations that don't name an object are only tested over one protocol, because all of them would take minutes.
     const asked = (face === 'pipeline' ? operations() : operations().filter(namesObject)).filter(
@@ -256,7 +256,9 @@ describe.runIf(hasOutside).each(FACES)('asked by %s', (face) => {
     expect([...found].filter((one) => !REACHING_OTHERS.has(one))).toEqual([]);
   });
 
-  it('no field gives more than the role or policy does', { timeout: 300_000 }, async () => {
+  it('gets no more than its role or policy allows through any field', {
+    timeout: 300_000,
+  }, async () => {
     const found = new Set<string>();
     const giving = new Set<string>();
     for (const operation of operations().filter(({ name }) => !givingNone.has(name))) {
@@ -281,7 +283,7 @@ describe.runIf(hasOutside).each(FACES)('asked by %s', (face) => {
   });
 });
 
-it.runIf(hasOutside)('what each operation is for can be done with what is one’s own', async () => {
+it.runIf(hasOutside)('every operation works with the caller’s own resources', async () => {
   const undone: string[] = [];
   for (const operation of operations().filter(namesObject)) {
     await askingBy('unary', operation)({}).catch(() => undone.push(operation.name));

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { CallDeadlines } from '../../src/api/calls/call-scope.ts';
 import { SteppedClock } from '../harness/vault.ts';
 
-it('ends the calls whose time is over, and none before or that is done', () => {
+it('calls end at their deadline, not earlier and not after they have finished', () => {
   const clock = new SteppedClock();
   const deadlines = new CallDeadlines(clock);
   const ended: string[] = [];

@@ -8,7 +8,7 @@ function admission(bounds: Partial<typeof defaultApiBounds>) {
   return { clock, gate: new CallLimits({ ...defaultApiBounds, ...bounds }, clock) };
 }
 
-test('a connection earns its calls back with time, and saves up a second at most', () => {
+test("a connection's allowance refills over time, up to one second's worth", () => {
   const { clock, gate } = admission({ connectionCallsPerSecond: 10 });
   const burst = () => {
     let passed = 0;
@@ -37,7 +37,7 @@ test('one connection at its rate does not slow another, but the node has a rate 
   expect(() => gate.enter('c:1')).toThrow(/This node/);
 });
 
-test('places in flight are given back', () => {
+test('slots for calls in flight are released', () => {
   const { gate } = admission({ connectionInFlightMax: 2, nodeInFlightMax: 3 });
   const leave = gate.enter('a:1');
   gate.enter('a:1');
@@ -49,7 +49,7 @@ test('places in flight are given back', () => {
   expect(gate.inFlight).toBe(3);
 });
 
-test('connections that went away are forgotten, those at work are not', () => {
+test('closed connections are forgotten, and active ones are not', () => {
   const { clock, gate } = admission({ nodeInFlightMax: 100_000, nodeCallsPerSecond: 1e9 });
   gate.enter('busy:1');
   for (let i = 1; i < 16_384; i++) gate.enter(`idle:${i}`)();

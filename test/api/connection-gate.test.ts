@@ -33,7 +33,7 @@ async function greeted(api: ApiFixture, from = '127.0.0.1') {
   return session;
 }
 
-test('those who never greet make room, the oldest first, and lock nobody out', async () => {
+test('silent connections are evicted, the oldest first, so they lock nobody out', async () => {
   await using api = await ApiFixture.start({}, { connections: { connectionsMax: 3 } });
   const sockets = [await silent(api), await silent(api), await silent(api)];
   await expect(api.put(secret)).resolves.toBeDefined();
@@ -41,7 +41,7 @@ test('those who never greet make room, the oldest first, and lock nobody out', a
   for (const socket of sockets) socket.destroy();
 });
 
-test('one that has gone before it is looked at is closed, and keeps no descriptor', async () => {
+test('a connection that closes before it is admitted leaks no descriptor', async () => {
   const metrics = quietMetrics;
   const bounds = { connectionsMax: 1, addressConnectionsMax: 1, greetingMsMax: 1_000 };
   const gate = new ConnectionGate('api', bounds, { clock: systemClock, log: quietLogger, metrics });
@@ -50,7 +50,7 @@ test('one that has gone before it is looked at is closed, and keeps no descripto
   expect(gone.destroyed).toBe(true);
 });
 
-test('who has greeted stays, up to the bound of the port and not one more', async () => {
+test("connections that have sent data stay open, exactly up to the port's limit", async () => {
   await using api = await ApiFixture.start({}, { connections: { connectionsMax: 2 } });
   const first = await greeted(api);
   const second = await greeted(api);
@@ -78,7 +78,7 @@ test('one address fills its share, and others still come in', async () => {
   for (const session of sessions) session.destroy();
 });
 
-test('who has not greeted in time is cut off, who has is not', async () => {
+test('only connections that stay silent too long are closed', async () => {
   await using api = await ApiFixture.start({}, { connections: { greetingMsMax: 300 } });
   const session = await greeted(api);
   await once(await silent(api), 'close');

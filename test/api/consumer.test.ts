@@ -81,12 +81,12 @@ async function overHttp(consumer: string) {
 }
 
 describe('a program that reads', () => {
-  it('is known to an engine by what it calls itself', async () => {
+  it('is known to an engine by the name that it sends', async () => {
     expect(await asked('mirror.read', 'billing@prod-3')).toBe('billing@prod-3');
     expect(await overHttp('shop/cart')).toMatchObject({ data: { consumer: 'shop/cart' } });
   });
 
-  it('is known by its name though another node answers', async () => {
+  it('keeps its name when another node answers', async () => {
     v.set.leader = false;
     v.set.forward = ({ signal, ...request }) => {
       v.set.leader = true;
@@ -124,7 +124,7 @@ describe('a program that reads', () => {
     },
   );
 
-  it('is told over HTTP what is wrong with its name', async () => {
+  it('gets an HTTP error that says what is wrong with its name', async () => {
     const { errors } = await overHttp('two words');
     expect(errors).toEqual([expect.stringContaining('consumer of this call')]);
   });

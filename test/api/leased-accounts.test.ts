@@ -48,7 +48,7 @@ async function cli(line: string): Promise<string> {
   return out;
 }
 
-it('leases are given over gRPC, and seen, renewed and revoked from the command line', async () => {
+it('leases are issued over gRPC, and looked up, renewed and revoked from the command line', async () => {
   const give = async () =>
     String(
       (await client.call('accounts.give' as string, { mount: 'lent', role: 'app' }))['leaseId'],

@@ -57,7 +57,7 @@ function plain(value: unknown): unknown {
   );
 }
 
-test('what a client asked of one node is the same request at another', () => {
+test('a forwarded request arrives at the other node unchanged', () => {
   fc.assert(
     fc.property(request, (one) => {
       expect(plain(carried(one))).toEqual(plain(one));
@@ -65,7 +65,7 @@ test('what a client asked of one node is the same request at another', () => {
   );
 });
 
-test('an answer of another node that cannot be read is refused by name', () => {
+test('an unreadable answer of another node gives an error that names it', () => {
   const bytes = encodeMessage(methods['kv.get'].response, { revision: 2 ** 50 });
   expect(decodeAnswer('kv.get', bytes).payload).toMatchObject({ revision: 2 ** 50 });
   fc.assert(

@@ -27,7 +27,7 @@ const hexOf = <Shape>(type: MessageType<Shape>, message: Input<NoInfer<Shape>>) 
   Buffer.from(encodeMessage(type, message)).toString('hex');
 
 test.runIf(hasPythonModule('grpc', 'python3-grpcio'))(
-  'a client of another make has its calls, streams, failures and deadlines answered',
+  'a third-party gRPC client can use calls, streams, errors and deadlines',
   async () => {
     await using api = await ApiFixture.start();
     const secret = { mount: 'secret', path: 'a', data: utf8Bytes('"'.repeat(5_000)) };

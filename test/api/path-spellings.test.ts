@@ -261,7 +261,7 @@ async function readByName(mount: string, path: string): Promise<string | undefin
 
 describe.each(['secret/data', 'plain'])('a secret of %s', (place) => {
   it.each(SECRETS)(
-    '%j is read over HTTP by its own name alone, where that is allowed',
+    '%j is read over HTTP only by its exact name, if that is allowed',
     async (name) => {
       const seen: unknown[] = [];
       const wanted: unknown[] = [];
@@ -276,7 +276,7 @@ describe.each(['secret/data', 'plain'])('a secret of %s', (place) => {
   );
 });
 
-it('a secret is written by its own name alone, and by no name of a folder', async () => {
+it("a secret is written only by its exact name, never by a folder's name", async () => {
   const body = (name: string) => ({ data: { name } });
   const wanted: Record<string, number> = { ...(await versions()) };
   for (const spelled of SECRETS.flatMap(spellings)) {
@@ -300,7 +300,7 @@ it('a secret is not deleted by the name of a folder', async () => {
   await http.vault.call('kv.get', { mount: 'secret', path: 'open' });
 });
 
-it('a folder is listed by its own name alone, where that is allowed', async () => {
+it('a folder is listed only by its exact name, if that is allowed', async () => {
   for (const spelled of ['open/closed', 'open', 'open/..closed', 'open/+'].flatMap(spellings)) {
     const meant = nameOf(spelled);
     const { status } = await http.ask(`LIST /v1/secret/metadata/${spelled}`, undefined, by());
@@ -332,7 +332,7 @@ describe('over gRPC', () => {
     name.normalize('NFKC'),
   ];
 
-  it('a secret is read by its own name alone, where that is allowed', async () => {
+  it('a secret is read only by its exact name, if that is allowed', async () => {
     for (const name of SECRETS)
       for (const path of odd(name)) {
         const isThere = SECRETS.includes(path) && isAllowed(path);
@@ -343,7 +343,7 @@ describe('over gRPC', () => {
       }
   });
 
-  it('a mount has one name, and what is denied stays so wherever the path is split', async () => {
+  it('a mount has one name, and a denial holds wherever the path is split', async () => {
     for (const mount of odd('secret').slice(1))
       expect([mount, await readByName(mount, 'open/..closed')]).toEqual([
         mount,
@@ -361,20 +361,17 @@ describe('over gRPC', () => {
   });
 });
 
-it.each(THINGS)(
-  'what is denied at %s is so under every spelling of its name',
-  async (path, body) => {
-    expect((await http.ask(`POST /v1/${path}`, body)).status).toBeLessThan(300);
-    const found = await http.ask(`GET /v1/${path}`);
-    expect(found.status).toBe(200);
-    const place = path.replace(/guarded$/, '');
-    const other = await http.ask(`GET /v1/${place}other`, undefined, ofAll());
-    expect(other.status).toBe(404);
-    for (const name of misspelled('guarded')) {
-      const read = await http.ask(`GET /v1/${place}${name}`, undefined, ofAll());
-      expect([name, read.status]).not.toEqual([name, 200]);
-      await http.ask(`DELETE /v1/${place}${name}`, undefined, ofAll());
-      expect([name, (await http.ask(`GET /v1/${path}`)).status]).toEqual([name, 200]);
-    }
-  },
-);
+it.each(THINGS)('a denial at %s holds for every spelling of the name', async (path, body) => {
+  expect((await http.ask(`POST /v1/${path}`, body)).status).toBeLessThan(300);
+  const found = await http.ask(`GET /v1/${path}`);
+  expect(found.status).toBe(200);
+  const place = path.replace(/guarded$/, '');
+  const other = await http.ask(`GET /v1/${place}other`, undefined, ofAll());
+  expect(other.status).toBe(404);
+  for (const name of misspelled('guarded')) {
+    const read = await http.ask(`GET /v1/${place}${name}`, undefined, ofAll());
+    expect([name, read.status]).not.toEqual([name, 200]);
+    await http.ask(`DELETE /v1/${place}${name}`, undefined, ofAll());
+    expect([name, (await http.ask(`GET /v1/${path}`)).status]).toEqual([name, 200]);
+  }
+});

@@ -94,7 +94,7 @@ test('calls of one frame are answered together, each under its id', async () => 
   expect(await pipeline.ended).toBeUndefined();
 });
 
-test('nobody but a node asks on behalf of somebody else', async () => {
+test('only a node may send a request on behalf of somebody else', async () => {
   await using api = await ApiFixture.start();
   const pipeline = new RawPipeline(api);
   pipeline.send({ calls: [getCall(1, { behalf: { remoteAddress: '192.0.2.1:5' } })] });
@@ -251,7 +251,7 @@ test.each([
   expect(signals.every((signal) => signal.aborted)).toBe(true);
 });
 
-test('whoever does not read has no more calls begun, and all answered once it reads', async () => {
+test('a caller that does not read gets no more calls started, and all are answered once it reads', async () => {
   await using api = await ApiFixture.start({ pipelineUnreadBytes: 200_000 });
   const data = Buffer.alloc(100_000, 'a');
   api.vault.handlers.set('kv.get', () => Promise.resolve({ payload: { revision: 1, data } }));
@@ -287,7 +287,7 @@ test('whoever does not read has no more calls begun, and all answered once it re
   session.destroy();
 });
 
-test('reads that come together begin only as far as there is room for their answers', async () => {
+test('concurrent reads start only while there is capacity for their answers', async () => {
   await using api = await ApiFixture.start({ pipelineUnreadBytes: 2 * 1024 * 1024 });
   let gate = deferred<void>();
   let data = Buffer.alloc(512 * 1024, 'a');
@@ -319,7 +319,7 @@ test('reads that come together begin only as far as there is room for their answ
   expect(await begunOf(5_000)).toBe(total);
 });
 
-test('an idle pipeline of a stranger ends, one with a token that is honoured stays', async () => {
+test('an idle pipeline ends unless it has a valid token', async () => {
   await using api = await ApiFixture.start({ anonymousIdleMsMax: 100 });
   const known = new RawPipeline(api);
   const stranger = new RawPipeline(api, { 'x-strongroom-token': 'made up' });
@@ -350,7 +350,7 @@ test('a caller that goes away ends what it had in flight', async () => {
   expect(signal.aborted).toBe(true);
 });
 
-test('a stopping node answers what is in flight and then sends the caller elsewhere', async () => {
+test('a stopping node answers the calls in flight, and then sends the caller to another node', async () => {
   const api = await ApiFixture.start();
   const arrived = deferred<void>();
   const finish = deferred<void>();
@@ -372,7 +372,7 @@ test('a stopping node answers what is in flight and then sends the caller elsewh
   await stopped;
 });
 
-test('no bytes that a stranger sends bring the server down', async () => {
+test('no bytes from an unauthenticated client crash the server', async () => {
   await using api = await ApiFixture.start();
   const good = encodeMessage(frameType, {
     defaults: { token: 't', namespace: 'n' },

@@ -84,8 +84,8 @@ function http(method: string, path: string, body: object, token?: string): Promi
   });
 }
 
-describe('plug-ins of others', () => {
-  it('are mounted by the command line, as those of the house are', async () => {
+describe('third-party plug-ins', () => {
+  it('are mounted by the command line like built-in ones', async () => {
     expect(await cli('secrets enable reminders --path later')).toContain('later/');
     await client.call('namespace.enableAuth', { path: 'gate', type: 'riddle' });
     expect(await cli('secrets list')).toContain('reminders');
@@ -104,7 +104,7 @@ describe('plug-ins of others', () => {
     expect(answer['mark']).toBeUndefined();
   });
 
-  it('let somebody in without a token, and with it into all the rest', async () => {
+  it('can log a client in without a token, and issue one that works everywhere', async () => {
     const rule = 'path "later/reminders/*" { capabilities = ["read"] }';
     await client.call('policy.put', { name: 'gardener', policy: rule });
     await client.call('riddle.set' as string, { ...guess, policies: ['gardener'] });
@@ -134,7 +134,7 @@ describe('plug-ins of others', () => {
     });
   });
 
-  it('tell failures by codes of their own', async () => {
+  it('report failures with their own codes', async () => {
     const nothing = { ...reminder, text: '' };
     await expect(client.call('reminders.set' as string, nothing)).rejects.toMatchObject({
       code: 'reminders.empty',
@@ -152,7 +152,7 @@ describe('plug-ins of others', () => {
     expect(read).toMatchObject({ data: { count: 2 } });
   });
 
-  it('are refused what their messages do not have, as all are', async () => {
+  it('refuse undeclared fields like all others', async () => {
     const bytes = Buffer.from([0x7a, 1, 0]);
     const method = anyMethods.get('reminders.get') as AnyMethod;
     const call = api.call(method.path, bytes, { authorization: `Bearer ${v.rootToken}` });

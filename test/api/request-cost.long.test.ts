@@ -184,7 +184,7 @@ interface Method {
   readonly parameters: readonly { readonly in: string; readonly name: string }[];
 }
 
-describe('ten times as much costs ten times as much at most', () => {
+describe('ten times as much input costs at most ten times as much', () => {
   it('in a path, a query and a body', async () => {
     const login = 'POST /v1/auth/approle/login';
     const form = 'Content-Type: application/x-www-form-urlencoded\r\n';
@@ -263,7 +263,7 @@ describe('ten times as much costs ten times as much at most', () => {
     expect(dear).toEqual([]);
   });
 
-  it('in any part of the path of a route, and any field that is looked at for a stranger', async () => {
+  it("in any part of a route's path, and any field that is read for an unauthenticated client", async () => {
     const { json } = await http.ask('GET /v1/sys/internal/specs/openapi');
     const [inPath, inField] = [new Trials(200), new Trials(400)];
     let turn = 0;
@@ -367,7 +367,7 @@ describe('ten times as much costs ten times as much at most', () => {
   });
 });
 
-it('the dearest request of a stranger leaves a node time for its heartbeats', async () => {
+it('the most expensive unauthenticated request leaves a node time for its heartbeats', async () => {
   const bytes = 256 * 1024;
   const names = (form: (at: number) => string, by: string) =>
     Array.from({ length: 16_000 }, (_, at) => form(at)).join(by);

@@ -22,7 +22,7 @@ test('health follows the node, as a whole and for each service', async () => {
   expect(error.code).toBe(status.NOT_FOUND);
 });
 
-test('a health watch is told at once, at every change, and when the node stops', async () => {
+test('a health watch gets an answer at once, at every change, and when the node stops', async () => {
   const api = await ApiFixture.start();
   const call = api.watchHealth('');
   const unknown = api.watchHealth('no.Such');
@@ -68,7 +68,7 @@ test.each(['v1', 'v1alpha'])(
   },
 );
 
-test('what only nodes say to one another is not in what reflection serves', () => {
+test('reflection does not serve the services between nodes', () => {
   const files = publicProtoFiles();
   expect(files.map(({ name }) => name)).toContain('strongroom/v1/kv.proto');
   const symbols = files.flatMap((file) => file.symbols);

@@ -20,7 +20,7 @@ describe('an API server that stops', () => {
   });
 
   // Otherwise, the node would wait forever. It would serve no clients, and nobody would restart it.
-  test('ends at the end of its grace, also when a connection is lost at that moment', async () => {
+  test('ends after its grace period, even if a connection is lost at that moment', async () => {
     const fixture = await ApiFixture.start();
     using way = await LossyProxy.to(fixture.address);
     const { ca } = fixture.identity;

@@ -124,7 +124,7 @@ test('an unknown field, a wrong wire type and garbage are refused before the vau
   expect(api.vault.requests).toHaveLength(0);
 });
 
-test('an operation the vault does not have is told apart from one that failed', async () => {
+test('an unknown operation is distinguished from one that failed', async () => {
   await using api = await ApiFixture.start();
   const { error, detail } = await failureOf(
     api.call('/strongroom.v1.KvService/List', new Uint8Array()).answer,

@@ -16,7 +16,7 @@ const failed = (call: { once(event: 'error', listener: (error: ServiceError) => 
     call.once('error', reject);
   });
 
-test('changes are told as they come, from where the caller left off', async () => {
+test('a watch sends changes as they happen, from where the caller left off', async () => {
   await using api = await ApiFixture.start();
   api.vault.tell({ events: [{ ...event, revision: 4 }], revision: 4 });
   api.vault.tell({ events: [event], revision: 5 });
@@ -43,7 +43,7 @@ test('a caller that goes away ends the watch in the vault', async () => {
   expect(signal.aborted).toBe(true);
 });
 
-test('a caller that does not read is not read ahead for without end', async () => {
+test('a watch buffers only a limited amount for a caller that does not read', async () => {
   await using api = await ApiFixture.start();
   let produced = 0;
   const events = Array.from({ length: 200 }, () => ({ ...event, path: 'p'.repeat(200) }));
@@ -102,7 +102,7 @@ test('open streams are bounded', async () => {
   first.cancel();
 });
 
-test('a revision past what a number holds is refused', async () => {
+test('a revision that is too large for a number is refused', async () => {
   await using api = await ApiFixture.start();
   const bytes = Buffer.from([0x18, ...Array.from({ length: 9 }, () => 0xff), 0x01]);
   const { detail } = await failureOf(failed(api.serverStream(path, bytes).resume()));

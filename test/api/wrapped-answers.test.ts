@@ -68,8 +68,8 @@ async function opened(bytes: Uint8Array): Promise<unknown> {
 
 const secretIn = (data: string) => Buffer.from(data, 'base64').toString();
 
-describe('an answer that a policy wants to be wrapped', () => {
-  it('never comes plain, nor for a time that the policy does not allow', async () => {
+describe('an answer that a policy requires to be wrapped', () => {
+  it('is never sent unwrapped, or wrapped for a time that the policy forbids', async () => {
     for (const headers of [
       {},
       { 'x-strongroom-wrap-ttl-ms': '59999' },
@@ -82,7 +82,7 @@ describe('an answer that a policy wants to be wrapped', () => {
       );
   });
 
-  it('never comes plain to who may read it and may not have it wrapped', async () => {
+  it('is never sent unwrapped to a caller who may read it but not wrap it', async () => {
     const reader = 'path "secret/data/team/*" { capabilities = ["read"] }';
     const authorization = `Bearer ${await v.tokenWith(reader, { noDefaultPolicy: true })}`;
     const failure = await failureOf(get({ authorization, 'x-strongroom-wrap-ttl-ms': '60000' }));
@@ -97,7 +97,7 @@ describe('an answer that a policy wants to be wrapped', () => {
     expect(secretIn(found.data.data)).toContain(PIN);
   });
 
-  it('comes in a pipeline as the answer of the call that wants it so', async () => {
+  it('is returned in a pipeline to the call that requests wrapping', async () => {
     const stream = api.openStream(open, { authorization: `Bearer ${token}` });
     const call = { operation: 'kv.get', request: encodeMessage(request, place) };
     const calls: Input<messages.PipelineCall>[] = [
@@ -121,7 +121,7 @@ describe('an answer that a policy wants to be wrapped', () => {
     });
   });
 
-  it('is what the leader is asked for, by a node that cannot answer itself', async () => {
+  it('is requested from the leader by a node that cannot answer itself', async () => {
     const write = { ...place, data: utf8Bytes('{}') };
     v.set.forward = (asked) => {
       v.set.leader = true;
@@ -151,7 +151,7 @@ describe('an answer that a policy wants to be wrapped', () => {
     expect(String(failure)).toContain('cannot be wrapped');
   });
 
-  it('names who may have it, and tells who was refused what to ask for', async () => {
+  it('names who may have it, and explains to a refused caller what to request', async () => {
     const { holders } = await v.call('why.whoCan', {
       path: 'secret/data/team/db',
       capability: 'read',
@@ -165,7 +165,7 @@ describe('an answer that a policy wants to be wrapped', () => {
   });
 });
 
-it('comes to our own client as what opens it, and never plain', async () => {
+it('our own client receives a wrapped answer as its wrapping token, never unwrapped', async () => {
   await using client = await connect({
     addresses: [api.address],
     ca: api.identity.ca,
@@ -184,7 +184,7 @@ it('comes to our own client as what opens it, and never plain', async () => {
     });
 });
 
-it('says where it comes from, whatever somebody says who wraps a text of his own', async () => {
+it('a wrapped answer reports its true origin, whatever a caller claims when wrapping their own text', async () => {
   await using client = await connect({
     addresses: [api.address],
     ca: api.identity.ca,

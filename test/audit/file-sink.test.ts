@@ -37,7 +37,7 @@ describe('the file sink', () => {
     await sink.close();
   });
 
-  test('writes the very bytes of the format, of batches longer than its buffer too', async () => {
+  test('writes exactly the bytes of the format, even for batches longer than its buffer', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const records = [
@@ -58,7 +58,7 @@ describe('the file sink', () => {
     expect(linesOf(path)).toEqual(expected);
   });
 
-  test('a record is in the file when its promise resolves', async () => {
+  test('has a record in the file when its promise resolves', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const sink = await openFileSink(sinkOptions(path));
@@ -69,7 +69,7 @@ describe('the file sink', () => {
     await sink.close();
   });
 
-  test('every record that counts as written is on the disk, where that is asked for', async () => {
+  test('syncs every written record to disk, if configured to', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     await (await openFileSink(sinkOptions(path))).close();
@@ -99,7 +99,7 @@ describe('the file sink', () => {
     for (const { isSyncedByWrite, syncs } of files) expect(isSyncedByWrite || syncs > 1).toBe(true);
   });
 
-  test('records of one turn of the event loop share a write', async () => {
+  test('writes the records of one turn of the event loop together', async () => {
     using folder = temporaryFolder();
     let writes = 0;
     const observed = { observe: () => void (writes += 1) };
@@ -113,7 +113,7 @@ describe('the file sink', () => {
     await sink.close();
   });
 
-  test('shows that no record was refused yet, or the alert would miss the first that are', async () => {
+  test('exports zero refused records at first, so that the alert notices the first refusal', async () => {
     using folder = temporaryFolder();
     const metrics = promMetrics();
     const sink = await openFileSink({ ...sinkOptions(folder.path('audit.log')), metrics });
@@ -121,7 +121,7 @@ describe('the file sink', () => {
     await sink.close();
   });
 
-  test('goes on with the chain after a restart', async () => {
+  test('continues the chain after a restart', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     for (let run = 0; run < 3; run++) {
@@ -154,7 +154,7 @@ describe('the file sink', () => {
     expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: true, records: 3 });
   });
 
-  test('opens on the full disk that tore its last line, and says so in the chain once there is room', async () => {
+  test('opens on the full disk that tore its last line, and notes that in the chain once there is space', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const first = await openFileSink(sinkOptions(path));
@@ -173,7 +173,7 @@ describe('the file sink', () => {
     expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: true });
   });
 
-  test('does not go on from a last line that was changed', async () => {
+  test('does not continue after a last line that was changed', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const sink = await openFileSink(sinkOptions(path));
@@ -191,7 +191,7 @@ describe('the file sink', () => {
     });
   });
 
-  test('goes on in a new file after the old was moved away', async () => {
+  test('continues in a new file after the old one was moved away', async () => {
     using folder = temporaryFolder();
     const [path, old] = [folder.path('audit.log'), folder.path('audit.log.1')];
     const sink = await openFileSink(sinkOptions(path));
@@ -207,7 +207,7 @@ describe('the file sink', () => {
     expect(linesOf(path).length).toBeGreaterThanOrEqual(2);
   });
 
-  test('does not go on in a file that holds another chain', async () => {
+  test('does not continue in a file that holds another chain', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const other = await openFileSink(sinkOptions(folder.path('other.log')));
@@ -224,7 +224,7 @@ describe('the file sink', () => {
     expect(linesOf(path)).toHaveLength(1);
   });
 
-  test('a new file goes on from the head that the cluster committed', async () => {
+  test('continues a new file from the head that the cluster committed', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const startAfter = { sequence: 41, hash: 'ab'.repeat(32) };
@@ -237,7 +237,7 @@ describe('the file sink', () => {
     });
   });
 
-  test('refuses records while the disk is full, leaves no torn line, and goes on by itself', async () => {
+  test('refuses records while the disk is full, leaves no torn line, and recovers by itself', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const disk = new TroubledDisk();
@@ -257,7 +257,7 @@ describe('the file sink', () => {
     expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: true, records: 2 });
   });
 
-  test('is well again by itself once it can be written, and says in the chain what it refused', async () => {
+  test('recovers once it can be written, and notes the refused records in the chain', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const disk = new TroubledDisk();
@@ -274,7 +274,7 @@ describe('the file sink', () => {
     expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: true, records: 1 });
   });
 
-  test.concurrent('refuses records while a write hangs, those that wait too, and goes on when it ends', async () => {
+  test.concurrent('refuses new and waiting records while a write hangs, and recovers when it ends', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const disk = new TroubledDisk();
@@ -346,7 +346,7 @@ describe('the file sink', () => {
     await sink.close();
   });
 
-  test('writes what was taken before it closes', async () => {
+  test('writes accepted records before it closes', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const sink = await openFileSink(sinkOptions(path));
@@ -356,7 +356,7 @@ describe('the file sink', () => {
     expect(linesOf(path)).toHaveLength(50);
   });
 
-  test('does not follow links or write to what is no file, and tightens a loose mode', async () => {
+  test('does not follow links, writes only to regular files, and tightens a loose mode', async () => {
     using folder = temporaryFolder();
     const [path, link] = [folder.path('audit.log'), folder.path('link.log')];
     writeFileSync(folder.path('target'), '');

@@ -79,7 +79,7 @@ const sequences = (text: string) => [
   ...new Set([...text.matchAll(/"sequence":(\d+)/g)].map(([, n]) => Number(n))),
 ];
 
-test('records go on as they stand in the file, over a rotation, and from where a former process was', async () => {
+test('records are shipped as they are in the file, across a rotation and a restart', async () => {
   using folder = temporaryFolder();
   const path = folder.path('audit.log');
   const mark = {};
@@ -108,7 +108,7 @@ test('records go on as they stand in the file, over a rotation, and from where a
   );
 });
 
-test('a target that is gone costs no request anything, and gets what it missed', async () => {
+test('an unreachable target delays no request, and later gets the records that it missed', async () => {
   using folder = temporaryFolder();
   const first = await listener();
   const { port } = first;
@@ -125,7 +125,7 @@ test('a target that is gone costs no request anything, and gets what it missed',
   await vi.waitFor(() => expect(s.shipper).toMatchObject({ isHealthy: true, behind: 0 }));
 });
 
-test('a target that ends a connection when it has rested has all of it; one that ends it at once, nothing', async () => {
+test('a target that closes an idle connection has received everything, and one that closes at once has received nothing', async () => {
   using folder = temporaryFolder();
   const got: string[] = [];
   const [ahead, isThere] = [{ ms: 0 }, { value: true }];
@@ -194,7 +194,7 @@ test('a target that ends each connection for a record that is too long is report
   server.close();
 });
 
-test('a target that takes no long records gets their places in the chain, and what fits', async () => {
+test('a target with a size limit gets the chain fields of long records, and whatever else fits', async () => {
   using folder = temporaryFolder();
   await using there = await listener();
   const receiver = socketReceiver({ to: `tcp://127.0.0.1:${there.port}` });
@@ -244,7 +244,7 @@ test('syslog gets each record as one message with its length', async () => {
   );
 });
 
-test('an HTTP target has what it answered for with 2xx, and gets the rest again', async () => {
+test('an HTTP target gets records again unless it answered with 2xx', async () => {
   using folder = temporaryFolder();
   const bodies: string[] = [];
   const server = createHttpServer((request, response) => {
@@ -273,7 +273,7 @@ test('an HTTP target has what it answered for with 2xx, and gets the rest again'
   server.closeAllConnections();
 });
 
-test('standard output gets each record on a line of its own, and says when it takes no more', async () => {
+test('standard output gets each record on its own line, and reports when it is blocked', async () => {
   using folder = temporaryFolder();
   const path = folder.path('stdout');
   const descriptor = openSync(path, 'w');

@@ -70,7 +70,7 @@ describe('audit verify', () => {
     });
   });
 
-  test('finds a changed line and tells it once', async () => {
+  test('finds a changed line and reports it once', async () => {
     const change = (lines: string[]) =>
       lines.map((line, i) => (i === 9 ? line.replace('kv.put', 'kv.get') : line));
     expect(await kindsAfter(change)).toEqual(['changed']);
@@ -105,7 +105,7 @@ describe('audit verify', () => {
     ]);
   });
 
-  test('any single changed byte in any line is found', async () => {
+  test('finds any single changed byte in any line', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     await fileOf(path, 6);
@@ -126,7 +126,7 @@ describe('audit verify', () => {
     );
   });
 
-  test('only a committed head tells that the end was cut off at a line', async () => {
+  test('needs a committed head to detect that whole lines were cut off the end', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const lines = await fileOf(path, 20);
@@ -167,7 +167,7 @@ describe('audit verify', () => {
     ]);
   });
 
-  test('reads rotated files as one chain, and tells when one of them is missing', async () => {
+  test('reads rotated files as one chain, and reports a missing one', async () => {
     using folder = temporaryFolder();
     const lines = await fileOf(folder.path('all.log'), 30);
     const paths = ['1.log', '2.log', '3.log'].map((name) => folder.path(name));
@@ -186,7 +186,7 @@ describe('audit verify', () => {
     ]);
   });
 
-  test('finds that the beginning was dropped, unless it is known to be elsewhere', async () => {
+  test('finds that the beginning was dropped, unless it is known to be in another file', async () => {
     using folder = temporaryFolder();
     const path = folder.path('a.log');
     writeLines(path, (await fileOf(folder.path('all.log'), 10)).slice(3));
@@ -196,7 +196,7 @@ describe('audit verify', () => {
     expect(await verifyAuditFiles([path], { firstRecord: 4 })).toMatchObject({ isIntact: true });
   });
 
-  test('a forged or foreign head is no witness', async () => {
+  test('does not trust a forged or foreign head', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const lines = await fileOf(path, 20);
@@ -212,7 +212,7 @@ describe('audit verify', () => {
     expect((await verifyAuditFiles([path], { heads: [good], publicKey })).isIntact).toBe(true);
   });
 
-  test('endless lines and endless problems stay within bounds', async () => {
+  test('limits the length of lines and the number of problems', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const lines = await fileOf(path, 2);
@@ -226,7 +226,7 @@ describe('audit verify', () => {
     expect(verdict.problems).toHaveLength(1000);
   });
 
-  test('a missing file is said, and every problem has a sentence', async () => {
+  test('reports a missing file, and has a sentence for every problem', async () => {
     using folder = temporaryFolder();
     await expect(verifyAuditFiles([folder.path('nowhere')])).rejects.toMatchObject({
       code: 'audit.unreadable',
@@ -243,7 +243,7 @@ describe('audit verify', () => {
   });
 });
 
-test('files are read in the order of their records, and a wrong one is told in one sentence', async () => {
+test('files are read in the order of their records, and a wrong one is reported in one sentence', async () => {
   using folder = temporaryFolder();
   const lines = await fileOf(folder.path('audit.log'), 20);
   const names = ['audit.log', 'audit.log.1', 'audit.log.2'].map((name) => folder.path(name));

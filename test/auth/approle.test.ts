@@ -79,7 +79,7 @@ describe('AppRole', () => {
       expect((await http.ask(`GET /v1/${at}/${path}`)).status).toBe(404);
   });
 
-  it('takes a secret id that somebody chose, once', async () => {
+  it('accepts a custom secret id only once', async () => {
     await post(`${at}/chosen`);
     const choose = (secret_id: string) => post(`${at}/chosen/custom-secret-id`, { secret_id });
     expect((await choose('abcd123')).json.data.secret_id).toBe('abcd123');
@@ -87,7 +87,7 @@ describe('AppRole', () => {
     for (const refused of ['abcd123', '', ' ']) expect((await choose(refused)).status).toBe(400);
   });
 
-  it('takes a role id that somebody chose, which leads to one role', async () => {
+  it('accepts a custom role id, which identifies one role', async () => {
     await post(`${at}/named`, { role_id: 'shop-1' });
     await post(`${at}/rival`, { role_id: 'shop-2' });
     expect((await login('shop-1', await secretIdOf('named'))).status).toBe(200);
@@ -107,7 +107,7 @@ describe('AppRole', () => {
     expect((await post(`${at}/third`, { role_id: 'shop-1' })).status).toBe(204);
   });
 
-  it('gives no secret id more than its role has', async () => {
+  it('never gives a secret id more than its role allows', async () => {
     await post(`${at}/tight`, {
       secret_id_ttl: 300,
       secret_id_num_uses: 10,
@@ -132,7 +132,7 @@ describe('AppRole', () => {
     }
   });
 
-  it('gives secret ids any networks where the role names none', async () => {
+  it('allows secret ids any networks if the role names none', async () => {
     await post(`${at}/open`, {});
     const asked = { cidr_list: ['10.0.0.0/8', 'fd00::/8'], token_bound_cidrs: '10.1.0.0/16' };
     expect((await post(`${at}/open/secret-id`, asked)).status).toBe(200);
@@ -147,7 +147,7 @@ describe('AppRole', () => {
     expect((await post(`${at}/pasted/secret-id/lookup`, pasted)).status).toBe(204);
   });
 
-  it('tells a secret id that is gone from a role that never was', async () => {
+  it('distinguishes a missing secret id from a missing role', async () => {
     await post(`${at}/known`, {});
     for (const what of ['lookup', 'destroy']) {
       const ask = (role: string) => post(`${at}/${role}/secret-id/${what}`, { secret_id: 'x' });
@@ -176,7 +176,7 @@ describe('AppRole', () => {
     expect(refused.status).toBe(400);
   });
 
-  it('says of a role whether its secret ids are for one cluster, as they are', async () => {
+  it('reports that the secret ids of a role are local to the cluster', async () => {
     await post(`${at}/local`, { local_secret_ids: true });
     const told = (path: string) => http.ask(`GET /v1/${at}/${path}`);
     expect((await told('local/local-secret-ids')).json.data).toEqual({ local_secret_ids: true });
@@ -185,7 +185,7 @@ describe('AppRole', () => {
     expect((await told('web')).json.data.local_secret_ids).toBe(false);
   });
 
-  it('takes requests to tidy up, though what has ended goes by itself', async () => {
+  it('accepts tidy requests, although expired secret ids are deleted automatically', async () => {
     const asked = await post('auth/approle/tidy/secret-id');
     expect([asked.status, asked.json.warnings.length]).toEqual([202, 1]);
   });
@@ -196,7 +196,7 @@ describe('AppRole', () => {
       expect((await post(`${at}/tidy/secret-id/${what}`, { secret_id: 'none' })).status).toBe(204);
   });
 
-  it('lets no token live longer once its role is gone', async () => {
+  it('renews no token after its role is deleted', async () => {
     await post(`${at}/gone`, { token_ttl: 600 });
     const { json } = await login(await roleIdOf('gone'), await secretIdOf('gone'));
     const self = { 'x-vault-token': json.auth.client_token as string };
@@ -206,7 +206,7 @@ describe('AppRole', () => {
     expect((await renew()).status).toBe(400);
   });
 
-  it('lets nobody in with a secret id that is used up, at its end, or of another role', async () => {
+  it('refuses a secret id that is used up, has expired, or belongs to another role', async () => {
     await post(`${at}/once`, { secret_id_num_uses: 1 });
     await post(`${at}/other`);
     const [once, other] = [await roleIdOf('once'), await roleIdOf('other')];
@@ -222,7 +222,7 @@ describe('AppRole', () => {
     expect(await login('', '')).toMatchObject(REFUSED);
   });
 
-  it('changes only what is named of a role, and never gives the policy root', async () => {
+  it('changes only the given settings of a role, and never grants the policy root', async () => {
     await post(`${at}/kept`, { token_policies: ['a'], secret_id_num_uses: 3 });
     await post(`${at}/kept`, { token_ttl: 60 });
     expect((await http.ask(`GET /v1/${at}/kept`)).json.data).toMatchObject({
@@ -235,7 +235,7 @@ describe('AppRole', () => {
     expect((await post(`${at}/open`, { bind_secret_id: false })).status).toBe(400);
   });
 
-  it('lets in only from the networks that it is bound to', async () => {
+  it('accepts logins only from its bound networks', async () => {
     await post(`${at}/near`, { bind_secret_id: false, secret_id_bound_cidrs: '127.0.0.0/8' });
     await post(`${at}/far`, { secret_id_bound_cidrs: ['10.0.0.0/8', 'fd00::/8'] });
     expect((await login(await roleIdOf('near'), '')).status).toBe(200);

@@ -78,7 +78,7 @@ describe.runIf(hasMoto())("the vault's own key for logins from AWS", () => {
     expect(data.access_key).toBe(weak.accessKey);
   });
 
-  it('has to be there to be replaced', async () => {
+  it('cannot be rotated if none is configured', async () => {
     await configure('none', { accessKey: '', secretKey: '' });
     expect((await rotate()).status).toBe(400);
   });

@@ -81,7 +81,7 @@ describe('a role that is bound to callers from AWS', () => {
   });
 });
 
-describe('the STS that is asked', () => {
+describe('the STS that the vault calls', () => {
   const own = { ...USUAL, stsEndpoint: 'https://sts.internal/', stsRegion: 'eu-west-1' };
 
   it('is the configured one, whatever the client has signed for', () => {

@@ -180,7 +180,7 @@ describe('a login from AWS', () => {
     expect((await login('shop', signed('WEB', { headers: more }))).status).toBe(200);
   });
 
-  it('with a configured server id takes only requests that are signed for it', async () => {
+  it('with a configured server id accepts only requests that are signed for it', async () => {
     await role('shop', arnOf('role/web'));
     await configure({ iam_server_id_header_value: 'vault.example' });
     const statusOf = async (headers: object) => (await login('shop', headers)).status;
@@ -200,7 +200,7 @@ describe('a login from AWS', () => {
     expect(await statusOf(headers)).toBe(400);
   });
 
-  it('takes only a whole answer of STS for one, and no part of another', async () => {
+  it('accepts only a complete answer of STS, not one embedded in another', async () => {
     await role('shop', arnOf('role/web'));
     const web = cloud.keys.get('WEB');
     const [, xml] = identity(web ?? { arn: '', userId: '' });
@@ -244,7 +244,7 @@ describe('a role for callers from AWS', () => {
     expect((await login('named', signed('WEB'))).status).toBe(200);
   });
 
-  it('can have a path that STS does not tell, and asks IAM for it', async () => {
+  it('can have a path that STS does not return, which is then looked up in IAM', async () => {
     await role('team', arnOf('role/team/*'));
     await role('other', arnOf('role/other/*'));
     await role('exact', arnOf('role/team/worker'), { resolve_aws_unique_ids: false });
@@ -324,7 +324,7 @@ describe('a role of another AWS account', () => {
 });
 
 describe('a renewal of a token from AWS', () => {
-  it('ends when its role names the caller no more', async () => {
+  it('is refused once its role no longer names the caller', async () => {
     await role('short', arnOf('role/web'));
     const { client_token: token } = (await login('short', signed('WEB'))).json.auth;
     const renew = async () =>

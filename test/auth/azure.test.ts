@@ -55,7 +55,7 @@ const statusOf = async (...asked: Parameters<typeof login>) => (await login(...a
 const failedCheck = () => JSON.stringify(http.vault.audit.at(-1));
 
 describe('a login from Azure', () => {
-  it('takes the token of a service principal that the role names', async () => {
+  it('accepts the token of a service principal that the role names', async () => {
     expect((await role('shop', { bound_service_principal_ids: 'OID-web' })).status).toBe(204);
     const { auth } = (await login('Shop')).json;
     expect(auth).toMatchObject({
@@ -72,7 +72,7 @@ describe('a login from Azure', () => {
     expect(await statusOf('shop', web(newer))).toBe(200);
   });
 
-  it('is refused alike, whatever is wrong', async () => {
+  it('is refused with the same error, whatever is wrong', async () => {
     await role('shop', { bound_service_principal_ids: 'oid-web' });
     const answers = [
       await login('shop', web({ oid: 'oid-other' })),
@@ -144,7 +144,7 @@ describe('a login from Azure', () => {
     expect([await statusOf('vm'), await renew()]).toEqual([400, 400]);
   });
 
-  it('fails with a status for later while Azure does not answer, and names a missing permission', async () => {
+  it('fails with a retryable status while Azure does not answer, and names a missing permission', async () => {
     await configure(CREDENTIALS);
     await role('vm', { bound_resource_groups: 'shop' });
     expect(await statusOf('vm')).toBe(200);

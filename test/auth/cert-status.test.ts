@@ -51,8 +51,8 @@ beforeEach(async () => {
   }
 });
 
-describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked', () => {
-  it('lets in what its responder says is good, and nothing that was revoked or is not known', async () => {
+describe.runIf(hasOpenssl)('a role that checks revocation with OCSP', () => {
+  it('accepts certificates that its responder calls good, and refuses revoked and unknown ones', async () => {
     await role({ ocsp_servers_override: company.url });
     expect(await statusOf(web)).toBe(200);
     await company.know(new Map([[web, 'revoked']]));
@@ -61,7 +61,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect(await statusOf(web)).toBe(400);
   });
 
-  it('asks again before a token lives longer', async () => {
+  it('checks again before a token is renewed', async () => {
     await role({ ocsp_servers_override: company.url });
     const asked = { name: 'asked' };
     const login = await tls.ask('POST auth/cert/login', asked, { token: '', shown: web });
@@ -71,7 +71,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect((await tls.ask('POST auth/token/renew-self', {}, by)).status).toBe(400);
   });
 
-  it('lets nobody in without an answer, unless it fails open; a revoked one never', async () => {
+  it('refuses logins without an answer unless it fails open, and always refuses a revoked certificate', async () => {
     const strict = { ocsp_servers_override: company.url };
     for (const answer of [{ status: 500 }, { status: 302, location: other.url }]) {
       company.disturb(answer);
@@ -90,7 +90,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     }
   });
 
-  it('asks the next one where one is silent, or all, who then have to agree', async () => {
+  it('tries the next responder if one is silent, or queries all, which must then agree', async () => {
     const both = { ocsp_servers_override: [company.url, other.url] };
     await role(both);
     company.disturb({ status: 503 });
@@ -104,7 +104,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect(await statusOf(web)).toBe(200);
   });
 
-  it('believes nobody but the authority, and whom that has sign for it', async () => {
+  it('trusts only the authority and its delegated signers', async () => {
     const strangers = await issue({ name: ca.x509.subject, isCa: true }, Date.now());
     const [forSigning, forClients] = [
       await make({ name: 'CN=signer', usages: [OCSP_SIGNING] }),
@@ -125,7 +125,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect(answers).toEqual([400, 200, 400, 400, 200, 200]);
   });
 
-  it('asks whom the certificate names, if an authority of the role has signed that', async () => {
+  it('queries the responder that the certificate names, if an authority of the role has signed it', async () => {
     const mine = await make({ extensions: naming(company.url) });
     await company.know(new Map([[mine, 'good']]));
     await role({}, near);
@@ -138,7 +138,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect(company.asked).toBe(before);
   });
 
-  it('asks nothing on its own machine because a certificate says so', async () => {
+  it('never queries its own machine because a certificate says so', async () => {
     const { port } = new URL(company.url);
     await role({});
     const before = company.asked;
@@ -150,7 +150,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     expect(company.asked).toBe(before);
   });
 
-  it('is told at once what could never be asked', async () => {
+  it('refuses an invalid responder address when it is written', async () => {
     const pinned = { certificate: web.certificate };
     expect((await role(pinned)).status).toBe(400);
     expect((await role({ ocsp_servers_override: company.url.replace('http', 'ftp') })).status).toBe(
@@ -170,7 +170,7 @@ describe.runIf(hasOpenssl)('a role that asks whether certificates were revoked',
     });
   });
 
-  it('takes no answer that is older than it wants, or has run out', async () => {
+  it('refuses an answer that is too old or has expired', async () => {
     await role({ ocsp_servers_override: company.url, ocsp_this_update_max_age: '10m' });
     expect(await statusOf(web)).toBe(200);
     // This must be the last test that uses the clock, because a vault's time never goes back.

@@ -41,7 +41,7 @@ beforeAll(async () => {
 afterAll(() => tls[Symbol.asyncDispose]());
 
 describe('a login by certificate', () => {
-  it('gives a token to whom an authority has signed, and tells what was shown', async () => {
+  it('issues a token for a certificate that an authority has signed, with its details as metadata', async () => {
     const { json } = await login(await make({ name: 'CN=web, OU=shop', serial: '0a0b' }));
     expect(json.auth).toMatchObject({
       policies: ['default', 'team'],
@@ -79,14 +79,14 @@ describe('a login by certificate', () => {
     await tls.ask('DELETE auth/cert/certs/named');
   });
 
-  it('is refused without a certificate, with a stranger’s, and for a role that there is not', async () => {
+  it('is refused without a certificate, with an unknown one, and for a missing role', async () => {
     const own = await issue({ name: 'CN=web' }, nowMs);
     const answers = [await login(undefined), await login(own), await login(await make({}), 'none')];
     expect(answers.map(({ status }) => status)).not.toContain(200);
     expect(new Set(answers.map(({ json }) => JSON.stringify(json))).size).toBe(1);
   });
 
-  it('reads the certificates of all roles once, and not for each stranger', async () => {
+  it('parses the certificates of all roles once, not for each unknown client', async () => {
     const authorities = await Promise.all(
       Array.from({ length: 20 }, (_, at) => issue({ name: `CN=CA ${at}`, isCa: true }, nowMs)),
     );
@@ -127,7 +127,7 @@ describe('a login by certificate', () => {
     expect((await login({ ...forged, certificate: bundle }, 'all')).status).toBe(400);
   });
 
-  it('knows the whole chain of a client that takes up its former session', async () => {
+  it('knows the whole chain of a client that resumes its TLS session', async () => {
     const middle = await make({ name: 'CN=Middle', isCa: true });
     const web = await make({ by: middle });
     const { ca: trusted } = tls.identity;
@@ -145,7 +145,7 @@ describe('a login by certificate', () => {
     agent.destroy();
   });
 
-  it('looks at the time, the usage and what the certificate says is critical', async () => {
+  it('checks the validity period, the key usage and critical extensions', async () => {
     expect(await isLetIn({ untilMs: nowMs - 1000 })).toBe(false);
     expect(await isLetIn({ fromMs: nowMs + 60_000 })).toBe(false);
     expect(await isLetIn({ usages: ['1.3.6.1.5.5.7.3.1'] })).toBe(false);
@@ -154,7 +154,7 @@ describe('a login by certificate', () => {
     expect(await isLetIn({ extensions })).toBe(false);
   });
 
-  it('lets in one certificate by all its bytes, and none that is like it', async () => {
+  it('accepts a single certificate by all its bytes, and no similar one', async () => {
     const mine = await issue({ name: 'CN=robot', serial: '77' }, nowMs);
     await role('one', { certificate: mine.certificate });
     expect((await login(mine, 'one')).status).toBe(200);
@@ -180,7 +180,7 @@ describe('a login by certificate', () => {
     expect(await isLetIn(bad, field)).toBe(false);
   });
 
-  it('is bound by extensions, and may tell of them', async () => {
+  it('is bound by extensions, and can copy them into metadata', async () => {
     const id = '1.2.3.45';
     const saying = (value: string) =>
       new x509.Extension(id, false, Buffer.from([0x0c, value.length, ...Buffer.from(value)]));
@@ -203,8 +203,8 @@ describe('a login by certificate', () => {
   });
 });
 
-describe('what an authority has revoked', () => {
-  it('is let in no more from the first login on, nor while its list has run out', async () => {
+describe('a revoked certificate', () => {
+  it('is refused from the first login on, as is any certificate while the list has expired', async () => {
     const [bad, good] = [await make({}), await make({})];
     const put = (crl: string) => tls.ask('POST auth/cert/crls/company', { crl });
     const { status } = await put('no list');
@@ -243,7 +243,7 @@ describe('a list of revoked certificates with an address', () => {
   afterAll(() => void server.close());
   const put = (body: object) => tls.ask('POST auth/cert/crls/fetched', body);
 
-  it('is fetched, and again before it runs out; what is there counts until then', async () => {
+  it('is fetched now and before it expires, and the stored one applies until then', async () => {
     const [first, second] = [await make({}), await make({})];
     served = await revoke(ca, [first], nowMs);
     expect((await put({ url })).status).toBe(204);
@@ -262,7 +262,7 @@ describe('a list of revoked certificates with an address', () => {
     await expect.poll(() => isRead(second, 400)).toBeUndefined();
   });
 
-  it('is taken from nobody but an authority of a role, and in no other form', async () => {
+  it('is accepted only from an authority of a role, and only in a valid format', async () => {
     const stranger = await issue({ name: ca.x509.subject, isCa: true }, nowMs);
     const lists = [await revoke(stranger, [], nowMs), 'no list', ''];
     for (served of lists) expect((await put({ url })).status).toBe(400);
@@ -283,7 +283,7 @@ describe('a renewal', () => {
     (await tls.ask('POST auth/token/renew-self', {}, { token, ...(shown ? { shown } : {}) }))
       .status;
 
-  it('wants the same certificate, and that it is still accepted', async () => {
+  it('requires the same certificate, which must still be accepted', async () => {
     const [mine, other] = [await make({}), await make({})];
     const token = (await login(mine, 'all')).json.auth.client_token as string;
     expect(await renew(token, mine)).toBe(200);
@@ -301,7 +301,7 @@ describe('a renewal', () => {
   });
 });
 
-it('a role says what keeps its certificate from letting anybody in', async () => {
+it('a role warns if its certificate cannot accept any login', async () => {
   const ended = await issue({ name: 'CN=Old CA', isCa: true, untilMs: nowMs - 1 }, nowMs);
   const told = await role('ended', { certificate: ended.certificate });
   expect(warningOf(told)).toBe(

@@ -23,7 +23,7 @@ it('an authority that a client sends is trusted by all its bytes, not by its nam
   expect(await isLetInBy(ca, like, { name: 'CN=web' })).toBe(false);
 });
 
-it('the signature of an authority that is trusted itself does not count, and all others do', async () => {
+it('the signature of a trusted authority is not checked, but all others are', async () => {
   const root = await issue({ name: 'CN=Old Root', isCa: true, hash: 'SHA-1' }, NOW_MS);
   const strong = await issue({ name: 'CN=Teams', isCa: true, by: root }, NOW_MS);
   const weak = await issue({ name: 'CN=Teams', isCa: true, by: root, hash: 'SHA-1' }, NOW_MS);
@@ -32,7 +32,7 @@ it('the signature of an authority that is trusted itself does not count, and all
   expect(await isLetInBy(root, strong, { name: 'CN=web', hash: 'SHA-1' })).toBe(false);
 });
 
-describe('an authority that is bound to some names', () => {
+describe('an authority with name constraints', () => {
   const name = (type: x509.GeneralNameType, value: string) => new x509.GeneralName(type, value);
   const bytes = (one: x509.GeneralName) => Buffer.from(one.rawData);
   const der = (tag: number, ...parts: readonly Buffer[]) => {
@@ -67,7 +67,7 @@ describe('an authority that is bound to some names', () => {
     ['another address', { ips: ['10.2.7.7'] }, false],
     ['a URI of the host', { uris: ['spiffe://shop.example/web'] }, true],
     ['a URI of another', { uris: ['spiffe://a.shop.example/web'] }, false],
-  ])('vouches for others or not: %s', async (_, wish, isRight) => {
+  ])('accepts or refuses names: %s', async (_, wish, isRight) => {
     const permitted = [
       bytes(name('dns', 'shop.example')),
       bytes(name('email', 'shop.example')),
@@ -78,7 +78,7 @@ describe('an authority that is bound to some names', () => {
     expect(await isLetInBy(ca, ca, { name: 'CN=web', ...wish })).toBe(isRight);
   });
 
-  it('also where another authority stands between, and by its place in a directory', async () => {
+  it('also applies them through an intermediate, and to directory names', async () => {
     const ca = await bound([bytes(name('dn', 'C=DE, O=Shop'))]);
     const below = await issue({ name: 'C=DE, O=Shop, CN=Teams', isCa: true, by: ca }, NOW_MS);
     expect(await isLetInBy(ca, below, { name: 'C=DE, O=SHOP, CN=web' })).toBe(true);
@@ -86,7 +86,7 @@ describe('an authority that is bound to some names', () => {
   });
 });
 
-it('a certificate is valid from its first moment, and until before its last', async () => {
+it('a certificate is valid from its start time until just before its end time', async () => {
   const ca = await issue({ name: 'CN=Company CA', isCa: true }, NOW_MS);
   const web = await issue({ name: 'CN=web', by: ca }, NOW_MS);
   const [client, root] = await read(web.certificate, ca.certificate);

@@ -46,7 +46,7 @@ it('a line break after a typed secret is left out', () => {
   );
 });
 
-describe('a setting that is left out has the careful value', () => {
+describe('an omitted setting has the safe default', () => {
   const key = { kubernetes_host: 'https://cluster.example' };
   it.each<[path: string, written: object | undefined, shown: object]>([
     [

@@ -86,7 +86,7 @@ async function hears(id: string, events: readonly string[]): Promise<void> {
   }
 }
 
-it('each step is told and counted once, and what is not reviewed is told of every day', async () => {
+it('each emergency step is reported and counted once, and missing reviews are reported daily', async () => {
   const { id, key } = (await as('ana', 'ask/db-admin', { reason: 'Ticket 4711' })).data;
   await hears(id, ['requested']);
   expect(heard[0]).toMatchObject({
@@ -112,7 +112,7 @@ it('each step is told and counted once, and what is not reviewed is told of ever
   expect([...counted].sort()).toEqual([...all].sort());
 });
 
-it('a receiver that is away costs a request nothing, and hears later what it missed', async () => {
+it('an unreachable receiver delays no request, and later gets the events that it missed', async () => {
   isAway = true;
   const { id } = (await as('ana', 'ask/db-admin', { reason: 'Again' })).data;
   expect((await as('bob', `approve/db-admin/${id}`, {})).data.state).toBe('approved');

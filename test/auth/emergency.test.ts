@@ -62,7 +62,7 @@ async function asked(who = 'ana') {
   return json.data as { readonly id: string; readonly key: string };
 }
 
-it('gives what two others approved, for a while, once, and leaves it to be reviewed by somebody else', async () => {
+it('an emergency request with two approvals gives one temporary token, which somebody else must review', async () => {
   const { id, key } = await asked();
   expect((await login({ id, key })).status).toBe(400);
   expect((await step('bob', 'approve', id)).json.data.state).toBe('waiting');
@@ -90,7 +90,7 @@ it('gives what two others approved, for a while, once, and leaves it to be revie
   expect(await state()).toBe('reviewed');
 });
 
-it('counts people and no tokens, and never who asked', async () => {
+it('emergency approvals count people instead of tokens, and never the requester', async () => {
   const { id } = await asked();
   tokens['bob again'] = await tokenOf('bob');
   const child = await as('bob', 'POST /v1/auth/token/create', {});
@@ -103,7 +103,7 @@ it('counts people and no tokens, and never who asked', async () => {
   expect((await step(http.vault.rootToken, 'approve', id)).status).toBe(400);
 });
 
-it('is refused once one says no, the time has run out, or the role has been changed since', async () => {
+it('an emergency request is refused after a rejection, its expiry, or a change of the role', async () => {
   const [refused, late, changed] = [await asked(), await asked(), await asked()];
   for (const { id } of [refused, late, changed])
     for (const who of ['bob', 'cleo']) await step(who, 'approve', id);
@@ -121,7 +121,7 @@ it('is refused once one says no, the time has run out, or the role has been chan
   expect(requests).toHaveLength(1);
 });
 
-it('ends with who asked, and counts nobody who has left since he approved', async () => {
+it('an emergency request ends when the requester leaves, and approvers who have left do not count', async () => {
   const entityOf = async (user: string) =>
     (
       await http.ask('GET /v1/auth/token/lookup-self', undefined, {
@@ -177,7 +177,7 @@ async function asFormerly(namespace: string, id: string): Promise<void> {
   });
 }
 
-it('is given to somebody whom a namespace above knows, as long as that does', async () => {
+it('emergency access works for an entity of a parent namespace, as long as it exists there', async () => {
   await http.vault.call('namespace.create', { path: 'team' });
   const there = { 'x-vault-namespace': 'team' };
   const inTeam = (line: string, body: object, who = http.vault.rootToken) =>
@@ -213,7 +213,7 @@ it.each([
   [{ policies: '' }],
   [{ policies: 'a', approvals: 11 }],
   [{ policies: 'a', ttl: '25h' }],
-])('takes no role of %j', async (body) => {
+])('an emergency role of %j is refused', async (body) => {
   expect((await http.ask('POST /v1/auth/emergency/role/odd', body)).status).toBe(400);
 });
 

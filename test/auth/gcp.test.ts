@@ -73,7 +73,7 @@ function instance(
 }
 
 describe('a login of a service account', () => {
-  it('takes a token that Google has signed, without an account of the vault', async () => {
+  it('accepts a token that Google has signed, without an account of the vault', async () => {
     expect((await role('shop', { type: 'iam', bound_service_accounts: WEB })).status).toBe(204);
     const { auth } = (await login('Shop', cloud.identity(WEB, 'https://x/vault/shop'))).json;
     expect(auth).toMatchObject({
@@ -83,7 +83,7 @@ describe('a login of a service account', () => {
     expect(cloud.requests).toEqual(['GET /oauth2/v3/certs']);
   });
 
-  it('takes a token that the account has signed itself, for a limited time', async () => {
+  it('accepts a token that the account has signed itself, for a limited time', async () => {
     await role('own', { type: 'iam', bound_service_accounts: WEB });
     expect(await statusOf('own', cloud.selfSigned(WEB, { aud: 'vault/own' }))).toBe(200);
     const exp = Math.floor(http.vault.clock.nowMs / 1000) + 1800;
@@ -94,7 +94,7 @@ describe('a login of a service account', () => {
     expect(await statusOf('own', long())).toBe(200);
   });
 
-  it('is refused alike, whatever is wrong', async () => {
+  it('is refused with the same error, whatever is wrong', async () => {
     await role('shop', { type: 'iam', bound_service_accounts: WEB });
     const good = cloud.selfSigned(WEB, { aud: 'vault/shop' });
     const answers = [
@@ -176,7 +176,7 @@ describe('a login of a service account', () => {
     expect(auth.identity_policies).toEqual(['of-the-org']);
   });
 
-  it('fails with a status for later while Google does not answer', async () => {
+  it('fails with a retryable status while Google does not answer', async () => {
     await configure({ credentials: vaultKey });
     await role('shop', { type: 'iam', bound_service_accounts: WEB });
     const token = cloud.identity(WEB, 'vault/shop');
@@ -243,7 +243,7 @@ describe('a role for callers from Google Cloud', () => {
     [{ type: 'gce', bound_projects: 'a', bound_instance_groups: 'b' }, 'bound_zones'],
     [{ type: 'gce', bound_projects: 'a', bound_labels: 'team' }, 'team:shop'],
     [{ bound_projects: 'a' }, 'type'],
-  ])('is refused if it would let the wrong ones in: %j', async (body, why) => {
+  ])('is refused if it would accept the wrong callers: %j', async (body, why) => {
     const { status, json } = await role('wrong', body);
     expect([status, String(json.errors)]).toEqual([400, expect.stringContaining(why)]);
   });

@@ -49,7 +49,7 @@ describe('a signed token', () => {
     expect([await statusWith('RS256'), await statusWith('ES256')]).toEqual([400, 200]);
   });
 
-  it('is nobody’s without a subject, whatever else names him', () => {
+  it('is refused without a subject, whatever other claims name the caller', () => {
     const role = {
       userClaim: 'email',
       boundSubject: '',
@@ -92,12 +92,12 @@ describe('a login with a browser', () => {
     return (await http.ask(path, undefined, nobody)).status;
   };
 
-  it('ends once, though its address is opened again and brings another code', async () => {
+  it('completes only once, even if its address is opened again with another code', async () => {
     const url = await begin('any');
     expect([await statusAfter(url), await statusAfter(url)]).toEqual([200, 400]);
   });
 
-  it('wants a token for this client, not for another that the role knows', async () => {
+  it('needs a token for this client, not for another one that the role accepts', async () => {
     const url = await begin('two', { bound_audiences: 'other' });
     provider.forged = { aud: 'other' };
     expect(await statusAfter(url)).toBe(400);
@@ -105,7 +105,7 @@ describe('a login with a browser', () => {
     expect(await statusAfter(url)).toBe(200);
   });
 
-  it('wants somebody who has shown himself to the issuer as lately as the role says', async () => {
+  it('needs a login at the issuer that is as recent as the role requires', async () => {
     const url = await begin('lately', { max_age: '1h' });
     const seconds = Math.floor(http.vault.clock.nowMs / 1000);
     for (const auth_time of [undefined, seconds - 7200]) {
@@ -137,7 +137,7 @@ describe('a login with a browser', () => {
       expect(await statusWith(forged)).toBe(200);
   });
 
-  it('refuses a state that it has not made', async () => {
+  it('refuses a state that it did not create', async () => {
     const url = new URL(await begin('any'));
     url.searchParams.set('state', 'made-up');
     expect(await statusAfter(url.href)).toBe(400);

@@ -53,7 +53,7 @@ const statusOf = async (claims: Claims, name?: string) =>
 const seconds = () => Math.floor(http.vault.clock.nowMs / 1000);
 
 describe('a login by a signed token', () => {
-  it('gives one of the vault to whom the role lets in', async () => {
+  it('issues a token to callers that the role accepts', async () => {
     const mapped = {
       claim_mappings: { email: 'mail', '/org/id': 'org' },
       groups_claim: 'groups',
@@ -117,7 +117,7 @@ describe('a login by a signed token', () => {
     expect(await statusOf({ exp: undefined, iat: undefined })).toBe(400);
   });
 
-  it('believes no signature but one by a key of the issuer', async () => {
+  it('accepts only signatures by a key of the issuer', async () => {
     const claims = { ...good, iss: provider.issuer, exp: seconds() + 60, iat: seconds() };
     const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const jwk = own.publicKey.export({ format: 'jwk' });
@@ -141,7 +141,7 @@ describe('a login by a signed token', () => {
     expect(provider.asked).not.toContain('/mine');
   });
 
-  it('has its keys as PEM, whatever name a token gives the one that it was signed with', async () => {
+  it('works with keys in PEM, whatever key id the token names', async () => {
     const pairs = [1, 2].map(() => generateKeyPairSync('rsa', { modulusLength: 2048 }));
     const jwt_validation_pubkeys = pairs.map(({ publicKey }) =>
       publicKey.export({ type: 'spki', format: 'pem' }),
@@ -158,7 +158,7 @@ describe('a login by a signed token', () => {
     }
   });
 
-  it('may be for anybody only where the node is lenient, which says so', async () => {
+  it('may accept any subject only on a lenient node, with a warning', async () => {
     const open = { role_type: 'jwt', user_claim: 'sub' };
     expect((await http.ask('POST /v1/auth/jwt/role/open', open)).status).toBe(400);
     const strict = { otherEngines: [jwt('jwt')] };
@@ -184,14 +184,14 @@ describe('a login by a signed token', () => {
     expect(lenient.vault.audit.at(-1)?.fields['check']).toContain('bound_audiences');
   });
 
-  it('has a minute for clocks where its role says 0, and tells 0', async () => {
+  it('allows a minute of clock skew if its role says 0, and still shows 0', async () => {
     await role('usual', { clock_skew_leeway: 0 });
     const { data } = (await http.ask('GET /v1/auth/jwt/role/usual')).json;
     expect(data.clock_skew_leeway).toBe(0);
     expect(await statusOf({ exp: seconds() - 30 }, 'usual')).toBe(200);
   });
 
-  it('is refused where the issuer only tells where the groups are', async () => {
+  it('is refused if the issuer only refers to the groups instead of listing them', async () => {
     await role('grouped', { groups_claim: 'groups' });
     expect(await statusOf({ groups: ['ops'] }, 'grouped')).toBe(200);
     expect(await statusOf({}, 'grouped')).toBe(200);
@@ -203,7 +203,7 @@ describe('a login by a signed token', () => {
     expect(await statusOf(elsewhere)).toBe(200);
   });
 
-  it('knows new keys when they are first used, and does without the issuer for a while', async () => {
+  it('fetches new keys on first use, and works without the issuer for a while', async () => {
     const before = await provider.sign(good);
     http.vault.clock.nowMs += 11_000;
     await provider.rotate();
@@ -219,7 +219,7 @@ describe('a login by a signed token', () => {
     expect(await statusOf({})).toBe(200);
   });
 
-  it('is renewed while the role would still let in whom it was given to', async () => {
+  it('is renewed while the role would still accept the caller', async () => {
     await role('shop', {});
     const { json } = await login(await provider.sign(good), 'shop');
     const self = { 'x-vault-token': json.auth.client_token as string };
@@ -229,7 +229,7 @@ describe('a login by a signed token', () => {
     expect(await renew()).toBe(400);
   });
 
-  it('ends in time where it has groups that nobody can be asked about again', async () => {
+  it('has a limited lifetime if its groups cannot be checked again', async () => {
     const [day, period] = [86_400_000, '768h'];
     const tokens: Record<string, string> = {};
     for (const [name, more] of Object.entries({ plain: {}, grouped: { groups_claim: 'groups' } })) {
@@ -253,7 +253,7 @@ describe('a login by a signed token', () => {
     http.vault.clock.nowMs = before;
   });
 
-  it('needs roles that say for whom tokens are, and settings that can be', async () => {
+  it('needs roles that restrict their tokens, and valid settings', async () => {
     expect((await role('open', { bound_audiences: '' })).status).toBe(400);
     expect((await role('nobody', { user_claim: '' })).status).toBe(400);
     expect((await role('odd', { bound_claims: '{"a":[]}' })).status).toBe(400);
@@ -301,7 +301,7 @@ describe('a login with a browser', () => {
     return await http.ask(`GET /v1/auth/oidc/oidc/callback?${query.toString()}`, undefined, nobody);
   };
 
-  it('gives a token once, to whoever began it', async () => {
+  it('issues one token, to the client that began it', async () => {
     const back = await browse((await begin()).url);
     expect((await finish(back)).status).toBe(400);
     expect((await finish(back, { client_nonce: 'other' })).status).toBe(400);
@@ -310,20 +310,20 @@ describe('a login with a browser', () => {
     expect((await finish(back, { client_nonce: 'mine' })).status).toBe(400);
   });
 
-  it('takes a token that is for others too, if this vault has asked for it', async () => {
+  it('accepts a token with several audiences, if this vault requested it', async () => {
     provider.forged = { aud: [clientId, 'project'], azp: clientId };
     const back = await browse((await begin()).url);
     expect((await finish(back, { client_nonce: 'mine' })).status).toBe(200);
   });
 
-  it('proves itself as the issuer has this client do it', async () => {
+  it('authenticates with the method that the issuer expects of this client', async () => {
     provider.isPostOnly = true;
     const back = await browse((await begin()).url);
     expect((await finish(back, { client_nonce: 'mine' })).status).toBe(200);
     provider.isPostOnly = false;
   });
 
-  it('that began without a nonce of its own is ended with that of the address', async () => {
+  it('that began without its own nonce is completed with the nonce in the address', async () => {
     const { url } = await begin({ client_nonce: '' });
     const nonce = new URL(url).searchParams.get('nonce') ?? '';
     const back = await browse(url);
@@ -331,7 +331,7 @@ describe('a login with a browser', () => {
     expect((await finish(back, { nonce })).status).toBe(200);
   });
 
-  it('gets what to ask, and no page to ask it at, where the issuer names none', async () => {
+  it("returns only the request's parameters if the issuer names no login page", async () => {
     await http.ask('POST /v1/sys/auth/programs', { type: 'oidc' });
     await http.ask('POST /v1/auth/programs/config', {
       oidc_discovery_url: `${provider.issuer}/programs`,
@@ -346,7 +346,7 @@ describe('a login with a browser', () => {
     expect(json.data.auth_url).toMatch(new RegExp(`^\\?client_id=${clientId}&`));
   });
 
-  it('comes back to no place that the role does not name', async () => {
+  it('redirects only to addresses that the role names', async () => {
     const places = ['https://evil.example/', 'http://localhost:8250/other', `${redirect_uri}?a=1`];
     for (const one of places) expect((await begin({ redirect_uri: one })).status).toBe(400);
     const otherPort = 'http://localhost:40000/oidc/callback';
@@ -366,7 +366,7 @@ describe('a login with a browser', () => {
     expect((await finish(back, { client_nonce: 'mine' })).status).toBe(400);
   });
 
-  it('is no way in for programs, nor theirs one for people', async () => {
+  it('does not work for roles of programs, nor the other way round', async () => {
     const token = await provider.sign({ sub: 'u1', aud: clientId });
     const shown = await http.ask('POST /v1/auth/oidc/login', { jwt: token }, nobody);
     expect(shown.status).toBe(400);
@@ -376,7 +376,7 @@ describe('a login with a browser', () => {
 });
 
 describe('the claims of a signed token', () => {
-  it('count from and until exact moments', async () => {
+  it('are valid from and until exact moments', async () => {
     await role('timed', { clock_skew_leeway: 10, expiration_leeway: 20, not_before_leeway: 30 });
     http.vault.clock.nowMs = (seconds() + 1) * 1000;
     const now = seconds();

@@ -61,7 +61,7 @@ it('settings are tested with the API server before they are saved', async () => 
 });
 
 describe('a login of a pod', () => {
-  it('gives a token to whom the cluster knows and the role lets in', async () => {
+  it('issues a token to an account that the cluster knows and the role accepts', async () => {
     const { json } = await login(pod(), 'Shop');
     expect(json.auth).toMatchObject({
       policies: ['default', 'team'],
@@ -75,7 +75,7 @@ describe('a login of a pod', () => {
     expect(await statusOf(pod('worker-7'))).toBe(200);
   });
 
-  it('is refused alike, whatever is wrong', async () => {
+  it('is refused with the same error, whatever is wrong', async () => {
     const shown = [
       await login('x.y.z'),
       await login(''),
@@ -88,7 +88,7 @@ describe('a login of a pod', () => {
     expect(shown[0]?.status).toBe(403);
   });
 
-  it('wants a token that was made for the audience of the role', async () => {
+  it('needs a token that was issued for the audience of the role', async () => {
     await role('aimed', { audience: 'vault' });
     expect(await statusOf(pod('web', 'shop', ['vault']), 'aimed')).toBe(200);
     expect(await statusOf(pod(), 'aimed')).toBe(403);
@@ -100,7 +100,7 @@ describe('a login of a pod', () => {
     cluster.broken = undefined;
   });
 
-  it('does not take an error, a person or an odd answer for an account', async () => {
+  it('does not mistake an error, a person or an odd answer for an account', async () => {
     const answered = async (status: number, body: unknown) => {
       cluster.broken = { status, body };
       return await statusOf(pod());
@@ -115,7 +115,7 @@ describe('a login of a pod', () => {
     cluster.broken = undefined;
   });
 
-  it('wants to know the CA of the cluster where that of its own pod is not used', async () => {
+  it("needs the CA of the cluster if the pod's own is not used", async () => {
     const config = { kubernetes_ca_cert: '', disable_local_ca_jwt: true };
     expect(await http.ask(`POST /v1/${at}/config`, config)).toMatchObject({
       status: 400,
@@ -123,7 +123,7 @@ describe('a login of a pod', () => {
     });
   });
 
-  it('shows the cluster the reviewer’s token, which nobody is told', async () => {
+  it('sends the reviewer’s token to the cluster, and never returns it', async () => {
     const config = { token_reviewer_jwt: 'canary.reviewer.jwt' };
     await http.ask(`POST /v1/${at}/config`, config);
     await login(pod());
@@ -135,7 +135,7 @@ describe('a login of a pod', () => {
     expect(wrong).toMatchObject({ status: 500, text: expect.stringContaining('three parts') });
   });
 
-  it('is never opened to every account of every namespace, and whoever writes that is told', async () => {
+  it('never accepts every account of every namespace, and such a role gets a warning', async () => {
     const any = { bound_service_account_names: '*', bound_service_account_namespaces: '*' };
     expect(warningOf(await role('any', any))).toContain('Nobody can log in');
     expect(await statusOf(pod(), 'any')).toBe(403);
@@ -179,7 +179,7 @@ describe('a role without an audience', () => {
   });
 });
 
-it('a renewal asks the cluster again: of a deleted account, or another of its name, the token ends', async () => {
+it('a renewal checks with the cluster again, and fails for a deleted or recreated account', async () => {
   const jwt = pod();
   const { json } = await login(jwt);
   const self = { 'x-vault-token': json.auth.client_token as string };
@@ -194,7 +194,7 @@ it('a renewal asks the cluster again: of a deleted account, or another of its na
   expect(looked.text).not.toContain(jwt);
 });
 
-it('by the keys of a cluster alone, a token counts until its end, for the audience of the role', async () => {
+it("with only a cluster's keys, a token is accepted until it expires, for the audience of the role", async () => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   await http.ask('POST /v1/sys/auth/far', { type: 'kubernetes' });
   const pem_keys = [publicKey.export({ type: 'spki', format: 'pem' })];
@@ -226,7 +226,7 @@ it('by the keys of a cluster alone, a token counts until its end, for the audien
   expect(await enter(await sign({}, other.privateKey))).toBe(403);
 });
 
-it('an authority that nobody can read is kept as it was given, and vouches for nobody', async () => {
+it('an unreadable CA is stored unchanged, and verifies nothing', async () => {
   await http.ask('POST /v1/sys/auth/odd', { type: 'kubernetes' });
   const kubernetes_ca_cert = '-----BEGIN CERTIFICATE-----\\n.....\\n-----END CERTIFICATE-----';
   const config = { kubernetes_host: cluster.host, kubernetes_ca_cert };
@@ -330,7 +330,7 @@ describe('with keys and an API server', () => {
     expect(await statusWith({ issuer: 'other', disable_iss_validation: true })).toBe(200);
   });
 
-  it('the test of settings with keys alone asks nobody', async () => {
+  it('the test of settings sends no request if there are only keys', async () => {
     const { json } = await http.ask('POST /v1/sys/auth-test/kubernetes', { pem_keys });
     expect(json.data).toMatchObject({ reviews: false });
   });

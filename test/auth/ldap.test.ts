@@ -6,7 +6,7 @@ import { type HttpVault, startHttpVault, warningOf } from '../api/http/http-vaul
 import { activeDirectory } from '../harness/active-directory.ts';
 import { type Directory, hasDirectory, startDirectory } from '../harness/directory.ts';
 
-describe.skipIf(!hasDirectory)('a login by a directory', () => {
+describe.skipIf(!hasDirectory)('a login with a directory', () => {
   let http: HttpVault;
   let directory: Directory;
   const nobody = { 'x-vault-token': '' };
@@ -62,13 +62,13 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     await http?.[Symbol.asyncDispose]();
   });
 
-  it('tells what it goes by before anybody has set it up', async () => {
+  it('shows its defaults before it is configured', async () => {
     await http.ask('POST /v1/sys/auth/unset', { type: 'ldap' });
     const { json } = await http.ask('GET /v1/auth/unset/config');
     expect(json.data).toMatchObject({ userattr: 'cn', tls_min_version: 'tls12' });
   });
 
-  it('gives the policies of the mount, of the person and of his groups', async () => {
+  it('gives the policies of the mount, of the person and of their groups', async () => {
     const { json } = await login('ana', 'right');
     expect(json.auth.policies).toEqual(['admins', 'default', 'own', 'people']);
     expect((await login('bob', 'right')).json.auth.policies).toEqual(['default', 'people']);
@@ -82,14 +82,14 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect(ids[0]).toBeTruthy();
   });
 
-  it('takes no part of a name for a pattern or a path', async () => {
+  it('never treats a part of a name as a pattern or a path', async () => {
     const { json } = await login('a,b(*)', 'right');
     expect(json.auth.policies).toContain('admins');
     for (const name of ['*', 'a*', 'ana)(uid=*', '\\61na', 'ana,ou=people', 'ana\0'])
       expect((await login(name, 'right')).status).toBe(400);
   });
 
-  it('is refused alike for a wrong password, none at all, and nobody', async () => {
+  it('is refused with the same error for a wrong password, an empty one, and an unknown name', async () => {
     const shown = [
       await login('bob', 'wrong'),
       await login('bob', ''),
@@ -99,7 +99,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect(shown[0]?.status).toBe(400);
   });
 
-  it('asks for the person himself where no account looks him up', async () => {
+  it('binds as the person if there is no account for searching', async () => {
     await http.ask('POST /v1/sys/auth/direct', { type: 'ldap' });
     const config = { certificate: directory.ca, userdn: people(), userattr: 'uid' };
     const direct = { ...config, url: directory.url, starttls: true };
@@ -137,7 +137,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect((await enter('eva', 'wrong')).status).toBe(400);
   });
 
-  it('takes what others can read or fake where the node is lenient, and says so', async () => {
+  it('allows insecure connections only on a lenient node, with a warning', async () => {
     const strict = { otherEngines: [ldap()] };
     await using lenient = await startHttpVault([ldap(true)], undefined, strict);
     await lenient.ask('POST /v1/sys/auth/ldap', { type: 'ldap' });
@@ -177,7 +177,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect(json.data.userattr).toBe('samaccountname');
   });
 
-  it('says no password to a directory that it cannot be sure of', async () => {
+  it('sends no password to a directory that it cannot verify', async () => {
     await http.ask('POST /v1/sys/auth/false', { type: 'ldap' });
     const config = { userdn: people(), userattr: 'uid' };
     const enter = async (body: object) => {
@@ -205,7 +205,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect(await enter({})).toBe(503);
   });
 
-  it('locks nobody out while the directory is down, who knows his password', async () => {
+  it('does not lock out users with the right password while the directory is down', async () => {
     const { json } = await http.ask('GET /v1/auth/ldap/config');
     // Nothing listens on this port.
     await configure({ url: 'ldaps://127.0.0.1:1' });
@@ -217,7 +217,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     http.vault.clock.nowMs += 15 * 60_000;
   });
 
-  it('is renewed while the person is there, with the same rights', async () => {
+  it('is renewed while the person exists and has the same rights', async () => {
     await person('cleo', 'right');
     const { json } = await login('cleo', 'right');
     const self = { 'x-vault-token': json.auth.client_token as string };
@@ -252,7 +252,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     }
   });
 
-  it('knows somebody in the spelling of the directory, also by what he types', async () => {
+  it("knows a person by the directory's spelling, and also by the typed name", async () => {
     await configure({ username_as_alias: true });
     const entityOf = async (name: string) => (await login(name, 'right')).json.auth?.entity_id;
     const bob = await entityOf('bob');
@@ -266,7 +266,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     await configure({ username_as_alias: false });
   });
 
-  it('has a renewal tell who has left a group, for all tokens of that person', async () => {
+  it("updates the groups of all of a person's tokens at a renewal", async () => {
     await person('dora', 'right');
     const at = `cn=Night Shift,ou=groups,${directory.base}`;
     const member = [`uid=dora,${people()}`];
@@ -318,7 +318,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     });
   });
 
-  it('has nothing to say about the password that it already has', async () => {
+  it('gives no warning about the password that it already has', async () => {
     const same = await configure({ bindpass: directory.rootPassword });
     expect([same.status, warningOf(same)]).toEqual([204, '']);
   });
@@ -376,7 +376,7 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
   });
 });
 
-it('names are escaped as filters and distinguished names want it', () => {
+it('names are escaped as filters and distinguished names require', () => {
   expect(inFilter('a*(b)\\')).toBe('a\\2a\\28b\\29\\5c');
   expect(inName(' a,b+"c\\<d>;e=#')).toBe('\\20a\\2cb\\2b\\22c\\5c\\3cd\\3e\\3be\\3d\\23');
 });

@@ -18,7 +18,7 @@ const login = (user: string, password: string) =>
 const REFUSED = { status: 400, json: { errors: ['invalid username or password'] } };
 
 describe('names and passwords', () => {
-  it('give people a token, however they write their name and whatever wrote their password', async () => {
+  it('give people a token, however the name is spelled and whichever tool wrote the password', async () => {
     // An "é" as one character, and as two, as other systems encode it.
     await put('Ana', { password: 'caf\u00e9 au lait', token_policies: 'team', token_ttl: '1h' });
     const { json } = await login('aNA', 'cafe\u0301 au lait');
@@ -29,7 +29,7 @@ describe('names and passwords', () => {
     });
   });
 
-  it('are told in no answer, and stay as they are while something else is changed', async () => {
+  it('are never returned, and stay unchanged while other settings change', async () => {
     await put('bob', { password: 'first one' });
     await put('bob', { token_ttl: 60 });
     const { text } = await http.ask(`GET /v1/${at}/bob`);
@@ -39,7 +39,7 @@ describe('names and passwords', () => {
     expect((await put('nobody', { token_ttl: 60 })).status).toBe(400);
   });
 
-  it('come with no settings for tokens that contradict one another', async () => {
+  it('cannot have contradictory token settings', async () => {
     const refused = async (body: object) => (await put('gil', { password: 'x', ...body })).text;
     expect(await refused({ token_ttl: '2h', token_max_ttl: '1h' })).toContain('token_max_ttl');
     expect(await refused({ token_type: 'batch', token_period: '1h' })).toContain('periodic');
@@ -49,7 +49,7 @@ describe('names and passwords', () => {
     expect(await refused({ token_ttl: '2h' })).toContain('token_max_ttl');
   });
 
-  it('and policies are changed at paths of their own, so that people can have the right to one', async () => {
+  it('and policies are changed at separate paths, so that people can be allowed only one', async () => {
     await put('fay', { password: 'first', token_policies: 'team' });
     const policy = `path "${at}/fay/password" { capabilities = ["update"] }`;
     const own = { 'x-vault-token': await http.vault.tokenWith(policy) };
@@ -72,7 +72,7 @@ describe('names and passwords', () => {
     expect((await put('fay/password', {})).status).toBe(400);
   });
 
-  it('are refused alike, whether there is such a user or not', async () => {
+  it('are refused with the same error, whether or not the user exists', async () => {
     await put('cleo', { password: 'right' });
     for (const [user, password] of [
       ['cleo', 'wrong'],
@@ -83,7 +83,7 @@ describe('names and passwords', () => {
       expect(await login(user, password)).toMatchObject(REFUSED);
   });
 
-  it('are not listened to for a quarter of an hour after five wrong ones', async () => {
+  it('are refused for a quarter of an hour after five wrong ones', async () => {
     await put('dora', { password: 'right' });
     await put('ed', { password: 'right' });
     const names = ['dora', 'DORA', 'Dora', 'dora', 'dorA'];
@@ -100,7 +100,7 @@ describe('names and passwords', () => {
     expect((await login('dora', 'right')).status).toBe(200);
   });
 
-  it('are listened to again once an administrator has unlocked the name, in its own namespace', async () => {
+  it('are accepted again once an administrator has unlocked the name in its own namespace', async () => {
     await put('hana', { password: 'right' });
     for (let failed = 0; failed < 5; failed++) await login('Hana', 'wrong');
     const { json } = await http.ask('GET /v1/sys/locked-users');
@@ -120,7 +120,7 @@ describe('names and passwords', () => {
     expect((await http.ask('GET /v1/sys/locked-users')).json.data.total).toBe(0);
   });
 
-  it('lock names out as the auth method is set to, or not at all', async () => {
+  it('lock names out as the auth method is configured, or not at all', async () => {
     await put('ivy', { password: 'right' });
     const tune = (rule: object) =>
       http.vault.call('namespace.tuneAuth', { path: 'userpass', ...rule });
@@ -145,7 +145,7 @@ describe('names and passwords', () => {
     await tune({ lockoutOff: false, lockoutFailures: 0, lockoutMs: 0 });
   });
 
-  it('let in everybody who knows them, however many come at once, and nobody who guesses among those', async () => {
+  it('are accepted for any number of concurrent logins, while guesses among them are refused', async () => {
     await put('shop', { password: 'right' });
     const many = await Promise.all(Array.from({ length: 12 }, () => login('shop', 'right')));
     expect(many.map(({ status }) => status)).toEqual(Array(12).fill(200));
@@ -155,7 +155,7 @@ describe('names and passwords', () => {
     http.vault.clock.nowMs += 15 * 60_000;
   });
 
-  it('are checked again before a token lives longer: for who is gone, or has other rights, it ends', async () => {
+  it('are checked again at a renewal, which fails if the user is gone or has other rights', async () => {
     const renewed = async (user: string, change: () => Promise<unknown>) => {
       await put(user, { password: 'right', token_policies: 'team' });
       const { json } = await login(user, 'right');
@@ -171,7 +171,7 @@ describe('names and passwords', () => {
     expect(await renewed('hugo', more)).toEqual([200, 400]);
   });
 
-  it('that a cluster has stored are known for ever, and cost a thief a tenth of a second for each guess', async () => {
+  it('that a cluster has stored stay valid in later releases, and cost a thief a tenth of a second for each guess', async () => {
     // With N = 32768, r = 8 and p = 1.
     const stored = 'BwcHBwcHBwcHBwcHBwcHBw.C-NMmUCJ4mgEFvYgj6GeLSz-OfPZz0B_MjGUYRxI2U0';
     const { signal } = new AbortController();
@@ -181,7 +181,7 @@ describe('names and passwords', () => {
     expect(await passwords.isRight('cafe au lait', stored, requester)).toBe(false);
   });
 
-  it('wait in lines of a bounded length, so that who floods the vault with them holds up himself', async () => {
+  it('wait in bounded queues, so that a flooding client only delays itself', async () => {
     const passwords = new Passwords(4);
     const order: string[] = [];
     const { signal } = new AbortController();
@@ -199,7 +199,7 @@ describe('names and passwords', () => {
     expect(order.indexOf('bob')).toBeLessThan(4);
   });
 
-  it('are not looked at for who has gone meanwhile', async () => {
+  it('are not checked for a client that has disconnected', async () => {
     const passwords = new Passwords();
     const requester = (signal: AbortSignal) => ({
       remoteAddress: '192.0.2.1:1',

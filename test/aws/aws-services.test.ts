@@ -97,7 +97,7 @@ describe('a service of AWS in trouble', () => {
   };
   const throttled = [400, '{"__type":"ThrottlingException"}'] as const;
 
-  it('is asked again after growing pauses while it limits the rate', async () => {
+  it('is retried with growing pauses while it limits the rate', async () => {
     expect(await put({}, throttled, throttled, [200, '{"Version":2}'])).toEqual({ Version: 2 });
     expect(pauses).toEqual([100, 200]);
     const failure = await failureOf(put({ retries: 1 }, throttled, throttled));
@@ -105,7 +105,7 @@ describe('a service of AWS in trouble', () => {
     expect(failure.isRefusal).toBe(false);
   });
 
-  it('is asked only once for what must not happen twice, if it may have done it', async () => {
+  it('is not retried for an action that must not happen twice and may have happened', async () => {
     const once = { isRepeatable: false };
     expect(await failureOf(put(once, [200, '{"Versi']))).toMatchObject({ mayBeDone: true });
     expect(requests).toBe(1);

@@ -98,7 +98,7 @@ describe('the credentials of a program for AWS', () => {
     expect(requests[0]).toBe('PUT /latest/api/token');
   });
 
-  it('are missing in an odd answer, which no error repeats', async () => {
+  it('are treated as missing in an odd answer, which no error quotes', async () => {
     const environment = { AWS_CONTAINER_CREDENTIALS_FULL_URI: `${own}/odd` };
     const failure = await awsCredentials(environment).catch(String);
     expect(failure).toContain('the answer has none');

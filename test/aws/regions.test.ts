@@ -9,7 +9,7 @@ it('a region of each partition has its own STS', () => {
   expect(iamOf('aws-iso')).toBeUndefined();
 });
 
-it('a text that is no region leads to no host', () => {
+it('an invalid region gives no host', () => {
   for (const text of [
     '',
     'x',

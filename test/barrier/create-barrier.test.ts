@@ -48,7 +48,7 @@ describe('recalled values', () => {
     return made;
   };
 
-  test('are decoded once, until another value stands at their place', () => {
+  test('are decoded once, until their location has another value', () => {
     using barrier = barrierOf(1);
     const { decode } = decoding();
     const first = barrier.sealValue(place, utf8Bytes('first'));
@@ -61,7 +61,7 @@ describe('recalled values', () => {
     });
   });
 
-  test('of another place, or under a key that is gone, are refused as ever', () => {
+  test('are still refused at another location, or under a removed key', () => {
     using barrier = barrierOf(2);
     const { decode } = decoding();
     const sealed = barrier.sealValue(place, utf8Bytes('value'));
@@ -79,7 +79,7 @@ describe('recalled values', () => {
     expect(codeOf(() => barrier.recallValue(place, sealed, decode))).toBe('barrier.sealed');
   });
 
-  test('are known from when they are sealed, where that is asked for', () => {
+  test('are cached when they are sealed, on request', () => {
     using barrier = barrierOf(4);
     const { decode } = decoding();
     const plaintext = utf8Bytes('value');
@@ -103,7 +103,7 @@ describe('recalled values', () => {
 });
 
 describe('sealed values', () => {
-  test('any value opens at its own place', () => {
+  test('open at their own location', () => {
     using barrier = barrierOf(1);
     fc.assert(
       fc.property(anyPlace, fc.uint8Array({ maxLength: 2000 }), (place, value) =>
@@ -112,7 +112,7 @@ describe('sealed values', () => {
     );
   });
 
-  test('any single changed bit is found', () => {
+  test('are refused if any single bit changes', () => {
     using barrier = barrierOf(2);
     const value = fc.uint8Array({ maxLength: 200 });
     fc.assert(
@@ -125,7 +125,7 @@ describe('sealed values', () => {
     );
   });
 
-  test('every bit of the header and every truncation is covered', () => {
+  test('are refused if any bit of the header changes, or if they are truncated', () => {
     using barrier = barrierOf(3);
     const place = placeOf('a', 'b');
     const sealed = barrier.sealValue(place, utf8Bytes('value'));
@@ -141,7 +141,7 @@ describe('sealed values', () => {
     expect(codeOf(() => barrier.openValue(place, longer))).toBe('barrier.tampered');
   });
 
-  test('a value moved to any other place does not open', () => {
+  test('do not open at any other location', () => {
     using barrier = barrierOf(4);
     fc.assert(
       fc.property(anyPlace, anyPlace, (here, there) => {
@@ -152,7 +152,7 @@ describe('sealed values', () => {
     );
   });
 
-  test('moving a value between neighbours, kinds, mounts, depths or tenants is refused', () => {
+  test('cannot be moved between neighbours, kinds, mounts, depths or tenants', () => {
     using barrier = barrierOf(5);
     const home = placeOf('app', 'db');
     const sealed = barrier.sealValue(home, utf8Bytes('v'));
@@ -171,7 +171,7 @@ describe('sealed values', () => {
     }
   });
 
-  test('another cluster cannot open it, and the commitment says so before the cipher is tried', () => {
+  test('do not open in another cluster, which the commitment shows before the cipher is tried', () => {
     using barrier = barrierOf(6);
     using other = barrierOf(600);
     const sealed = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
@@ -180,14 +180,14 @@ describe('sealed values', () => {
     );
   });
 
-  test('the same value twice gives different bytes', () => {
+  test('differ each time, even for the same plaintext', () => {
     using barrier = barrierOf(7);
     const once = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
     const twice = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
     expect(hex(once)).not.toBe(hex(twice));
   });
 
-  test('a cloned machine repeats a nonce only for the same plaintext', () => {
+  test('repeat a nonce on a cloned machine only for the same plaintext', () => {
     // Two barriers with the same keys and the same random state, like a cloned virtual machine.
     using original = barrierOf(8);
     using clone = barrierOf(8);
@@ -197,7 +197,7 @@ describe('sealed values', () => {
     expect(nonce(a)).not.toBe(nonce(b));
   });
 
-  test('a stuck source of randomness does not repeat a nonce either', () => {
+  test('do not repeat a nonce if the source of randomness is stuck', () => {
     using keyring = keyringOf(9);
     const stuck: Random = {
       bytes: (count) => new Uint8Array(count),
@@ -251,8 +251,8 @@ describe('epochs', () => {
   });
 });
 
-describe('sealed places', () => {
-  test('a key that was handed out keeps its bytes, whatever is sealed and opened after', () => {
+describe('sealed locations', () => {
+  test('a returned key keeps its bytes, whatever is sealed and opened later', () => {
     using barrier = barrierOf(19, 8);
     const names = Array.from({ length: 40 }, (_, i) => placeOf('folder', `name-${i}`));
     const keys = names.map((place) => barrier.sealLocation(place));
@@ -266,7 +266,7 @@ describe('sealed places', () => {
     expect(names.map((place) => hex(barrier.sealLocation(place)))).toEqual(before);
   });
 
-  test('names that stay in use do not keep memory of the names that were sealed between them', () => {
+  test('cached names do not retain the memory of names that were sealed between them', () => {
     using barrier = barrierOf(19, 1000);
     const used: Location[] = [];
     for (let i = 0; i < 40; i++) {
@@ -278,7 +278,7 @@ describe('sealed places', () => {
     expect(blocks.size).toBeLessThan(10);
   });
 
-  test('a name that is sealed once has the same key, and takes no room of those that are remembered', () => {
+  test('a name that is sealed only once has the same key, and uses no space in the cache', () => {
     using barrier = barrierOf(19, 1000);
     const used = Array.from({ length: 400 }, (_, i) => placeOf('used', `name-${i}`));
     const keys = used.map((place) => barrier.sealLocation(place));
@@ -296,7 +296,7 @@ describe('sealed places', () => {
     }
   });
 
-  test('a barrier aside seals and opens as the barrier does, and follows its keyring', () => {
+  test('a secondary barrier seals and opens like the main one, and follows its keyring', () => {
     using keyring = keyringOf(23);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
     const aside = barrier.aside();
@@ -313,7 +313,7 @@ describe('sealed places', () => {
     expect(codeOf(() => aside.sealLocation(placeOf('a')))).toBe('barrier.sealed');
   });
 
-  test('a bad place is refused also where a good one like it is known', () => {
+  test('an invalid location is refused even if a similar valid one is cached', () => {
     using barrier = barrierOf(18);
     barrier.sealLocation(placeOf('a', 'b'));
     const bad: readonly Location[] = [
@@ -329,7 +329,7 @@ describe('sealed places', () => {
     }
   });
 
-  test('any place opens to itself, with and without a cache', () => {
+  test('any location opens to itself, with and without a cache', () => {
     using barrier = barrierOf(20);
     using forgetful = barrierOf(20, 1);
     fc.assert(
@@ -343,7 +343,7 @@ describe('sealed places', () => {
     );
   });
 
-  test('a name in a store key is nowhere to be read', () => {
+  test('a name cannot be read from its store key', () => {
     using barrier = barrierOf(21);
     const key = Buffer.from(barrier.sealLocation(placeOf('payments', 'database-password')));
     for (const name of ['payments', 'pay', 'database', 'password']) {
@@ -358,7 +358,7 @@ describe('sealed places', () => {
     expect(tail('a', 'same')).toBe(tail('a', 'same'));
   });
 
-  test('what lies below a folder is exactly its range', () => {
+  test('the keys below a folder are exactly its range', () => {
     using barrier = barrierOf(23);
     const path = fc.array(fc.constantFrom('a', 'b', 'ab', 'c'), { maxLength: 4 });
     fc.assert(
@@ -420,7 +420,7 @@ describe('sealed places', () => {
     expect(codeOf(() => barrier.openLocation(moved))).toBe('barrier.tampered');
   });
 
-  test('bad places are refused by name of the rule, and names that would share a place too', () => {
+  test('invalid locations and colliding names are refused with the name of the rule', () => {
     using barrier = barrierOf(28);
     const bad: readonly Location[] = [
       placeOf('a', ''),
@@ -445,7 +445,7 @@ describe('sealed places', () => {
     expect(codeOf(() => barrier.sealLocation(placeOf(...names(16))))).toBe('request.invalid');
   });
 
-  test('the range of a namespace, mount or kind holds its own and no other', () => {
+  test('the range of a namespace, mount or kind holds only its own keys', () => {
     using barrier = barrierOf(29);
     const full = new Uint8Array(16).fill(255);
     const place: Location = { ...placeOf('a'), mount: full, kind: 255 };
@@ -509,7 +509,7 @@ describe('keys in memory', () => {
     expect(audit.equals(later)).toBe(true);
   });
 
-  test('disposing a keyring overwrites its keys and leaves the barrier its own', () => {
+  test("disposing a keyring overwrites its keys, but not the barrier's copies", () => {
     const keyring = newKeyring(new SeededRandom(34));
     const content = keyring.reveal();
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });

@@ -31,7 +31,7 @@ describe('a draft', () => {
     }
   });
 
-  test('tells equal bytes from others, wherever they differ', () => {
+  test('distinguishes equal bytes from others, wherever they differ', () => {
     const bytes = random.bytes(40);
     const draft = openDraft();
     try {
@@ -47,7 +47,7 @@ describe('a draft', () => {
     }
   });
 
-  test.each([40, 64, 65, 200])('copies %i bytes to where they are wanted', (length) => {
+  test.each([40, 64, 65, 200])('copies %i bytes to their destination', (length) => {
     const bytes = random.bytes(length);
     const target = new Uint8Array(length + 3);
     const draft = openDraft();
@@ -60,7 +60,7 @@ describe('a draft', () => {
   });
 
   test.each([0, 1, 300, 65_400, 65_537, 200_000, 3_000_000])(
-    'takes a value of %i bytes, which is nowhere in its memory after',
+    'takes a value of %i bytes, and leaves no copy in its memory',
     (length) => {
       using barrier = barrierOf(40);
       const value = random.bytes(length);
@@ -88,7 +88,7 @@ describe('a draft', () => {
     expect(lingers(value)).toBe(false);
   });
 
-  test('is wiped, and the next one works, also when the memory grew in the midst of it', () => {
+  test('is wiped and the next one works, even if the memory grew meanwhile', () => {
     const secret = random.bytes(300);
     const raw = rawSodium();
     const former = raw.HEAPU8;
@@ -108,7 +108,7 @@ describe('a draft', () => {
     expect(lingers(key)).toBe(false);
   });
 
-  test('is one at a time: a second would write over the first', () => {
+  test('is exclusive, because a second one would overwrite the first', () => {
     const draft = openDraft();
     try {
       expect(() => openDraft()).toThrow(/one message is drafted/i);

@@ -29,7 +29,7 @@ const textOf = (keyring: Keyring) => {
 };
 
 describe('the sealed keyring', () => {
-  test('opens to what it was, whatever was added and removed', () => {
+  test('opens unchanged, whatever was added and removed', () => {
     const steps = fc.array(fc.constantFrom('epoch', 'namespace', 'remove', 'drop'), {
       maxLength: 12,
     });
@@ -53,7 +53,7 @@ describe('the sealed keyring', () => {
     );
   });
 
-  test('another root or another context is refused by the commitment', () => {
+  test('is refused by the commitment under another root or context', () => {
     using keyring = keyringOf(1);
     const blob = sealKeyring(root, keyring, context, new SeededRandom(5));
     expect(codeOf(() => openKeyring(otherRoot, blob, context))).toBe('barrier.wrong-key');
@@ -62,7 +62,7 @@ describe('the sealed keyring', () => {
     );
   });
 
-  test('any changed bit and any truncation is refused', () => {
+  test('is refused if any bit changes or it is truncated', () => {
     using keyring = keyringOf(2);
     const blob = sealKeyring(root, keyring, context, new SeededRandom(5));
     const refused = ['barrier.wrong-key', 'barrier.tampered'];
@@ -84,7 +84,7 @@ describe('the sealed keyring', () => {
     expect(JSON.stringify(keyring)).toBe('"[keyring]"');
   });
 
-  test('stays one small Raft entry with as many namespaces as it takes, and takes no more', () => {
+  test('stays one small Raft entry up to the maximum number of namespaces, and refuses more', () => {
     const random = new SeededRandom(4);
     const namespaceKeys = new Map<string, Uint8Array>();
     for (let i = 0; i < NAMESPACES_MAX; i++) {
@@ -97,7 +97,7 @@ describe('the sealed keyring', () => {
     expect(codeOf(() => addNamespaceKey(full, tenant, random))).toBe('barrier.keyring-full');
   });
 
-  test('has a bound of epochs, and never drops the active one', () => {
+  test('has a maximum number of epochs, and never drops the active one', () => {
     const random = new SeededRandom(6);
     let keyring = newKeyring(random);
     while (keyring.epochs.length < EPOCHS_MAX) keyring = addEpoch(keyring, random);
@@ -106,7 +106,7 @@ describe('the sealed keyring', () => {
     expect(addEpoch(dropEpoch(keyring, 1), random).epoch).toBe(EPOCHS_MAX + 1);
   });
 
-  test('adding a namespace that is there keeps its key', () => {
+  test('keeps the key of a namespace that is added again', () => {
     const keyring = keyringOf(7);
     const again = addNamespaceKey(keyring, tenant, new SeededRandom(8));
     const keyOf = (one: Keyring) => hex(one.reveal().namespaceKeys.get(hex(tenant)) ?? uuid(0));

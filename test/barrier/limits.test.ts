@@ -24,7 +24,7 @@ beforeAll(loadSodium);
 
 const deep = (length: number) => placeOf(...Array.from({ length }, () => 'a'));
 
-describe('a place', () => {
+describe('a location', () => {
   test('has at most 64 segments, also in a stored key', () => {
     using barrier = barrierOf(1);
     const key = barrier.sealLocation(deep(64)).slice();

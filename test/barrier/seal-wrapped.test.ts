@@ -48,7 +48,7 @@ function barrierWith(key: () => Uint8Array | undefined, seed = 1): Barrier {
 const keyOf = (fill: number) => new Uint8Array(32).fill(fill);
 
 describe('a seal-wrapped mount', () => {
-  test('is told by its id, which no other mount has but by chance', () => {
+  test('is recognised by its id, which other mounts can have only by chance', () => {
     const random = new SeededRandom(9);
     for (let i = 0; i < 1000; i++) expect(isSealWrapped(newMountId(random, false))).toBe(false);
     const [one, other] = [newMountId(random, true), newMountId(random, true)];
@@ -57,7 +57,7 @@ describe('a seal-wrapped mount', () => {
     expect(equalBytes(one, other)).toBe(false);
   });
 
-  test('any value in it opens with the keyring and the key of the HSM, and with no other key', () => {
+  test('opens its values only with the keyring and the key of the HSM', () => {
     using barrier = barrierWith(() => keyOf(1));
     using elsewhere = barrierWith(() => keyOf(2));
     fc.assert(
@@ -71,7 +71,7 @@ describe('a seal-wrapped mount', () => {
     );
   });
 
-  test('neither opens nor takes values without the HSM, while other mounts go on', () => {
+  test('neither opens nor seals values without the HSM, while other mounts still work', () => {
     let key: Uint8Array | undefined = keyOf(1);
     using barrier = barrierWith(() => key);
     const sealed = barrier.sealValue(place, utf8Bytes('value'));
@@ -92,7 +92,7 @@ describe('a seal-wrapped mount', () => {
     );
   });
 
-  test('takes no value that somebody has sealed with the keyring alone', () => {
+  test('refuses a value that was sealed with the keyring alone', () => {
     using barrier = barrierWith(() => keyOf(1));
     const plain = barrier.sealValue(placeIn(keyOf(7).slice(16)), utf8Bytes('planted'));
     expect(codeOf(() => barrier.openValue(place, plain))).toBe('barrier.tampered');
@@ -102,7 +102,7 @@ describe('a seal-wrapped mount', () => {
     }
   });
 
-  test('keeps its format: these bytes open for ever', () => {
+  test('keeps its format, so these bytes open in every release', () => {
     using barrier = barrierWith(() => keyOf(5), 77);
     expect(hex(barrier.sealValue(place, utf8Bytes('value')))).toBe(VECTOR);
     expect(barrier.openValue(place, fromHex(VECTOR))).toEqual(utf8Bytes('value'));

@@ -50,7 +50,7 @@ describe('stored formats', () => {
     expect(hex(again)).toBe(vectors.keyring);
   });
 
-  test('places, values and derived secrets of the vectors open, and seal to the same bytes', () => {
+  test('locations, values and derived secrets of the vectors open, and seal to the same bytes', () => {
     using keyring = keyringOf(vectors.keyringSeed);
     using barrier = createBarrier({ keyring, random: new SeededRandom(6) });
     for (const vector of vectors.places) {
@@ -72,7 +72,7 @@ describe('stored formats', () => {
     expect(vectors.places.length).toBeGreaterThan(3);
   });
 
-  test('the hash under all of it is keyed BLAKE2b as the reference has it', () => {
+  test('the underlying hash is keyed BLAKE2b as in the reference', () => {
     // BLAKE2 reference, blake2b-kat: key 00 to 3f, input 00.
     const key = Uint8Array.from({ length: 64 }, (_, i) => i);
     expect(hex(keyedHash(64, key, Uint8Array.of(0)))).toBe(

@@ -10,7 +10,7 @@ import { quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
 import { FakeVault } from '../api/fake-vault.ts';
 import { aLeader, TestHealth, TestSnapshots } from '../api/fixture.ts';
 
-test('messages are found again however the bytes were cut', () => {
+test('messages are reassembled however the bytes were split', () => {
   const part = fc.uint8Array({ maxLength: 50 });
   fc.assert(
     fc.property(fc.array(part, { maxLength: 8 }), fc.integer({ min: 1, max: 40 }), (parts, cut) => {
@@ -23,7 +23,7 @@ test('messages are found again however the bytes were cut', () => {
   );
 });
 
-test('the generator keeps its calls in flight, and counts what failed apart', async () => {
+test('the generator keeps its calls in flight, and counts failures separately', async () => {
   const vault = new FakeVault();
   const api = createApiServer({
     vault,

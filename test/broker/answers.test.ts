@@ -42,7 +42,7 @@ describe('the answer of a service', () => {
   it.each([
     ['gzip', gzipSync],
     ['br', brotliCompressSync],
-  ] as const)('has none either if it is compressed with %s', async (encoding, compress) => {
+  ] as const)('has no credential even if it is compressed with %s', async (encoding, compress) => {
     const server = await startServiceServer(identity, ({ headers }, response) => {
       response.writeHead(200, { 'content-encoding': encoding });
       response.end(compress(`${headers['accept-encoding']}: ${headers.authorization}`));
@@ -54,7 +54,7 @@ describe('the answer of a service', () => {
     expect(body).toBe(`br, gzip: Bearer ${stars}`);
   });
 
-  it('is withheld if the broker can not look into it', async () => {
+  it('is withheld if the broker cannot inspect it', async () => {
     const server = await startServiceServer(identity, (_, response) =>
       response.writeHead(200, { 'content-encoding': 'compress' }).end(token),
     );
@@ -124,7 +124,7 @@ describe('the answer of a service', () => {
   });
 });
 
-it('an answer before the end of a large request holds up neither side', async () => {
+it('an answer before the end of a large request blocks neither side', async () => {
   const server = createServer((_, response) => response.end('enough'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const host = `http://api.test:${(server.address() as AddressInfo).port}`;

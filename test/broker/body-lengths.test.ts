@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 
 // With a wrong length, a server takes a part of the body for the next request, or a part of that for the body.
-describe('the length that a service is told is that of the body', () => {
+describe('the length that a service receives is that of the body', () => {
   it('if the program sends another one as Content_Length', async () => {
     await using all = await startService(identity);
     const body = 'DELETE /admin HTTP/1.1\r\nHost: api.test\r\n\r\n';

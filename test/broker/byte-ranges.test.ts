@@ -46,7 +46,7 @@ describe('a range of an answer', () => {
     });
   });
 
-  it('is refused if it begins behind the end', async () => {
+  it('is refused if it begins after the end', async () => {
     expect(await read(`bytes=${length}-`)).toMatchObject({
       status: 416,
       headers: { 'content-range': `bytes */${length}` },

@@ -66,7 +66,7 @@ describe('the broker', () => {
 });
 
 describe('a proxy of the user', () => {
-  it('carries the requests to services, and never sees a credential', async () => {
+  it('forwards the requests to services, and never sees a credential', async () => {
     await using all = await startService(identity, { hosts: ['api.test'] });
     const tunnels: string[] = [];
     const passed: Buffer[] = [];

@@ -16,8 +16,8 @@ beforeAll(async () => {
 
 const noServices = new TestAccess([], {});
 
-describe('a request to a server of no service', () => {
-  it('passes untouched, so that the program sees the own certificate of the server', async () => {
+describe('a request to a host that belongs to no service', () => {
+  it("passes untouched, so that the program sees the server's own certificate", async () => {
     await using server = await startServiceServer(identity);
     await using broker = await startBroker(noServices, {
       otherHosts: 'pass',

@@ -102,7 +102,7 @@ describe.runIf(hasPostgres)('a PostgreSQL behind the broker', () => {
     expect((await client.query('SELECT 1 AS one')).rows).toEqual([{ one: 1 }]);
   });
 
-  it("is never sent the password itself if its certificate could be anybody's", async () => {
+  it('is never sent the password itself if its certificate is not verified', async () => {
     await using broker = await open('plain', { caCert: '' }, { secret: 'old' });
     await expect(clientOf(broker.port)).rejects.toThrow('Add its CA certificate to the service');
   });

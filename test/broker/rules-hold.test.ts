@@ -88,7 +88,7 @@ const header = fc.constantFrom(
   ' folded: x',
 );
 
-describe('whatever a program sends, with its credential a service only gets what the rules allow', () => {
+describe('whatever a program sends, a service gets its credential only in requests that the rules allow', () => {
   const holds = () => {
     const withCredential = all.server.received
       .splice(0)

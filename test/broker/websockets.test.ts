@@ -120,7 +120,7 @@ describe('a WebSocket to a service', () => {
     expect(all.requests).toEqual([]);
   });
 
-  it('gets no credential at a path that is not of the service', async () => {
+  it('gets no credential at a path outside the service', async () => {
     await using all = await startEcho({}, '/api/');
     const { socket, head } = await open(all);
     expect(head).toContain('101 Switching Protocols');

@@ -19,7 +19,7 @@ describe('the hosts of a service', () => {
     ['http://127.0.0.1:8080', 'http://127.0.0.1:8080'],
     ['[::1]:8443', 'https://[0:0::1]:8443'],
     ['bücher.example', 'https://xn--bcher-kva.example'],
-  ])('%s stands for %s', (pattern, url) => {
+  ])('%s matches %s', (pattern, url) => {
     expect(matches(pattern, url)).toBe(true);
   });
 
@@ -34,7 +34,7 @@ describe('the hosts of a service', () => {
     ['**.amazonaws.com', 'https://amazonaws.com'],
     ['**.amazonaws.com', 'https://evilamazonaws.com'],
     ['127.0.0.1', 'https://127.0.0.2'],
-  ])('%s does not stand for %s', (pattern, url) => {
+  ])('%s does not match %s', (pattern, url) => {
     expect(matches(pattern, url)).toBe(false);
   });
 

@@ -63,7 +63,7 @@ describe('the rules of a service', () => {
     expect(decide(rules, 'GET', '/admin/users').effect).toBe('deny');
   });
 
-  it('can tell that somebody has to approve', () => {
+  it('can require an approval', () => {
     const asked = rule('approve', ['/repos/+'], ['DELETE']);
     expect(decide([asked, rule('allow', [])], 'DELETE', '/repos/a')).toEqual({
       effect: 'approve',

@@ -4,7 +4,7 @@ import { type AttestedKey, certificatesIn, checkAttestation } from '../../src/ce
 import { sha256Hex } from '../../src/ceremony/transcript/index.ts';
 import { issue, newKey, packed, YubiHsmMaker } from '../harness/yubihsm-maker.ts';
 
-describe('what the maker of an HSM says of a key', () => {
+describe("the attestation of a key by an HSM's maker", () => {
   const spki = generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey.export({
     type: 'spki',
     format: 'der',
@@ -23,7 +23,7 @@ describe('what the maker of an HSM says of a key', () => {
     roots = [new X509Certificate(maker.rootPem)];
   });
 
-  it('is proved up to the root that the auditor trusts, packed as a Luna packs it, too', async () => {
+  it("is verified up to the root that the auditor trusts, also in Luna's packaging", async () => {
     const text = await maker.attest(spki);
     const proved = [
       'It is for the key that the cluster uses',
@@ -43,7 +43,7 @@ describe('what the maker of an HSM says of a key', () => {
     });
   });
 
-  it('is a fault when it speaks of another key, or of one that may leave or came from elsewhere', async () => {
+  it('is a fault if it is about another key, an extractable one or an imported one', async () => {
     const faultsOf = async (text: string) => checkAttestation(keyWith(text), roots).faults;
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey;
     const otherSpki = other.export({ type: 'spki', format: 'der' });
@@ -58,7 +58,7 @@ describe('what the maker of an HSM says of a key', () => {
     ]);
   });
 
-  it('is not believed from another maker, nor from a key that the HSM itself has attested', async () => {
+  it('is not trusted from another maker, or from a key that the HSM itself has attested', async () => {
     const stranger = await YubiHsmMaker.create();
     const [fault] = checkAttestation(keyWith(await stranger.attest(spki)), roots).faults;
     expect(fault).toContain('do not lead to the root that you named');

@@ -84,7 +84,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     return checkTranscript(changed).faults.join('\n');
   };
 
-  it('is made once, though the ceremony was left right after, and an auditor accepts it', async () => {
+  it('is created once even if the ceremony is interrupted right after, and an auditor accepts it', async () => {
     expect(checkTranscript(records)).toMatchObject({
       faults: [],
       deviations: ['Nobody was asked: the answers came from a file', 'no rehearsal: a test'],
@@ -94,7 +94,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     expect(pageOf(records, checkTranscript(records))).toContain(spoken(made().fingerprint));
   });
 
-  it('is that of the root certificate, which a file with its chain or its public key shows', async () => {
+  it('matches the root certificate, as a file with its chain or its public key shows', async () => {
     const { call } = cluster.ground;
     await call('namespace.mount', { path: 'pki', type: 'pki' });
     const asked = { mount: 'pki', exported: 'kms', managedKeyName: 'root-ca', commonName: 'Root' };
@@ -126,7 +126,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     expect(() => foundIn('nothing')).toThrow('no X.509 certificate and no public key');
   });
 
-  it('cannot be exchanged in the transcript, nor said to be better than it is', () => {
+  it('cannot be exchanged in the transcript, or described as better than it is', () => {
     const { attributes, probe } = made();
     const other = Buffer.from('another key');
     const fingerprint = createHash('sha256').update(other).digest('hex');
@@ -145,7 +145,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     expect(checkTranscript(foreign).faults.join()).toContain('did not sign with its private key');
   });
 
-  it('is never one that was there before: the next ceremony wants another name, and makes nothing', async () => {
+  it('is never an existing key: the next ceremony requires another name, and creates nothing', async () => {
     const parts = cluster.parts(tableOf(players, {}, 'a test'), 'again');
     await expect(beginCeremony(parts, wanted)).rejects.toThrow('had a key "root-ca" before');
     const renamed = script.replaceAll('root-ca', 'next-ca').replace('ecdsa-p384', 'ed25519');
@@ -169,7 +169,7 @@ describe('the script for the key of an authority', () => {
     expect(() => parseScript(script.replace(right, wrong), 'mine.yaml')).toThrow(why);
   });
 
-  it('leaves the keys of engines to the steps that know of them', () => {
+  it('leaves the keys of engines to the steps that handle them', () => {
     const text = (shippedScript('change-pin') ?? '').replace(
       'do: change-pin\n    by: officer\n    slot: hsm',
       'do: change-pin\n    by: officer\n    slot: hsm/hsm',

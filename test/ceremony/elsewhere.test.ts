@@ -21,7 +21,7 @@ import { makePlayers } from '../harness/ceremony.ts';
 describe('a code that people type', () => {
   const payload = fc.uint8Array({ minLength: 18, maxLength: 400 });
 
-  it('comes over whole, however it is parted, and in capitals', () => {
+  it('is read whole, however it is split, and also in capitals', () => {
     fc.assert(
       fc.property(payload, (bytes) => {
         const lines = codeLines(bytes);
@@ -33,7 +33,7 @@ describe('a code that people type', () => {
     );
   });
 
-  it('tells a slip by its line, keeps the lines before, and knows where it was cut off', () => {
+  it('reports a typo by its line, keeps the earlier lines, and detects where it was cut off', () => {
     const bytes = new SeededRandom(7).bytes(69);
     const [first = '', second = '', ...rest] = codeLines(bytes);
     const reader = new CodeReader();
@@ -76,7 +76,7 @@ describe('somebody who signs on their own machine', () => {
     ]);
   });
 
-  it('is told in one sentence what is wrong with an answer, and answers again', async () => {
+  it('learns in one sentence what is wrong with an answer, and answers again', async () => {
     const bob = players[1]?.locked;
     if (bob === undefined) throw new Error('There is no Bob');
     const faults: (string | undefined)[] = [];
@@ -105,7 +105,7 @@ describe('somebody who signs on their own machine', () => {
     expect(await remoteAttendee(bob, async () => undefined).sign(matter)).toBeUndefined();
   });
 
-  it('reads in plain words what it is, and that nothing else was checked', async () => {
+  it('reads in plain words what they sign, and that nothing else was checked', async () => {
     const bob = players[1]?.locked;
     if (bob === undefined) throw new Error('There is no Bob');
     let shown: string | undefined;
@@ -120,7 +120,7 @@ describe('somebody who signs on their own machine', () => {
     expect(shown).toContain('This machine knows nothing else of the transcript');
   });
 
-  it('lends what the ceremony needs sealed to it alone, and never a share', async () => {
+  it('sends what the ceremony needs encrypted for it alone, and never a share', async () => {
     const ana = players[0]?.locked;
     if (ana === undefined) throw new Error('There is no Ana');
     const answers: string[] = [];

@@ -95,7 +95,7 @@ describe.skipIf(!softHsmInstalled)('an HSM that is exchanged', () => {
     putBack();
   });
 
-  it('is refused by the node that seals, which may reach another one than the table', async () => {
+  it("is refused by the sealing node, which may reach another HSM than the ceremony's machine", async () => {
     const tokenSerial = 'of the table';
     const wanted = { name: 'hsm-b', kind: 'pkcs11', tokenSerial };
     const refused = { code: 'hsm.token-exchanged' };

@@ -141,7 +141,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     throw new Error('It came to no end');
   }
 
-  it('is whole for an auditor and for the running cluster, though it was left at every step', async () => {
+  it('verifies for an auditor and for the running cluster, even if it was interrupted at every step', async () => {
     expect(checkTranscript(rehearsal)).toMatchObject({ rehearsal: true, faults: [] });
     expect(checkTranscript(real)).toMatchObject({
       rehearsal: false,
@@ -154,7 +154,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     );
   });
 
-  it('names what a dishonest administrator does to its transcript', () => {
+  it("detects a dishonest administrator's changes to its transcript", () => {
     const at = (step: string) => real.findIndex((one) => one.kind === 'done' && one.step === step);
     const with_ = (place: number, change: object) =>
       real.map((one, index) => (index === place ? { ...one, ...change } : one)) as CeremonyRecord[];
@@ -198,7 +198,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(faults(alone)).toContain('have one key: somebody sat there twice, and signed twice');
   });
 
-  it('tells who signed on a machine of their own, and takes no other word for it', () => {
+  it('records who signed on their own machine, and accepts no other claim about it', () => {
     const { people, faults } = checkTranscript(real);
     expect(faults).toEqual([]);
     const places = people.map((person) => [person.name, signingMachineOf(real, person)]);
@@ -224,7 +224,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(found.join()).not.toContain('signature of Bob');
   });
 
-  it('makes a page that holds what happened as text, whatever somebody is called', () => {
+  it('creates a page that escapes its text, whatever people are called', () => {
     const named = JSON.parse(
       JSON.stringify(real).replaceAll('Bob', '<script>alert(1)</script>'),
     ) as readonly CeremonyRecord[];
@@ -261,7 +261,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     ]);
   });
 
-  it('tells a custodian of a share that is another one than theirs', async () => {
+  it('warns a custodian about a share that is not theirs', async () => {
     const text = shippedScript('replace-custodian') ?? '';
     const own = new StrongroomError('ceremony.stopped', 'Stopped before the proof');
     let isLeft = false;
@@ -303,7 +303,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(checkTranscript(records).faults).toEqual([]);
   });
 
-  it('is what new shares take, where one person has nothing but a token', async () => {
+  it('is required for new shares if one person has only a token', async () => {
     const token = players[0] === undefined ? '' : await openedBy(players[0], folder);
     const before = await cluster.ground.call('seal.status', {});
     const asked = { slot: 'shares', shares: 3, threshold: 2 };
@@ -340,7 +340,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(checkTranscript(excused.folder.records()).deviations).toContain('no rehearsal: no time');
   });
 
-  it.skipIf(!pkcs11ToolInstalled)('stops at a token that holds what nobody knows of', async () => {
+  it.skipIf(!pkcs11ToolInstalled)('stops at a token that holds unknown objects', async () => {
     await using fresh = await start('foreign');
     const slot = fresh.ground.slots.find(({ kind }) => kind === 'pkcs11');
     if (slot?.kind !== 'pkcs11') throw new Error('There is no token');
@@ -355,7 +355,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(await fresh.ground.call('seal.status', {})).toMatchObject({ initialized: false });
   });
 
-  it('makes no keys where the node reaches another HSM than the table', async () => {
+  it("creates no keys if the node reaches another HSM than the ceremony's machine", async () => {
     await using fresh = await start('elsewhere');
     const call: CeremonyEnvironment['call'] = (operation, payload, token) => {
       const isInit = operation === 'seal.init';
@@ -369,7 +369,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     expect(await fresh.ground.call('seal.status', {})).toMatchObject({ initialized: false });
   });
 
-  it('refuses a clock that is off, and somebody who sits there twice', async () => {
+  it('refuses a wrong clock, and a person who takes part twice', async () => {
     const { clock } = cluster.parts(tableOf(players), '');
     const yesterday = { ...clock, wallMs: () => Date.now() - 86_400_000 };
     const late = cluster.parts(tableOf(players), 'late', { clock: yesterday });
@@ -403,7 +403,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     await expect(resumeCeremony(parts)).rejects.toThrow('it is held in another terminal');
   });
 
-  it('goes on with no transcript that somebody has changed', async () => {
+  it('does not continue with a transcript that was changed', async () => {
     const changed = new CeremonyFolder(join(temporaryFolder(), 'changed'));
     changed.create();
     const lines = real.slice(0, 6).map((one) => JSON.stringify(one));

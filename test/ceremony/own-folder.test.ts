@@ -21,7 +21,7 @@ function begun(path: string, script: string, rehearsal: boolean): TranscriptWrit
   return book;
 }
 
-test('each ceremony has a folder of its own, once the one before is over', () => {
+test('each ceremony gets its own folder, once the previous one is over', () => {
   const home = temporaryFolder();
   const next = () => folderForCeremony(home).path;
   expect(next()).toBe(join(home, 'ceremony'));
@@ -55,7 +55,7 @@ test('a rehearsal is found by its script, whatever else was rehearsed there', ()
   expect(rehearsalOf(founding, home)).toHaveLength(1);
 });
 
-test('a transcript that does not read stays as it is', () => {
+test('an unreadable transcript is left unchanged', () => {
   const home = temporaryFolder();
   for (const name of ['ceremony', 'rehearsal']) {
     mkdirSync(join(home, name));

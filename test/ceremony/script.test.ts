@@ -4,7 +4,7 @@ import { kindNames, parseScript, shippedScript } from '../../src/ceremony/index.
 const shipped = shippedScript('found-cluster') ?? '';
 
 describe('the script of a ceremony', () => {
-  it.each(kindNames)('%s comes with the program, and reads', (kind) => {
+  it.each(kindNames)('%s comes with the program, and parses', (kind) => {
     expect(parseScript(shippedScript(kind) ?? '', kind)).toMatchObject({ kind });
   });
 

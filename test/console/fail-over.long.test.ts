@@ -68,7 +68,7 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     expect(visitor.complaints).toEqual([]);
   });
 
-  it('hears of changes after the leader was lost, and continues on another node if its own is', {
+  it('receives changes after the leader was lost, and continues on another node if its own is lost', {
     timeout: 5 * PATIENCE_MS,
   }, async () => {
     const client = await cluster.client();

@@ -64,7 +64,7 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', () => {
   });
   afterAll(() => fixture?.[Symbol.asyncDispose]());
 
-  it('shows what people have written as they have written it', async () => {
+  it("shows people's texts exactly as they were written", async () => {
     const { vault } = fixture.tls;
     const { page } = root;
     await fc.assert(

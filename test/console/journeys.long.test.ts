@@ -98,7 +98,7 @@ describe.skipIf(chromiumPath === undefined)('somebody who is new to the vault', 
     expect(visitor.complaints).toEqual([]);
   });
 
-  it('gives secrets an owner, and finds favourites and what ends on the home page', async () => {
+  it('gives secrets an owner, and finds favourites and expiring items on the home page', async () => {
     const { page } = visitor;
     const { ask, vault } = fixture.tls;
     await ask(`POST secret/data/shop/${'a-long-name-'.repeat(10)}`, { data: {} });

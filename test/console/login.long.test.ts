@@ -59,7 +59,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await fixture?.[Symbol.asyncDispose]();
   });
 
-  it('leads to the page that was asked for, with little to load', async () => {
+  it('leads to the requested page, with little to load', async () => {
     const ana = await fixture.visitor();
     let bytes = 0;
     ana.page.on('response', (response) => {
@@ -84,7 +84,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await ana.context.close();
   });
 
-  it('goes by the identity provider in the same tab, and comes back to the page', async () => {
+  it('uses the identity provider in the same tab, and returns to the page', async () => {
     const visitor = await fixture.visitor();
     await visitor.open('/ui/secret/secret/db');
     await visitor.page.getByRole('button', { name: 'Continue with the company' }).click();
@@ -97,7 +97,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await visitor.context.close();
   });
 
-  it('again keeps what was typed, where the session has ended meanwhile', async () => {
+  it('again keeps what was typed if the session has ended meanwhile', async () => {
     const ana = await fixture.visitor();
     await ana.open('/ui/new/secret/typed');
     await logIn(ana, 'ana');
@@ -130,7 +130,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await ana.context.close();
   });
 
-  it('lets people ask others for what they may not read alone', async () => {
+  it('lets people request approval for what they may not read alone', async () => {
     const { tls } = fixture;
     await tls.ask('POST sys/policies/acl/gated', { policy: GATED });
     await tls.ask('POST secret/data/gated', { data: { card: 'canary-4242' } });
@@ -170,7 +170,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await cleo.context.close();
   });
 
-  it('as somebody else shows nothing of the one before, and the clipboard is cleared', async () => {
+  it('as another user shows nothing of the previous one, and clears the clipboard', async () => {
     const visitor = await fixture.visitor();
     const { page } = visitor;
     await visitor.open('/ui/secret/secret/db');

@@ -62,7 +62,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
   });
   afterAll(() => fixture?.[Symbol.asyncDispose]());
 
-  it('shows whose secrets are, which have problems and what ends soon', async () => {
+  it('shows the owners of secrets, their problems and what expires soon', async () => {
     const { page, complaints } = visitor(root);
     await visitor(root).open('/ui/inventory');
     const row = page.getByRole('row', { name: 'secret/team/forgotten' });
@@ -80,7 +80,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect(complaints).toEqual([]);
   });
 
-  it('names whoever reads a secret on its page as the last reader', async () => {
+  it("shows the user who opens a secret's page as its last reader", async () => {
     const { page } = visitor(root);
     const { deliveries } = fixture.tls.vault;
     deliveries.take(100);
@@ -125,7 +125,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect(visitor(ana).complaints).toEqual([]);
   });
 
-  it('gives emergency rights to whom another has approved, and nobody approves his own', async () => {
+  it("grants emergency rights after another person's approval, and nobody approves their own request", async () => {
     const [asker, boss] = [visitor(ana), visitor(ben)];
     await asker.open('/ui/emergencies');
     await asker.page.getByRole('button', { name: 'Ask for emergency rights' }).click();
@@ -144,7 +144,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect([...asker.complaints, ...boss.complaints]).toEqual([]);
   });
 
-  it('offers each person the pages that he may use, and says of the others what they take', async () => {
+  it('offers each person the pages that they may use, and names the rights that the others need', async () => {
     const token = await fixture.tls.vault.tokenWith(
       'path "secret/data/db" { capabilities = ["read"] }',
     );
@@ -246,7 +246,9 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     await page.getByText('You see what was known before').waitFor({ state: 'detached' });
   });
 
-  it('fits a telephone, light and dark, and can be heard', { timeout: 180_000 }, async () => {
+  it('fits a phone in light and dark, and works with a screen reader', {
+    timeout: 180_000,
+  }, async () => {
     const one = await fixture.visitor(fixture.tls.vault.rootToken, { width: 400 });
     // Colours are only checked after all transitions have ended.
     await one.page.emulateMedia({ reducedMotion: 'reduce' });

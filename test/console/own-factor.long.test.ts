@@ -34,7 +34,7 @@ describe.skipIf(chromiumPath === undefined)('a person in the console', { timeout
   });
   afterAll(() => fixture?.[Symbol.asyncDispose]());
 
-  it('is offered only what his policies let him do about his second factor', async () => {
+  it('is offered only the second-factor actions that their policies allow', async () => {
     const { ask } = fixture.tls;
     const policy = 'path "identity/mfa/own" { capabilities = ["read"] }';
     await ask('POST sys/policies/acl/look', { policy });
@@ -47,7 +47,7 @@ describe.skipIf(chromiumPath === undefined)('a person in the console', { timeout
     expect(ben.complaints).toEqual([]);
   });
 
-  it('sets up a second factor by keyboard on a phone, logs in by it, and removes it', async () => {
+  it('sets up a second factor by keyboard on a phone, logs in with it, and removes it', async () => {
     const { ask, vault } = fixture.tls;
     const ana = await fixture.visitor(undefined, { width: 400, isDark: true });
     const { page } = ana;

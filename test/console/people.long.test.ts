@@ -71,7 +71,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await Promise.all([ana.context.close(), other.context.close()]);
   });
 
-  it('and programs get further folders, also beside what somebody wrote by hand', async () => {
+  it('and programs get more folders, even beside hand-written rules', async () => {
     const { page } = root;
     const { ask } = fixture.tls;
     await root.move('/ui/add/program');

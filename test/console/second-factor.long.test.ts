@@ -98,7 +98,7 @@ describe.skipIf(chromiumPath === undefined || !hasDirectory)(
       await fixture?.[Symbol.asyncDispose]();
     });
 
-    it('by the directory learns what was wrong where he types it, and types only that again', async () => {
+    it('with the directory sees the error at the wrong field, and retypes only that', async () => {
       const lea = await fixture.visitor();
       const { page } = lea;
       await lea.open('/ui/share');
@@ -122,7 +122,7 @@ describe.skipIf(chromiumPath === undefined || !hasDirectory)(
       await lea.context.close();
     });
 
-    it('and looks for his telephone for too long begins again, and is told why', async () => {
+    it('and takes too long to find their phone starts again, and learns why', async () => {
       const gus = await fixture.visitor();
       const { page } = gus;
       await gus.open('/ui/?method=guests');
@@ -149,7 +149,7 @@ describe.skipIf(chromiumPath === undefined || !hasDirectory)(
     });
 
     // This must be the last test, because the directory isn't started again.
-    it('while the directory is away keeps what he has typed, and hears that it is not his fault', async () => {
+    it('while the directory is down keeps their input, and learns that it is not their fault', async () => {
       await directory[Symbol.asyncDispose]();
       const lea = await fixture.visitor(undefined, { width: 400 });
       await lea.open('/ui/?method=staff');

@@ -62,7 +62,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(await page.content()).not.toContain('canary-one');
   });
 
-  it('can be left as they were, and saved on a phone while something is said', async () => {
+  it('can be left unchanged, and saved on a phone while a notice is shown', async () => {
     const phone = await fixture.visitor(fixture.tls.vault.rootToken, { width: 400 });
     const { page } = phone;
     await phone.open('/ui/secret/secret/team/db');
@@ -84,7 +84,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await phone.context.close();
   });
 
-  it('keep the bytes of all that nobody has changed', async () => {
+  it('keep the bytes of every unchanged field', async () => {
     const { page } = root;
     await put('exact', EXACT);
     await root.move('/ui/edit/secret/exact');
@@ -102,7 +102,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(await stored('exact')).toBe(EXACT.replace('old', 'newer'));
   });
 
-  it('get names of fields without the blanks that were typed around them', async () => {
+  it('get field names without surrounding spaces', async () => {
     const { page } = root;
     await put('blanks', '{" as stored ":"1"}');
     await root.move('/ui/edit/secret/blanks');
@@ -114,7 +114,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(await stored('blanks')).toBe('{" as stored ":"1","my key":"2"}');
   });
 
-  it('of two people who change one, the second is told, and loses nothing', async () => {
+  it('warn the second of two people who change one, who loses nothing', async () => {
     const { page } = root;
     await put('shared', '{"a":"1","b":"1","c":"1"}');
     await root.move('/ui/edit/secret/shared');
@@ -130,7 +130,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(JSON.parse(await stored('shared'))).toEqual({ a: 'mine', b: 'mine', c: 'theirs' });
   });
 
-  it('of two people who look at one, each learns at once what the other does', async () => {
+  it("show each of two viewers the other's changes at once", async () => {
     await put('live', '{"a":"1","b":"1"}');
     const other = await fixture.visitor(fixture.tls.vault.rootToken);
     await root.move('/ui/edit/secret/live');
@@ -154,7 +154,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await other.context.close();
   });
 
-  it('are changed in dialogs that keep the keyboard, do things once, and can be undone', async () => {
+  it('are changed in dialogs that keep the focus, act once, and can be undone', async () => {
     const { page } = root;
     await put('asked', '{"a":"1"}');
     await root.move('/ui/secret/secret/asked');
@@ -195,7 +195,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByText('Nothing yet.').waitFor();
   });
 
-  it('are made from a .env file, to the last line end, and never over one that is there', async () => {
+  it('are created exactly from a .env file, and never overwrite an existing one', async () => {
     const { page } = root;
     const name = 'a%2Fb/c d?#';
     await root.move('/ui/new/secret/');
@@ -219,7 +219,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByRole('link', { name: 'c d?#' }).waitFor();
   });
 
-  it('may be called as HTML, and hold it: it stays text on every page', async () => {
+  it('may have HTML in their names and values, which stays text on every page', async () => {
     const { page } = root;
     await put(`odd/${EVIL}`, JSON.stringify({ [EVIL]: EVIL }));
     const customMetadata = { entries: { owner: EVIL } };
@@ -241,7 +241,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByRole('button', { name: 'Leave without saving' }).click();
   });
 
-  it('in a large folder come by hundreds', async () => {
+  it('in a large folder are loaded by hundreds', async () => {
     const { page } = root;
     for (let at = 0; at < 250; at++) await put(`many/s${1000 + at}`, '{}');
     await root.move('/ui/folder/secret/');
@@ -255,7 +255,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(await rows.last().textContent()).toContain('s1249');
   });
 
-  it('are reached by who may read them, and not list the folder', async () => {
+  it('are reachable for users who may read them but not list the folder', async () => {
     const token = await fixture.tls.vault.tokenWith(
       'path "secret/data/team/db" { capabilities = ["read"] }',
     );
@@ -269,7 +269,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await reader.context.close();
   });
 
-  it('are written by who may not read them, and show him nothing afterwards', async () => {
+  it('can be written by users who may not read them, and show them nothing afterwards', async () => {
     await put('inbox', '{"old":"canary-two"}');
     const token = await fixture.tls.vault.tokenWith(
       'path "secret/data/inbox" { capabilities = ["update"] }',
@@ -309,7 +309,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(JSON.parse(await stored('old'))).toEqual({ a: '2' });
   });
 
-  it('are shared once, with whoever has the link, even without a login', async () => {
+  it('are shared once with anybody who has the link, even without a login', async () => {
     const { page } = root;
     await root.move('/ui/secret/secret/team/db');
     await page.getByRole('button', { name: 'Share once' }).click();
@@ -372,7 +372,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
   });
 
   // Last, because the node stays a follower.
-  it('are changed by way of a node that follows', async () => {
+  it('can be changed through a follower', async () => {
     const { page } = root;
     fixture.tls.follow();
     await root.move('/ui/edit/secret/team/db');

@@ -18,7 +18,7 @@ interface Shown {
 }
 
 it.skipIf(!hasMonitoring)(
-  'a page reaches who is on call, once for a cluster, and holds its tickets back',
+  'a page reaches the person on call once per cluster, and suppresses its tickets',
   async () => {
     const folder = temporaryFolder();
     const shown: Shown[] = [];

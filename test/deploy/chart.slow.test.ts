@@ -68,7 +68,7 @@ it('nobody reaches the metrics if no namespace is named for them', () => {
   expect(JSON.stringify(policy)).not.toContain('metrics');
 });
 
-it('the chart of a cluster names only what it has', () => {
+it('the chart of a cluster refers only to its own objects', () => {
   const all = chartWith({ readReplicas: 2 });
   const names = (kind: string) =>
     all.filter((one) => one.kind === kind).map(({ metadata }) => metadata.name);

@@ -93,7 +93,7 @@ async function job(command: string, env: Readonly<Record<string, string>>, secre
   return { out, err, status: (await ended)[0] as number };
 }
 
-it('a job of GitHub has its secrets by its own identity, and its log hides them', async () => {
+it('a GitHub job gets its secrets with its own identity, and its log hides them', async () => {
   const { env, jobs, permissions } = parse(sample('github.yaml'));
   expect(permissions['id-token']).toBe('write');
   const { port } = github.address() as AddressInfo;
@@ -113,7 +113,7 @@ it('a job of GitHub has its secrets by its own identity, and its log hides them'
   expect(forgotten.err).toContain('add "id-token: write" to its permissions');
 });
 
-it('a job of GitLab has them by the token that it is given', async () => {
+it('a GitLab job gets its secrets with its own token', async () => {
   const { test } = parse(sample('gitlab-ci.yaml'));
   const { aud } = test.id_tokens.VAULT_ID_TOKEN;
   const signed = await issuer.sign({
@@ -129,7 +129,7 @@ it('a job of GitLab has them by the token that it is given', async () => {
   });
 });
 
-it('another machine has them by its AppRole', async () => {
+it('another CI machine gets its secrets with its AppRole', async () => {
   await vault.ask('POST sys/auth/approle', { type: 'approle' });
   await vault.ask('POST auth/approle/role/shop', { token_policies: 'shop' });
   await vault.ask('POST auth/approle/role/shop/role-id', { role_id: 'shop-runner' });

@@ -36,7 +36,7 @@ function filledIn(query: string): string {
 }
 
 it.skipIf(!hasMonitoring || !softHsmInstalled)(
-  'dashboards and rules name only what a running cluster tells, and each panel shows something',
+  'dashboards and rules use only metrics that a running cluster exports, and each panel shows something',
   async () => {
     using hsm = new SoftHsm();
     const { module, label, environment } = await hsm.makeToken('root');

@@ -30,7 +30,7 @@ const ruleFiles = readdirSync('deploy/prometheus')
   .map((name) => resolve('deploy/prometheus', name));
 
 describe('dashboards', () => {
-  it('are what their source says, in the form that Grafana reads from files', () => {
+  it('match their source, in the form that Grafana reads from files', () => {
     const written = [...dashboardFiles()].map(([name, text]) => [name, JSON.parse(text)]);
     expect(dashboards.map(({ name, dashboard }) => [join(folder, name), dashboard])).toEqual(
       written.sort(([a], [b]) => (a < b ? -1 : 1)),
@@ -48,7 +48,7 @@ describe('dashboards', () => {
     }
   });
 
-  it('lead, as alerts do, to sections of the manual that there are', () => {
+  it('link to existing sections of the manual, as alerts do', () => {
     interface Rules {
       readonly groups: readonly {
         readonly rules: readonly {

@@ -22,8 +22,8 @@ const documents = (name: string): unknown[] =>
     return document.toJS() as unknown;
   });
 
-describe('what is deployed', () => {
-  it('has a page in each folder, and YAML that reads without an error', () => {
+describe('the deployment files', () => {
+  it('have a page in each folder, and valid YAML', () => {
     for (const folder of ['ci', 'docker', 'grafana', 'kubernetes', 'prometheus', 'systemd']) {
       expect(existsSync(`deploy/${folder}/README.md`), `${folder}`).toBe(true);
     }
@@ -32,13 +32,13 @@ describe('what is deployed', () => {
       expect(documents(name).length).toBeGreaterThan(0);
   });
 
-  it('has node configurations that a node takes', () => {
+  it('have node configurations that a node accepts', () => {
     for (const name of [...ending('systemd/node.yaml'), ...configsOfDocker()]) {
       expect(parseNodeConfig(text(name), name).dataDir).toBe('/var/lib/strongroom');
     }
   });
 
-  it('has a container for each configuration that it mounts, under the name that is in it', () => {
+  it('have a container for each mounted configuration, under the name that is in it', () => {
     const [compose] = documents('deploy/docker/docker-compose.yaml') as {
       services: Record<string, { volumes: string[]; hostname?: string }>;
       volumes: Record<string, unknown>;
@@ -65,14 +65,14 @@ describe('what is deployed', () => {
     }
   });
 
-  it('copies into its image only what is there', () => {
+  it('copy only existing files into the image', () => {
     const copied = [...text('deploy/docker/Dockerfile').matchAll(/^COPY (?!--from)(.+) \S+$/gm)];
     const sources = copied.flatMap((match) => (match[1] ?? '').split(' '));
     expect(sources).toContain('src');
     for (const source of sources) expect(existsSync(source), `${source}`).toBe(true);
   });
 
-  it('asks only paths that the metrics port has', async () => {
+  it('request only paths that the metrics port has', async () => {
     await using server = await startMetricsServer({
       listen: '127.0.0.1:0',
       text: () => Promise.resolve(''),
@@ -91,7 +91,7 @@ describe('what is deployed', () => {
     expect((await fetch(`http://${server.address}/healthz`)).status).toBe(503);
   });
 
-  it('calls only commands and flags that the command line has', () => {
+  it('call only commands and flags that the command line has', () => {
     const program = createProgram(processIo(new AbortController().signal), { status: 0 });
     let checked = 0;
     for (const name of ending('.md', '.service', 'Dockerfile')) {
@@ -103,7 +103,7 @@ describe('what is deployed', () => {
     expect(checked).toBeGreaterThan(6);
   });
 
-  it('locks the service in, and leaves out what Node cannot do without', () => {
+  it('confine the service, except for what Node needs', () => {
     const unit = text('deploy/systemd/strongroom.service');
     for (const line of ['NoNewPrivileges=yes', 'LimitCORE=1', 'ProtectSystem=strict']) {
       expect(unit.split('\n')).toContain(line);

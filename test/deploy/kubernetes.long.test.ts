@@ -104,7 +104,7 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
     await cluster.kubectl('delete', 'pod', 'writer', '-n', namespace, '--now');
   });
 
-  it('takes back a node that has lost its volume', async () => {
+  it('readmits a node that has lost its volume', async () => {
     await strongroom('strongroom kv put secret/kept a=1');
     await cluster.kubectl('delete', 'pvc', 'data-strongroom-1', '-n', namespace, '--wait=false');
     await cluster.kubectl('delete', 'pod', 'strongroom-1', '-n', namespace);
@@ -124,7 +124,7 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
     );
   });
 
-  it('brings secrets to pods as the manual says, and the change of one', async () => {
+  it('delivers secrets and their changes to pods as the manual says', async () => {
     const [install = '', trust = '', annotated = '', synced = ''] = samplesOf(
       readFileSync('docs/kubernetes.md', 'utf8'),
     ).map(({ text }) =>

@@ -30,7 +30,7 @@ describe('the chart that brings secrets to pods', () => {
     }
   });
 
-  it('puts all that can be in a namespace into that of the release', () => {
+  it('puts all namespaced objects into the namespace of the release', () => {
     const wrong = all.filter(({ kind, metadata }) => {
       const isNamespaced = builtInKinds.find((one) => one.kind === kind)?.isNamespaced === true;
       return metadata.namespace !== (isNamespaced ? chartNamespace : undefined);
@@ -45,7 +45,7 @@ describe('the chart that brings secrets to pods', () => {
     expect([...names]).toEqual(['strongroom-secrets', 'strongroom-reviewer']);
   });
 
-  it('keeps nothing from starting that the injector itself needs', () => {
+  it('blocks no pod that the injector itself needs', () => {
     const [hook] = of('MutatingWebhookConfiguration', 'strongroom-injector').webhooks;
     expect(hook.failurePolicy).toBe('Fail');
     const [rule] = hook.namespaceSelector.matchExpressions;

@@ -53,7 +53,7 @@ afterAll(() => {
   site.close();
 });
 
-it('issuers, S3 stores and HTTP targets are asked through the proxy that HTTPS_PROXY names', async () => {
+it('issuers, S3 stores and HTTP targets are called through the proxy that HTTPS_PROXY names', async () => {
   const { port } = proxy.address() as AddressInfo;
   vi.stubEnv('HTTPS_PROXY', `http://me:pass@127.0.0.1:${port}`);
   vi.stubEnv('NO_PROXY', 'elsewhere.example.org');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isOutsideAddress } from '../../src/egress/index.ts';
 
-it('an address of this machine, its link or a cloud that keeps credentials is not outside, however it is written', () => {
+it('loopback, link-local and cloud metadata addresses are not outside, however they are written', () => {
   const here = [
     '127.0.0.1',
     '0.0.0.0',

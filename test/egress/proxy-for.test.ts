@@ -14,7 +14,7 @@ describe('the proxy of an address', () => {
     expect(proxyFor(url, { HTTPS_PROXY: '' })).toBeUndefined();
   });
 
-  it('is none for this machine and for what is not asked over TLS', () => {
+  it('is not used for this machine, or for requests without TLS', () => {
     for (const here of ['https://localhost', 'https://127.1.2.3:8200', 'https://[::1]/x'])
       expect(used(here)).toBe(false);
     expect(used('http://login.example.org')).toBe(false);
@@ -40,7 +40,7 @@ describe('the proxy of an address', () => {
     expect(used(address, excepted)).toBe(isUsed);
   });
 
-  it('that is no address is refused without its text, which may hold a password', () => {
+  it('is refused if it is invalid, without its text, which may hold a password', () => {
     const proxied = () => proxyFor(new URL('https://a.org'), { HTTPS_PROXY: 'socks5://me:pw@x' });
     expect(proxied).toThrow('Cannot use HTTPS_PROXY: it is not of the form http://HOST:PORT');
   });

@@ -63,7 +63,7 @@ describe.runIf(hasPostgres)('logins whose database is gone', () => {
     await db?.[Symbol.asyncDispose]();
   });
 
-  it('wait for it together, and go when it is back', async () => {
+  it('wait for it together, and are revoked when it is back', async () => {
     await Promise.all(Array.from({ length: 30 }, () => login()));
     await db.kill();
     v.clock.advance(HOUR);
@@ -83,7 +83,7 @@ describe.runIf(hasPostgres)('logins whose database is gone', () => {
     await seconds(async () => (await stuck()).servers.length === 0);
   });
 
-  it('wait for it too while it does not let the vault in', async () => {
+  it("also wait while it rejects the vault's login", async () => {
     const { leaseId } = await login();
     await db.query(`ALTER ROLE ${db.username} NOLOGIN`);
     await db.query('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1', [
@@ -148,7 +148,7 @@ describe.runIf(hasPostgres)('a sweep', () => {
     expect(await v.codeOf('lease.lookup', { leaseId: kept.leaseId })).toBe('ok');
   });
 
-  it('needs no right but that to its own path', async () => {
+  it('needs only the right to its own path', async () => {
     const token = await v.tokenWith(`path "${mount}/sweep" { capabilities = ["update"] }`);
     expect(await v.codeOf('database.sweep', { mount }, { token })).toBe('ok');
     expect(await v.codeOf('database.sweep', { mount, name: 'other' }, { token })).toBe(
@@ -156,7 +156,7 @@ describe.runIf(hasPostgres)('a sweep', () => {
     );
   });
 
-  it('tells of a database that does not answer', async () => {
+  it('reports a database that does not answer', async () => {
     await db.kill();
     expect((await sweep()).servers).toEqual([
       { name: 'app', why: expect.stringMatching(/nothing listens there|it cannot be reached/) },

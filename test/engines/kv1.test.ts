@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => http[Symbol.asyncDispose]());
 
 describe('secrets without versions', () => {
-  it('are read as they were written, and tell when to read them again', async () => {
+  it('are read as they were written, and say when to read them again', async () => {
     const text = '{"id":12345678901234567890,"ttl":"1h","n":null}';
     expect((await http.ask('PUT /v1/old/team/db', text)).status).toBe(204);
     const read = await http.ask('GET /v1/old/team/db');
@@ -21,7 +21,7 @@ describe('secrets without versions', () => {
     expect(again.json).toMatchObject({ data: { a: '1' }, lease_duration: 2_764_800 });
   });
 
-  it('are listed and removed for good', async () => {
+  it('are listed, and deleted permanently', async () => {
     await http.ask('PUT /v1/old/one', { a: '1' });
     expect((await http.ask('LIST /v1/old')).json.data.keys).toContain('one');
     expect((await http.ask('LIST /v1/old/team/')).json.data.keys).toEqual(['db']);
@@ -61,7 +61,7 @@ describe('secrets without versions', () => {
     expect(again.json.data.version).toBe(2);
   });
 
-  it('stand among the mounts as the first version of the engine', async () => {
+  it('are listed among the mounts as version 1 of the engine', async () => {
     const { json } = await http.ask('GET /v1/sys/mounts');
     expect(json['old/']).toMatchObject({ type: 'kv', options: { version: '1' } });
     expect(json['secret/']).toMatchObject({ type: 'kv', options: { version: '2' } });

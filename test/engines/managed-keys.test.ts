@@ -39,7 +39,7 @@ describe.skipIf(!softHsmInstalled)('an engine with keys in an HSM', () => {
     ['transit/keys/team', { type: 'managed_key' }],
     ['ssh/config/ca', {}],
     ['pki/root/generate/kms', { common_name: 'Root' }],
-  ])('takes one at %s only from who may change that key', async (path, more) => {
+  ])('accepts a key at %s only from callers who may change that key', async (path, more) => {
     const line = `POST /v1/${path}`;
     const body = { managed_key_name: 'authority', ...more };
     const rule = (at: string) => `path "${at}" { capabilities = ["create", "update", "sudo"] }\n`;
@@ -51,7 +51,7 @@ describe.skipIf(!softHsmInstalled)('an engine with keys in an HSM', () => {
   const rsa = (name: string, mechanism: string) =>
     newManagedKey(name, { curve: '', keyBits: 2048, mechanism });
 
-  it('encrypts nothing that the HSM does not open again', async () => {
+  it('encrypts nothing that the HSM cannot decrypt again', async () => {
     await http.vault.call('hsm.putKey', rsa('signs', '0x0001'));
     const body = { type: 'managed_key', managed_key_name: 'signs' };
     await http.ask('POST /v1/transit/keys/signs', body);
@@ -69,7 +69,7 @@ describe.skipIf(!softHsmInstalled)('an engine with keys in an HSM', () => {
     ['pki/intermediate/generate/kms', { common_name: 'Below' }],
     ['pki/keys/generate/kms', {}],
   ])(
-    'refuses at %s a key with which the HSM does not sign, and makes nothing',
+    'refuses at %s a key with which the HSM does not sign, and creates nothing',
     async (path, more) => {
       // SoftHSM only supports OAEP with SHA-1, so this key can do nothing there.
       const { warnings } = await http.vault.call('hsm.putKey', rsa('mute', '0x0009'));
@@ -97,7 +97,7 @@ describe.skipIf(!softHsmInstalled)('an engine with keys in an HSM', () => {
     expect(refused.text).toContain('RSA-PSS and sha3-256');
   });
 
-  it('uses one in another namespace, whose own administrators cannot take one', async () => {
+  it('uses a key in another namespace, whose own administrators cannot add one', async () => {
     await http.ask('POST /v1/sys/namespaces/team', {});
     const inTeam = { 'x-vault-namespace': 'team' };
     await http.ask('POST /v1/sys/mounts/transit', { type: 'transit' }, inTeam);

@@ -256,7 +256,7 @@ describe('an administrator of a tenant', () => {
     expect(await own.codeOf('database.putConnection', asked, as)).toBe('ok');
   });
 
-  it.runIf(hasDirectory)('cannot have people log in by a directory here', async () => {
+  it.runIf(hasDirectory)('cannot configure logins with a directory on this machine', async () => {
     await using directory = await startDirectory();
     const config = { mount: 'people', url: directory.secureUrl, certificate: directory.ca };
     const more = {

@@ -28,7 +28,7 @@ async function expectLooksWhoAnswers(
   );
 }
 
-describe('over TLS the vault looks who answers, before it says its password to', () => {
+describe('over TLS the vault checks the certificate before it sends its password to', () => {
   beforeAll(async () => {
     [identity, stranger] = await Promise.all([serverIdentity(), testIdentity()]);
     v = await startVault({ plugins: [databaseEngine(), directoryEngine()] });

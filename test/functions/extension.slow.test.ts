@@ -130,7 +130,7 @@ test('a function finds its files when it starts, and reaches the vault through t
   expect(lambda.output).not.toContain('canary');
 });
 
-test('secrets that are named beforehand are there before the function asks', async () => {
+test('secrets that are named beforehand are loaded before the function requests them', async () => {
   await using lambda = await start({ STRONGROOM_PREFETCH: DB });
   await lambda.until('event/next');
   expect((await ask(`GET ${DB}`)).json.data.data).toEqual({ password: 'canary-1' });
@@ -211,7 +211,7 @@ test('for other languages, a layer can bring its own Node, and says so if it is 
   expect(stderr).toContain('strongroom lambda-layer --node FILE');
 });
 
-test('while the vault is away, the cache serves as long as it was told to', async () => {
+test('during an outage of the vault, the cache serves for the configured time', async () => {
   await using lambda = await start({
     VAULT_DEFAULT_CACHE_TTL: '1ms',
     VAULT_DEFAULT_CACHE_ENABLED: 'true',

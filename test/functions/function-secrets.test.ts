@@ -105,7 +105,7 @@ test('a new login replaces a token before its end, and one that was revoked', as
   expect(madeBy('riddle.login')).toHaveLength(3);
 });
 
-test('stored values serve for the given time while the vault is away', async () => {
+test('cached values serve for the given time during an outage of the vault', async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   const parts = { refreshMs: 1_000, timeoutMs: 2_000 };
   using patient = open({ ...parts, offlineMs: 3_600_000 });

@@ -26,8 +26,8 @@ function made(text: string): string {
   }
 }
 
-describe('whatever a text says', () => {
-  test('it is rendered, or refused with a line', () => {
+describe('any template text', () => {
+  test('is rendered, or refused with a line number', () => {
     fc.assert(
       fc.property(anyText, (text) => {
         expect(typeof made(text)).toBe('string');
@@ -36,7 +36,7 @@ describe('whatever a text says', () => {
     );
   });
 
-  test('a text without braces stays as it is', () => {
+  test('stays unchanged if it has no braces', () => {
     const letter = fc.oneof(fc.nat(0x7f), fc.nat(0xffff));
     const plain = fc
       .array(letter, { maxLength: 30 })
@@ -59,7 +59,7 @@ describe('whatever a text says', () => {
     ['alternatives', (n: number) => `{{ if false }}${'{{ else if false }}'.repeat(n)}{{ end }}`],
     ['variables', (n: number) => `${'{{ $x := 1 }}'.repeat(n)}{{ $x }}`],
     ['braces', (n: number) => '{'.repeat(n)],
-  ])('a long row of %s is soon read', (_, text) => {
+  ])('is parsed quickly even with a long row of %s', (_, text) => {
     // A parser that starts again at each character would take minutes.
     expect(typeof made(text(20_000))).toBe('string');
   });
@@ -69,7 +69,7 @@ describe('whatever a text says', () => {
     ['{{ $x := "0123456789" }}{{ range 30 }}{{ $x = print $x $x }}{{ end }}', 'too long a text'],
     ['{{ range 2000 }}{{ printf "%9999d" 1 }}{{ end }}', 'it writes too much'],
     ['{{ printf "%99999d" 1 }}', 'at most 10000 columns'],
-  ])('%s ends', (text, why) => {
+  ])('terminates: %s', (text, why) => {
     expect(made(text)).toContain(why);
   });
 });

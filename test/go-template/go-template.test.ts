@@ -8,7 +8,7 @@ const render = (text: string) =>
     uppercase: goFunction(['text'], (s) => s.toUpperCase()),
   }).render(data);
 
-describe('a template says what Go would', () => {
+describe('a template gives the same result as in Go', () => {
   test.each([
     ['plain', 'plain'],
     ['{{.Name}}', 'ana'],
@@ -51,13 +51,13 @@ test.each([
   expect(() => new GoTemplate(text)).toThrow(why);
 });
 
-test('blocks stand in one another two hundred times, and not a thousand times', () => {
+test('blocks can be nested two hundred deep, but not a thousand', () => {
   const nested = (depth: number) => `${'{{ if 1 }}'.repeat(depth)}x${'{{ end }}'.repeat(depth)}`;
   expect(render(nested(199))).toBe('x');
   expect(() => render(nested(1_000))).toThrow('too deep');
 });
 
-test('what fails later names the place, and nothing of the data', () => {
+test('an error during rendering names the position, and nothing of the data', () => {
   const template = new GoTemplate('\n{{ .Secret.part }}');
   expect(() => template.render({ Secret: 'hunter2' })).toThrow(/^line 2: .*part/);
   expect(() => template.render({ Secret: 'hunter2' })).not.toThrow(/hunter2/);
@@ -72,7 +72,7 @@ test('a loop ends', () => {
   expect(() => new GoTemplate(text).render({})).toThrow('too many steps');
 });
 
-test('moments are told by layouts of Go', () => {
+test("times are formatted with Go's layouts", () => {
   const at = Date.UTC(2026, 2, 7, 15, 4, 9, 120);
   expect(goTime(at, '2006-01-02 15:04:05-0700')).toBe('2026-03-07 15:04:09+0000');
   expect(goTime(at, '2006-01-02T15:04:05.000Z07:00')).toBe('2026-03-07T15:04:09.120Z');

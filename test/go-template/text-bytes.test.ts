@@ -16,7 +16,7 @@ test('bytes become a text and the same bytes again, whatever they are', () => {
   );
 });
 
-test('halves of a letter that meet are a letter again', () => {
+test('two halves of a character that are joined become the character again', () => {
   const [first, second] = [Buffer.from([0xc3]), Buffer.from([0xa4])].map(textOfBytes);
   expect(bytesOfText(`${first}${second}`).toString()).toBe('ä');
 });

@@ -49,7 +49,7 @@ it('a pod elsewhere gets the identity of the service account that it may act for
   expect([aud, email]).toEqual(['http://vault/shop', WEB]);
 });
 
-it('the metadata server is only asked if the login names it', async () => {
+it('the metadata server is only called if the login names it', async () => {
   const environment = { GCE_METADATA_HOST: new URL(cloud.url).host };
   cloud.requests.length = 0;
   await expect(claimsOf({}, environment)).rejects.toThrow('type=gce');

@@ -54,7 +54,7 @@ describe('an access token for Google', () => {
     );
   });
 
-  it('is exchanged for the token of a pod, which can stand for a service account', async () => {
+  it('is exchanged for the token of a pod, which can impersonate a service account', async () => {
     const file = join(temporaryFolder(), 'token');
     writeFileSync(file, JSON.stringify({ id_token: 'of-the-pod' }));
     const credentials = googleCredentialsIn(
@@ -74,7 +74,7 @@ describe('an access token for Google', () => {
     expect(token).toBe('of-web@shop.example');
   });
 
-  it('is refused with the reason of Google, which repeats nothing that was sent', async () => {
+  it("is refused with Google's reason, which quotes nothing that was sent", async () => {
     const key = { ...googleKeyIn(cloud.keyFile('old@shop.example')), keyId: 'deleted' };
     const failure = await googleToken(key, SCOPES, { nowMs: Date.now() }).catch((error) => error);
     expect(failure).toMatchObject({ code: 'account.refused' });

@@ -91,7 +91,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     expect(await hold(kind)).toEqual(accepted);
   });
 
-  it('keeps what the maker of an HSM says of the key, for an auditor to check', async () => {
+  it("stores the HSM maker's attestation of the key, for an auditor to check", async () => {
     const maker = await YubiHsmMaker.create();
     const file = async () => {
       const facts = await cluster.ground.sealFacts();
@@ -124,7 +124,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     expect(await hold(kind)).toEqual(accepted);
   });
 
-  it('has after an export two HSMs that open it alone', async () => {
+  it('can be unsealed by either of two HSMs after an export', async () => {
     await cluster.node.stop();
     cluster.reach([{ ...copy, name: 'hsm' }]);
     await cluster.node.start();

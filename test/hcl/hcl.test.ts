@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { type HclBlock, parseHcl } from '../../src/hcl/index.ts';
 
-it('reads modes of files as octal numbers, and others as they are', () => {
+it('HCL reads file modes as octal numbers, and other numbers as they are', () => {
   const { items } = parseHcl('perms = 0640\nport = 8200\nnone = 0\nshare = 0.5');
   expect(items.map(({ value }) => value)).toEqual([0o640, 8200, 0, 0.5]);
 });
 
-it('tells in which line each item stands, also inside blocks and behind texts of several lines', () => {
+it('HCL reports the line of each item, also inside blocks and after multi-line texts', () => {
   const { items } = parseHcl('a = 1\n\nb "x" {\n  c = <<E\n1\n2\nE\n  d = 2\n}\n');
   const [, outer] = items;
   const [first] = (outer as { readonly value: HclBlock }).value.items;

@@ -15,7 +15,7 @@ function atTime(): { readonly clock: Clock; now: number } {
 describe('the breaker of a token', () => {
   const trouble = new Error('no answer');
 
-  it('lets two failures pass, and rests after the third until its backoff is over', () => {
+  it('allows two failures, and opens after the third until its backoff is over', () => {
     const time = atTime();
     const breaker = new Breaker(time.clock, new SeededRandom(1), 'alpha');
     for (let failures = 1; failures <= 2; failures++) {
@@ -28,7 +28,7 @@ describe('the breaker of a token', () => {
     expect(() => breaker.check()).not.toThrow();
   });
 
-  it('rests longer and longer, but never over a minute', () => {
+  it('stays open longer each time, but never over a minute', () => {
     const time = atTime();
     const breaker = new Breaker(time.clock, new SeededRandom(2), 'alpha');
     for (let failures = 0; failures < 40; failures++) breaker.failed(trouble, false);

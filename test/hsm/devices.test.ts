@@ -88,7 +88,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device', () => {
     await expect(token.destroyKek('kek')).rejects.toMatchObject({ code: 'hsm.key-missing' });
   });
 
-  it('that shows no new keys to who runs, as nShield, is asked anew before a key counts as missing', async () => {
+  it('that hides new keys from running processes, as nShield does, is reopened before a key counts as missing', async () => {
     let passedMs = 0;
     const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + passedMs };
     const { module, another } = await played('cached');

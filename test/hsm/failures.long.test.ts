@@ -67,7 +67,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
   const supervised = (deadlines = {}): SupervisedToken =>
     stored(new SupervisedToken(address, pin, tokenOptions({ deadlines })));
 
-  it('is named when its module is missing, or is none', async () => {
+  it('is named when its module is missing or invalid', async () => {
     for (const module of ['/nowhere/lib.so', '/lib/x86_64-linux-gnu/libm.so.6']) {
       await expect(opening({ module })).rejects.toMatchObject({ code: 'hsm.module-missing' });
     }
@@ -95,7 +95,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     expect(token.info.serial).toBe(serial);
   });
 
-  it('is reached again, unseen, after its agent was killed', async () => {
+  it('is reached again, without an error, after its agent was killed', async () => {
     const token = supervised();
     await token.open();
     const kek = await token.generateKek('kek', 'aes-gcm');
@@ -130,7 +130,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     await expect.poll(() => isAlive(stalled)).toBe(false);
   });
 
-  it('does not hold up the event loop while it stalls', async () => {
+  it('does not block the event loop while it stalls', async () => {
     const token = supervised({ callMs: 400 });
     await token.open();
     process.kill(token.agentPid ?? 0, 'SIGSTOP');
@@ -143,7 +143,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     expect(ticks).toBeGreaterThan(20);
   });
 
-  it('is missed while it is removed, and found when it is back', async () => {
+  it('is reported as missing while it is removed, and found when it is back', async () => {
     const token = supervised();
     await token.open();
     const kek = await token.generateKek('kek', 'aes-gcm');
@@ -158,7 +158,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     await token.proveKek(kek);
   });
 
-  it('with no room left says so for a new key, and goes on unwrapping', async () => {
+  it('with no space left says so for a new key, and still unwraps', async () => {
     const token = supervised();
     await token.open();
     const kek = await token.generateKek('kek', 'aes-gcm');
@@ -184,7 +184,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     });
   });
 
-  it('whose module is gone is known to open no more, though it still answers', async () => {
+  it('is reported as unable to restart if its module is gone, although it still answers', async () => {
     const module = join(hsm.directory, 'module.so');
     symlinkSync(address.module, module);
     const token = stored(new SupervisedToken({ ...address, module }, pin, tokenOptions()));
@@ -195,7 +195,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
     expect(await token.randomBytes(1)).toHaveLength(1);
   });
 
-  it('that a new agent could not open any more is found out within the hour', async () => {
+  it('that a new agent could no longer open is detected within the hour', async () => {
     let passedMs = 0;
     const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + passedMs };
     const token = stored(new SupervisedToken(address, pin, tokenOptions({ clock })));
@@ -224,7 +224,7 @@ describe.skipIf(!softHsmInstalled)('a token that fails', () => {
   });
 
   it.skipIf(!pkcs11ToolInstalled)(
-    'sees two keys with one label, and tells them apart by fingerprint',
+    'distinguishes two keys with one label by their fingerprints',
     async () => {
       const token = supervised();
       await token.open();
@@ -256,7 +256,7 @@ describe.skipIf(!softHsmInstalled || !spyInstalled)('a wrong PIN', () => {
   });
   afterAll(() => hsm[Symbol.dispose]());
 
-  it('is presented exactly once, however often it is asked for, until it changes', async () => {
+  it('is presented exactly once, however often a login is requested, until it changes', async () => {
     const { address, logins } = spied(real, hsm.directory);
     const path = hsm.pinFile('000000');
     await using token = superviseToken(address, pinFromFile(path), tokenOptions());
@@ -273,7 +273,7 @@ describe.skipIf(!softHsmInstalled || !spyInstalled)('a wrong PIN', () => {
     expect(logins()).toBe(2);
   });
 
-  it('in the file of a node that runs is presented once, and the login that it holds stays', async () => {
+  it('in the file of a running node is presented once, and the existing login stays', async () => {
     const { address, logins } = spied(real, hsm.directory);
     const path = hsm.pinFile(PIN, 'changing');
     await using token = new SupervisedToken(address, pinFromFile(path), tokenOptions());
@@ -311,7 +311,7 @@ describe.skipIf(!softHsmInstalled || !spyInstalled)('a wrong PIN', () => {
     expect(logins() - before).toBe(1);
   });
 
-  it('typed at a prompt is asked for again, and the right one only once', async () => {
+  it('typed at a prompt is requested again, and the right one only once', async () => {
     const answers = ['111111', PIN, 'never asked for'];
     const source = pinFromPrompt(async () => answers.shift() ?? '');
     const token = new SupervisedToken(real, source, tokenOptions());
@@ -389,7 +389,7 @@ describe.skipIf(!softHsmInstalled)('a PIN', () => {
 });
 
 describe('a PIN from a file descriptor', () => {
-  it('is read once, however often a node begins again, and what has the number then is left alone', async () => {
+  it('is read once, however often a node restarts, and a reused descriptor is left alone', async () => {
     using hsm = new SoftHsm();
     const descriptor = openSync(hsm.pinFile(), 'r');
     const read = async (): Promise<string> => {

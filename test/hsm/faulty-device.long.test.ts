@@ -41,7 +41,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     return { token, kek, wrapped: await token.wrap(kek, secret, context) };
   };
 
-  it('whose sessions are used up says so, and the agent that is logged in is kept for later', async () => {
+  it('whose sessions are used up says so, and the logged-in agent is kept for later', async () => {
     const { token, kek } = await withKey();
     const agent = token.agentPid;
     module.fail('C_OpenSession', 0xb1);
@@ -55,7 +55,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     expect(token.agentPid).toBe(agent);
   });
 
-  it('that never starts holds nobody up, and its agent does not outlive a node that is killed', async () => {
+  it('that never starts blocks nobody, and its agent does not outlive a killed node', async () => {
     module.fail('C_Initialize', HANGS);
     const token = supervised({ deadlines: { openMs: 500 } });
     await expect(token.open()).rejects.toMatchObject({ code: 'hsm.timeout' });
@@ -81,7 +81,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     await expect.poll(() => isAlive(pid)).toBe(false);
   });
 
-  it('whose start takes too long has twice as long at the next, for a busy machine gains nothing by more starts', async () => {
+  it('whose start takes too long gets twice the time next, because more starts do not help a busy machine', async () => {
     module.fail('C_Initialize', HANGS);
     const token = supervised({ deadlines: { openMs: 200 } });
     for (const ms of [200, 400]) {
@@ -93,23 +93,20 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     ['evicted', 'C_DecryptInit', 0xb3],
     ['closed', 'C_DecryptInit', 0xb0],
     ['left poisoned', 'C_DecryptInit', 0x90],
-  ] as const)(
-    'whose session was %s is not noticed: there is another one',
-    async (_what, call, ckr) => {
-      const { token, kek, wrapped } = await withKey();
-      const agent = token.agentPid;
-      module.fail(call, ckr, 1);
-      expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
-      expect(token.agentPid).toBe(agent);
-      // It is a real fault, so a call that always fails is given up.
-      module.fail(call, ckr);
-      await expect(token.unwrap(kek, wrapped, context)).rejects.toMatchObject({
-        code: 'hsm.unavailable',
-      });
-    },
-  );
+  ] as const)('whose session was %s continues with another one', async (_what, call, ckr) => {
+    const { token, kek, wrapped } = await withKey();
+    const agent = token.agentPid;
+    module.fail(call, ckr, 1);
+    expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
+    expect(token.agentPid).toBe(agent);
+    // It is a real fault, so a call that always fails is given up.
+    module.fail(call, ckr);
+    await expect(token.unwrap(kek, wrapped, context)).rejects.toMatchObject({
+      code: 'hsm.unavailable',
+    });
+  });
 
-  it('whose login another program has ended is logged in again by a new agent, unseen', async () => {
+  it('whose login another program has ended is logged in again by a new agent, without an error', async () => {
     const { token, kek, wrapped } = await withKey();
     const agent = token.agentPid;
     module.fail('C_DecryptInit', 0x101);
@@ -121,7 +118,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     expect(token.agentPid).not.toBe(agent);
   });
 
-  it('whose user PIN has expired says so, and takes it once the officer has renewed it', async () => {
+  it('whose user PIN has expired says so, and accepts it once the officer has renewed it', async () => {
     module.fail('C_Login', 0xa3);
     const token = supervised();
     await expect(token.open()).rejects.toMatchObject({
@@ -132,7 +129,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     await token.open();
   });
 
-  it('whose user PIN is not set is looked at three times, and says so', async () => {
+  it('whose user PIN is not set is checked three times, and says so', async () => {
     module.fail('C_Login', 0x102);
     const { log, lines } = recordingLogger();
     await expect(supervised({ log }).open()).rejects.toMatchObject({

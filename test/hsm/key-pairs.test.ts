@@ -82,7 +82,7 @@ describe.skipIf(!softHsmInstalled)('a key pair of a token', () => {
     expect(await token.findKeyPair({ label: 'found', id: Uint8Array.of(1) })).toBeUndefined();
   });
 
-  it('is never made a second time, and stays in the token', async () => {
+  it('is never created a second time, and stays in the token', async () => {
     await token.generateKeyPair('once', 'ecdsa-p256', 'sign');
     await expect(token.generateKeyPair('once', 'rsa-2048', 'sign')).rejects.toMatchObject({
       code: 'hsm.key-exists',
@@ -90,7 +90,7 @@ describe.skipIf(!softHsmInstalled)('a key pair of a token', () => {
   });
 
   it.each(['rsa-2048', 'ecdsa-p384', 'ed25519'] as const)(
-    'of type %s only signs, and refuses to leave when that is tried',
+    'of type %s only signs, and cannot be extracted',
     async (type) => {
       const pair = await token.generateKeyPair(`examined ${type}`, type, 'sign');
       const { attributes, probe } = await token.examineKeyPair(pair);
@@ -107,7 +107,7 @@ describe.skipIf(!softHsmInstalled)('a key pair of a token', () => {
     },
   );
 
-  it('opens what was encrypted for it, and tells data that was not from a token that fails', async () => {
+  it('decrypts what was encrypted for it, and distinguishes invalid data from a failing token', async () => {
     const key = tokenKey(token, await token.generateKeyPair('opens', 'rsa-2048', 'decrypt'));
     const publicKey = createPublicKey({
       key: Buffer.from(key.publicKey),
@@ -126,7 +126,7 @@ describe.skipIf(!softHsmInstalled)('a key pair of a token', () => {
     expect(agentPid()).toBe(pid);
   });
 
-  it('signs for many at once, each what it asked for', async () => {
+  it('signs for many concurrent callers, and each gets their own signature', async () => {
     const key = tokenKey(token, await token.generateKeyPair('many', 'ecdsa-p256', 'sign'));
     const publicKey = createPublicKey({
       key: Buffer.from(key.publicKey),
@@ -141,7 +141,7 @@ describe.skipIf(!softHsmInstalled)('a key pair of a token', () => {
     expect(right).toHaveLength(500);
   });
 
-  it('goes on signing when its agent dies in the middle', async () => {
+  it('continues signing when its agent dies in the middle', async () => {
     const key = tokenKey(token, await token.generateKeyPair('dies', 'ecdsa-p256', 'sign'));
     const all = Array.from({ length: 100 }, () => key.sign(message, { hash: 'sha256' }));
     process.kill(agentPid(), 'SIGKILL');

@@ -37,7 +37,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     hsm[Symbol.dispose]();
   });
 
-  it('works as one at hand does', async () => {
+  it('works like a local one', async () => {
     const kek = await token.generateKek('kek', 'rsa-oaep-sha1');
     const wrapped = await token.wrap(kek, secret, context);
     expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
@@ -55,7 +55,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
   });
 
-  it('that was cut and mended between two calls is not noticed', async () => {
+  it('that was cut and restored between two calls causes no error', async () => {
     const kek = await token.generateKek('kek', 'rsa-oaep-sha1');
     const wrapped = await token.wrap(kek, secret, context);
     link.cut();

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { MixedRandom } from '../../src/hsm/index.ts';
 import { SystemRandom } from '../../src/lib/index.ts';
 
-test('what an HSM has drawn changes every byte that comes after, and replaces none', () => {
+test('random bytes of an HSM are mixed into all later bytes, and replace none', () => {
   // The system only returns zeros, so the rest comes from the HSM.
   using _ = vi.spyOn(SystemRandom.prototype, 'fill').mockImplementation((target) => {
     target.fill(0);
@@ -17,7 +17,7 @@ test('what an HSM has drawn changes every byte that comes after, and replaces no
   expect(drawn).toEqual(new Uint8Array(MixedRandom.keyBytes));
 });
 
-test('an HSM that always draws the same does not make two nodes alike', () => {
+test('an HSM that always returns the same bytes does not make two nodes alike', () => {
   const [one, other] = [new MixedRandom(), new MixedRandom()];
   for (const random of [one, other]) random.mixIn(new Uint8Array(MixedRandom.keyBytes));
   expect(one.bytes(32)).not.toEqual(other.bytes(32));

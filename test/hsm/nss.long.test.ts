@@ -46,7 +46,7 @@ describe.skipIf(!nssInstalled)('a token of NSS', () => {
     expect(await token.randomBytes(65_536)).toHaveLength(65_536);
   });
 
-  it('is found out by the conformance probe, and taken only when that is asked for', async () => {
+  it('fails the conformance probe, and is accepted only on request', async () => {
     const findings = await token.probeKek(await token.generateKek('kek probed', 'aes-gcm'));
     const allowed = findings.filter((finding) => !finding.passed).map((finding) => finding.check);
     expect(allowed).toContain('copy it as extractable');
@@ -88,7 +88,7 @@ describe.skipIf(!nssInstalled)('a token of NSS', () => {
     expect(seal.status().slots).toMatchObject([{ health: 'ok' }]);
   });
 
-  it('refuses a wrong PIN by the same name', async () => {
+  it('refuses a wrong PIN with the same error code', async () => {
     const wrong = pinFromFile(files.pinFile('000000', 'wrong'));
     await expect(openToken(nss.address, wrong, tokenOptions())).rejects.toMatchObject({
       code: 'hsm.pin-rejected',

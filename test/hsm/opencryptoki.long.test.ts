@@ -44,7 +44,7 @@ describe.skipIf(!openCryptokiUsable)('a token that locks', () => {
     });
   }
 
-  it('says that AES-GCM is not for it', async () => {
+  it('says that it does not support AES-GCM', async () => {
     await using token = await openToken(ock.address, pinFromFile(files.pinFile()), tokenOptions());
     await expect(token.generateKek('kek gcm', 'aes-gcm')).rejects.toMatchObject({
       code: 'hsm.policy-violation',

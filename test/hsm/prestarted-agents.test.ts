@@ -7,7 +7,7 @@ import { SoftHsm, softHsmInstalled, tokenOptions } from '../harness/softhsm.ts';
 const agents = () => hsmAgentsOf(process.pid);
 
 describe.skipIf(!softHsmInstalled)('agents that are started ahead', () => {
-  it('are who a token asks first, and are asked by one alone', async () => {
+  it('are used first, each by only one token', async () => {
     using hsm = new SoftHsm();
     const address = await hsm.makeToken('alpha');
     using agentsAhead = new PrestartedAgents(systemClock);
@@ -21,7 +21,7 @@ describe.skipIf(!softHsmInstalled)('agents that are started ahead', () => {
     expect(agents()).toHaveLength(2);
   });
 
-  it('are replaced when they have ended before anybody came', async () => {
+  it('are replaced if they exit before they are used', async () => {
     using hsm = new SoftHsm();
     const address = await hsm.makeToken('alpha');
     using agentsAhead = new PrestartedAgents(systemClock);
@@ -34,7 +34,7 @@ describe.skipIf(!softHsmInstalled)('agents that are started ahead', () => {
     expect(token.info.label).toBe('alpha');
   });
 
-  it('end with who started them when nobody came', async () => {
+  it('exit with their parent if they are never used', async () => {
     using hsm = new SoftHsm();
     const address = await hsm.makeToken('alpha');
     {

@@ -93,7 +93,7 @@ describe.skipIf(!softHsmInstalled)('a token, through its agent', () => {
     await expect(token.proveKek(kek)).rejects.toMatchObject({ code: 'hsm.key-missing' });
   });
 
-  it('sees through a twin that took the label', async () => {
+  it('detects another key that took the label', async () => {
     const kek = await token.generateKek('kek twin', 'aes-gcm');
     const wrapped = await token.wrap(kek, random.bytes(32), context);
     await token.destroyKek('kek twin');
@@ -103,7 +103,7 @@ describe.skipIf(!softHsmInstalled)('a token, through its agent', () => {
     });
   });
 
-  it('lets a call that comes while it logs in wait for that', async () => {
+  it('lets a call that arrives during the login wait for it', async () => {
     const [presented, mayLogIn] = [deferred<void>(), deferred<void>()];
     const guard: PinGuard = {
       async present(_token, _pin, login) {

@@ -23,7 +23,7 @@ describe.skipIf(!tpmInstalled)('a TPM by tpm2-pkcs11', () => {
     files?.[Symbol.dispose]();
   });
 
-  it('lets its key be described as extractable, and lets nobody have it', async () => {
+  it('describes its key as extractable, but never releases it', async () => {
     const kek = await token.generateKek('probed');
     const findings = await token.probeKek(kek);
     expect(findings).toContainEqual({
@@ -39,7 +39,7 @@ describe.skipIf(!tpmInstalled)('a TPM by tpm2-pkcs11', () => {
     expect(await token.unwrap(kek, wrapped, utf8Bytes(''))).toEqual(secret);
   });
 
-  it('holds the root key of a cluster as any other HSM, and the status tells how', async () => {
+  it('holds the root key of a cluster like any other HSM, and the status shows how', async () => {
     const pin = pinFromFile(files.pinFile());
     const slot = { kind: 'pkcs11', name: 'tpm', token: tpm.address, pin } as const;
     const records = new MemorySealRecords();

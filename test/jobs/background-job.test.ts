@@ -70,7 +70,7 @@ describe('a background job whose round fails', () => {
     expect(warnings[0]).toContain('"job":"work"');
   });
 
-  it('warns nobody while a snapshot is restored, but counts it', async () => {
+  it('logs no warning while a snapshot is restored, but counts the failure', async () => {
     const { pass, warnings, failed } = start({
       run: () => Promise.reject(new StrongroomError('cluster.restoring', 'A restore is running')),
     });

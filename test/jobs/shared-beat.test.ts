@@ -5,12 +5,12 @@ import { untilBeat } from '../../src/jobs/shared-beat.ts';
 const dueAt = (nowMs: number, everyMs: number) =>
   nowMs + untilBeat(everyMs, { monotonicMs: () => nowMs });
 
-it('looks that are taken every second or so come together, whenever each of them began', () => {
+it('jobs that run about every second are aligned, whenever each of them began', () => {
   const due = [10_001, 10_290, 10_499].map((nowMs) => dueAt(nowMs, 1_000));
   expect(due).toEqual([11_000, 11_000, 11_000]);
 });
 
-it('nothing comes much sooner or later than it was to', () => {
+it('no job runs much earlier or later than planned', () => {
   fc.assert(
     fc.property(fc.nat(1e9), fc.integer({ min: 250, max: 60_000 }), (nowMs, everyMs) => {
       const waitMs = untilBeat(everyMs, { monotonicMs: () => nowMs });

@@ -18,14 +18,14 @@ test('a P-256 key is written as OpenSSL writes it, however short its number is',
   }
 });
 
-test('new ones are good keys, and none comes twice', () => {
+test('new P-256 keys are valid and unique', () => {
   const made = Array.from({ length: 100 }, newP256Key);
   for (const pkcs8 of made) expect(rewritten(pkcs8).equals(pkcs8)).toBe(true);
   const points = made.map((pkcs8) => Buffer.from(publicHalfOf(pkcs8)).toString('hex'));
   expect(new Set(points).size).toBe(made.length);
 });
 
-test('the public half opens as the key that it is, and one that is not on the curve does not', async () => {
+test('a public P-256 key is imported correctly, and a point off the curve is refused', async () => {
   const spki = publicHalfOf(newP256Key());
   const key = openP256PublicKey(spki);
   expect(key?.export({ format: 'der', type: 'spki' }).equals(spki)).toBe(true);

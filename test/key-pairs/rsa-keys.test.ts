@@ -10,7 +10,7 @@ function sizeOf(pkcs8: Uint8Array | undefined): number | undefined {
   return key.asymmetricKeyDetails?.modulusLength;
 }
 
-test('gives each who waits a key of the size that he asked for, and none twice', async () => {
+test('each waiting caller gets a unique RSA key of the requested size', async () => {
   const keys = new RsaKeys(2);
   const asked = [2048, 1024, 2048, 1024, 1024];
   const made = await Promise.all(asked.map((bits) => keys.take(bits)));
@@ -18,7 +18,7 @@ test('gives each who waits a key of the size that he asked for, and none twice',
   expect(new Set(made.map((key) => Buffer.from(key).toString('hex'))).size).toBe(asked.length);
 });
 
-test('leaves the event loop free while it makes a key', async () => {
+test('the event loop stays free while an RSA key is generated', async () => {
   const keys = new RsaKeys(1);
   let turns = 0;
   const counting = setInterval(() => turns++, 1);
@@ -27,7 +27,7 @@ test('leaves the event loop free while it makes a key', async () => {
   expect(turns).toBeGreaterThan(10);
 });
 
-test('makes no keys for those who have left', async () => {
+test('no RSA keys are generated for callers who have left', async () => {
   const keys = new RsaKeys(1);
   const [leaving, left] = [new CancelSource(), new Error('left')];
   // Generating all of them would take longer than a test may.
@@ -41,7 +41,7 @@ test('makes no keys for those who have left', async () => {
   expect(sizeOf(await next)).toBe(1024);
 });
 
-test('makes keys ahead once a size was asked for, and hands out each once', async () => {
+test('RSA keys are generated ahead once a size was requested, and each is used once', async () => {
   const stock = new Map<number, Uint8Array[]>();
   const keys = new RsaKeys(1, stock);
   keys.keepStock();
@@ -55,7 +55,7 @@ test('makes keys ahead once a size was asked for, and hands out each once', asyn
   keys.wipeStock();
 });
 
-test('overwrites what it has made ahead, and makes no more until it may again', async () => {
+test('RSA keys that were generated ahead are overwritten, and no more are generated until that is allowed again', async () => {
   const stock = new Map<number, Uint8Array[]>();
   const keys = new RsaKeys(1, stock);
   await keys.take(1024);
@@ -72,7 +72,7 @@ test('overwrites what it has made ahead, and makes no more until it may again', 
 
 // At a low priority, a busy machine took longer for a key than its request may.
 test.runIf(process.platform === 'linux')(
-  'gives up priority for keys made ahead, not for requested ones',
+  'RSA keys that are generated ahead get a lower priority, and requested ones do not',
   async () => {
     const threads = () => readdirSync('/proc/self/task').map(Number);
     const before = new Set(threads());

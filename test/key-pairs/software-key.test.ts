@@ -13,7 +13,7 @@ function opened(spki: Uint8Array) {
   return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
 }
 
-test.each(keyPairTypes)('signs with a new key of the type %s', async (type) => {
+test.each(keyPairTypes)('a new key of the type %s signs', async (type) => {
   const key = softwareKey(await newKeyPair(type));
   const message = Buffer.from('a message');
   const form = type === 'ed25519' ? {} : { hash: 'sha384' as const };
@@ -73,7 +73,7 @@ test('an RSA key leaves the event loop free while it decrypts, whatever the hash
   expect(new Set(results.map((one) => Buffer.from(one).toString()))).toEqual(new Set(['a secret']));
 });
 
-test('what an RSA key cannot sign is told, and it signs the next', async () => {
+test('an RSA key reports what it cannot sign, and signs the next input', async () => {
   const key = softwareKey(await newKeyPair('rsa-2048'));
   const signed = [256, 32].map((length) => key.sign(new Uint8Array(length), { isHashed: true }));
   const [tooLong, next] = await Promise.allSettled(signed);

@@ -22,7 +22,7 @@ describe.each(['P-256', 'P-384', 'P-521'])('a digest and ECDSA with %s', (namedC
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve });
 
   it.each(['sha1', 'sha256', 'sha512'] as const)(
-    'of %s: OpenSSL takes ours, and we its',
+    'of %s: OpenSSL accepts our signatures, and we accept its',
     async (hash) => {
       const form = { hash, isHashed: true };
       const digest = digestOf(hash);
@@ -37,7 +37,7 @@ describe.each(['P-256', 'P-384', 'P-521'])('a digest and ECDSA with %s', (namedC
     },
   );
 
-  it('what is no signature is none', async () => {
+  it('refuse an invalid signature', async () => {
     for (const wrong of [Buffer.alloc(0), Buffer.from('3006020100020100', 'hex'), message])
       expect(await verifySignature(publicKey, message, wrong, { isHashed: true })).toBe(false);
   });
@@ -75,7 +75,7 @@ describe('a digest and RSA', () => {
     'sha3-256',
     'sha3-384',
     'sha3-512',
-  ] as const)('of %s: OpenSSL takes ours, and we its', async (hash) => {
+  ] as const)('of %s: OpenSSL accepts our signatures, and we accept its', async (hash) => {
     const digest = digestOf(hash);
     const form = { hash, isHashed: true };
     const pss = { ...form, padding: 'pss' } as const;

@@ -31,7 +31,7 @@ const textsIn = (name: string) => {
 };
 const ready = (name: string) => all.cluster.get(`${wishes}/${name}`)?.status?.conditions?.[0];
 
-it('makes a Secret of a secret, and keeps it so, whatever happens to either', async () => {
+it('the controller keeps a Secret equal to its secret, whatever happens to either', async () => {
   await all.put('shop/db', { user: 'shop', port: 5432 });
   wish('db', { path: 'secret/shop/db' });
   await expect.poll(() => textsIn('db')).toEqual({ user: 'shop', port: '5432' });
@@ -50,7 +50,7 @@ it('makes a Secret of a secret, and keeps it so, whatever happens to either', as
   expect(all.count('kubernetes.login')).toBe(1);
 });
 
-it('is refused by the API server where it says what cannot be', () => {
+it('the API server refuses a SyncedSecret with impossible settings', () => {
   const path = 'secret/shop/db';
   const why = (spec: object) => {
     try {
@@ -66,7 +66,7 @@ it('is refused by the API server where it says what cannot be', () => {
   expect(why({})).toMatch(/spec: must validate at least one schema/);
 });
 
-it('restarts a workload after a real change, once, and not because anybody looks again', async () => {
+it('the controller restarts a workload once after a real change, and not after a mere check', async () => {
   const at = '/apis/apps/v1/namespaces/shop/deployments/web';
   all.cluster.put(at, {
     metadata: {},
@@ -91,7 +91,7 @@ it('restarts a workload after a real change, once, and not because anybody looks
   expect(notes()).toEqual(first);
 });
 
-it('says at the object what keeps it from it, and goes on when that is mended', async () => {
+it("the controller reports an obstacle in the object's status, and continues when it is fixed", async () => {
   wish('late', { path: 'secret/shop/late' });
   await expect.poll(() => ready('late')?.reason).toBe('NotRead');
   await all.put('shop/late', { a: 'b' });
@@ -100,7 +100,7 @@ it('says at the object what keeps it from it, and goes on when that is mended', 
   await expect.poll(() => ready('odd')?.message).toMatch(/^spec.data.a: /);
 });
 
-it('says what to do about a type that Kubernetes does not change', async () => {
+it('the controller explains what to do about a type that Kubernetes cannot change', async () => {
   const path = 'secret/shop/db';
   await all.put('shop/db', { 'tls.crt': 'a', 'tls.key': 'b' });
   wish('typed', { path });
@@ -111,7 +111,7 @@ it('says what to do about a type that Kubernetes does not change', async () => {
   await expect.poll(() => all.cluster.get(secretAt('typed'))?.type).toBe('kubernetes.io/tls');
 });
 
-it('takes no Secret that somebody else has made', async () => {
+it('the controller does not take over a Secret that somebody else has created', async () => {
   const theirs = { metadata: {}, data: { a: 'eA==' } };
   all.cluster.put(secretAt('theirs'), theirs);
   wish('theirs', { path: 'secret/shop/db' });

@@ -84,7 +84,7 @@ const objects = `
   filePermission: 0400
 `;
 
-it('gives pods the files of their class, by one login and one read', async () => {
+it('the CSI provider gives pods the files of their class, with one login and one read', async () => {
   await all.put('shop/db', { user: 'shop', password: 'first' });
   for (const pod of ['a', 'b']) {
     start(pod);
@@ -105,7 +105,7 @@ it('gives pods the files of their class, by one login and one read', async () =>
   expect(all.count('kv.get')).toBe(reads + 1);
 });
 
-it('writes a change into volumes that the driver has filled, before that looks again', async () => {
+it('the CSI provider writes a change into filled volumes before the driver polls again', async () => {
   await all.put('shop/db', { user: 'shop', password: 'before' });
   start('d');
   const volume = join(folder, 'pods/d/volumes/kubernetes.io~csi/secrets/mount');
@@ -121,7 +121,7 @@ it('writes a change into volumes that the driver has filled, before that looks a
   expect(fillVolume(volume, await mount('d', objects, {}, volume))).toBe(false);
 });
 
-it('logs in for the pods that are left when the last that had started is gone', async () => {
+it('the CSI provider logs in for the remaining pods when the newest one is gone', async () => {
   for (const pod of ['f', 'g']) {
     start(pod);
     await mount(pod, objects, { roleName: 'brief' });
@@ -132,7 +132,7 @@ it('logs in for the pods that are left when the last that had started is gone', 
   all.cluster.remove(`${pods}/f`);
 });
 
-it('writes nowhere but into volumes of pods', async () => {
+it('the CSI provider writes only into volumes of pods', async () => {
   start('e');
   const elsewhere = join(folder, 'pods/../elsewhere');
   fillVolume(elsewhere, await mount('e', objects, {}, elsewhere));
@@ -144,7 +144,7 @@ it('writes nowhere but into volumes of pods', async () => {
   expect(readFileSync(join(elsewhere, 'password'), 'utf8')).toBe(before);
 });
 
-it('tells the pod what is wrong with its class, and nothing secret', async () => {
+it('the CSI provider reports an invalid class to the pod, without anything secret', async () => {
   start('c');
   const whyOf = (text: string, more?: object) =>
     mount('c', text, more).then(
@@ -159,7 +159,7 @@ it('tells the pod what is wrong with its class, and nothing secret', async () =>
   expect(await whyOf(key)).toMatch(/no field "none"/);
 });
 
-it('refuses a volume whose value is not in the encoding of its object', async () => {
+it('the CSI provider refuses a volume whose value is not in the encoding of its object', async () => {
   await all.put('shop/key', { good: 'a2V5', bad: 'key!' });
   start('encoded');
   const object = (secretKey: string, encoding: string) =>
@@ -169,7 +169,7 @@ it('refuses a volume whose value is not in the encoding of its object', async ()
     await expect(mount('encoded', object('bad', encoding))).rejects.toThrow(`not in ${encoding}`);
 });
 
-it('mounts the class of the manual', async () => {
+it('the CSI provider mounts the class of the manual', async () => {
   const sample = samplesOf(readFileSync('docs/kubernetes.md', 'utf8')).find(({ text }) =>
     text.includes('kind: SecretProviderClass'),
   );

@@ -13,7 +13,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const P = 'vault.hashicorp.com/';
 const name = 'strongroom-injector';
 
-it('answers the API server, which trusts its certificate, with a pod that has a sound agent', async () => {
+it('the injector answers the API server, which trusts its certificate, with a pod that has a valid agent', async () => {
   await using cluster = await startApiServer();
   installChart(cluster);
   const { host, ca } = cluster;

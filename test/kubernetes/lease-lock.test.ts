@@ -39,7 +39,7 @@ function compete(holder: string, at: string[], asked: Pick<KubernetesApi, 'reque
   };
 }
 
-it('lets one work at a time, and the next one at once when it stops', async () => {
+it('the lease lock has one holder at a time, and passes on at once when that stops', async () => {
   const at: string[] = [];
   const first = compete('a', at);
   await expect.poll(() => at).toEqual(['a begins']);
@@ -50,7 +50,7 @@ it('lets one work at a time, and the next one at once when it stops', async () =
   await second.stop();
 });
 
-it('passes from one that cannot renew to another, which begins after the first has ended', async () => {
+it('the lease lock passes on from a holder that cannot renew, only after that has stopped', async () => {
   const at: string[] = [];
   let isCutOff = false;
   const first = compete('a', at, {

@@ -41,7 +41,7 @@ function start(labelSelector = 'ours=yes') {
 const put = (name: string, value: string, ours = 'yes') =>
   cluster.put(`${SECRETS}/${name}`, { metadata: { labels: { ours } }, data: { value } });
 
-it('tells of what is there, and of each change, and of nothing twice', async () => {
+it('an object watch reports existing objects and each change, and nothing twice', async () => {
   put('a', '1');
   put('other', '1', 'no');
   const watch = start();
@@ -54,7 +54,7 @@ it('tells of what is there, and of each change, and of nothing twice', async () 
   expect([...watch.objects.keys()]).toEqual(['shop/a']);
 });
 
-it('goes on where it was after a lost connection, without a new list', async () => {
+it('an object watch resumes after a lost connection, without a new list', async () => {
   put('a', '1');
   start();
   const asked = () => cluster.requests.filter((one) => one === 'GET /api/v1/secrets').length;
@@ -65,7 +65,7 @@ it('goes on where it was after a lost connection, without a new list', async () 
   expect(asked()).toBe(3);
 });
 
-it('lists anew when the server has forgotten where it was, and tells what has changed alone', async () => {
+it('an object watch lists again if the server has forgotten its position, and reports only the changes', async () => {
   put('a', '1');
   put('b', '1');
   start();

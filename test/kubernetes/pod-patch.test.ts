@@ -29,14 +29,14 @@ function patched(from: Pod): Patched {
 const configOf = ({ annotations }: Patched) =>
   JSON.parse(annotations['secrets.strongroom/agent-config'] ?? '');
 
-it('leaves pods alone that ask for nothing, or have their agent', () => {
+it('pods that request nothing or already have an agent are left alone', () => {
   expect(podPatch(pod({}), settings)).toBeUndefined();
   expect(podPatch(pod({ [`${P}agent-inject`]: 'false' }), settings)).toBeUndefined();
   const done = { ...wanting, [`${P}agent-inject-status`]: 'injected' };
   expect(podPatch(pod(done), settings)).toBeUndefined();
 });
 
-it('gives a pod one agent, which starts before the others and stays', () => {
+it('a pod gets one agent, which starts before the other containers and keeps running', () => {
   const { spec, annotations } = patched(pod(wanting, { initContainers: [{ name: 'migrate' }] }));
   expect(spec['initContainers'].map(({ name }: { name: string }) => name)).toEqual([
     'migrate',
@@ -54,7 +54,7 @@ it('gives a pod one agent, which starts before the others and stays', () => {
   expect(annotations[`${P}agent-inject-status`]).toBe('injected');
 });
 
-it('writes the agent what the annotations say', () => {
+it("the agent's configuration follows the annotations", () => {
   const config = configOf(
     patched(
       pod({
@@ -82,7 +82,7 @@ it('writes the agent what the annotations say', () => {
   ]);
 });
 
-it('writes files without a template as JSON if the pod asks for that', () => {
+it('files without a template are written as JSON if the pod requests that', () => {
   const json = { ...wanting, [`${P}agent-inject-default-template`]: 'json' };
   expect(configOf(patched(pod(json))).template[0].contents).toContain('.Data | toJSON');
 });
@@ -92,18 +92,18 @@ it.each([
   ['agent-configmap', 'my-config', 'configurations of your own are not read'],
   ['agent-inject-template-DB', '{{ with secret "a" }}x', 'agent-inject-template-DB: '],
   ['agent-inject-template-DB', '{{ nothing "a" }}', 'nothing'],
-])('refuses a pod with %s: %s, because it would lack its secrets', (name, value, why) => {
+])('a pod with %s: %s is refused, because it would lack its secrets', (name, value, why) => {
   expect(() => podPatch(pod({ ...wanting, [`${P}${name}`]: value }), settings)).toThrow(why);
 });
 
-it('starts a job that needs its secrets once with an agent that ends', () => {
+it('a job that needs its secrets once gets an agent that exits', () => {
   const { spec } = patched(pod({ ...wanting, [`${P}agent-pre-populate-only`]: 'true' }));
   const [agent] = spec['initContainers'];
   expect(agent.restartPolicy).toBeUndefined();
   expect(agent.startupProbe).toBeUndefined();
 });
 
-it('takes the amounts that are named, and puts none beside them that might not fit', () => {
+it('the agent gets the named resource amounts, and no defaults that might conflict', () => {
   const resourcesWith = (annotations: Record<string, string>) =>
     patched(pod({ ...wanting, ...annotations })).spec['initContainers'][0].resources;
   expect(resourcesWith({ [`${P}agent-requests-mem`]: '256Mi' })).toEqual({
@@ -116,14 +116,14 @@ it('takes the amounts that are named, and puts none beside them that might not f
   });
 });
 
-it('refuses a pod that has something else where the secrets would be', () => {
+it('a pod that mounts something else at the path of the secrets is refused', () => {
   const volumeMounts = [{ name: 'own', mountPath: '/vault/secrets' }];
   const taken = pod(wanting, { containers: [{ name: 'app', volumeMounts }] });
   expect(() => podPatch(taken, settings)).toThrow('"app" has a volume of its own');
   expect(patched(pod({ ...wanting, [`${P}secret-volume-path`]: '/x' })).spec).toBeDefined();
 });
 
-it('tells of settings that do nothing here, and refuses what it cannot do', () => {
+it('settings without an effect give a warning, and unsupported ones are refused', () => {
   const { warnings } = podPatch(pod({ ...wanting, [`${P}agent-imagine`]: 'x' }), settings) ?? {};
   expect(warnings).toEqual([expect.stringContaining('agent-imagine does nothing here')]);
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'true' }), settings)).toThrow('role');

@@ -111,7 +111,7 @@ describe.runIf(hasDomainController)('the engine in a domain of Active Directory'
     configured = (await http.ask('POST /v1/ldap/config', config())).status;
   });
 
-  it('makes accounts as Vault documents it, which end with their lease', async () => {
+  it('creates accounts as Vault documents it, which end with their lease', async () => {
     expect(configured).toBe(204);
     const dn = `CN={{.Username}},${apps()}`;
     const role = {
@@ -165,7 +165,7 @@ member: ${dn}
     expect(await letsIn(upn('billing'), (await login('billing')).password)).toBe(true);
   });
 
-  it('leaves the former password for a while after a planned change', async () => {
+  it('keeps the previous password valid for a while after a scheduled change', async () => {
     await account('planned');
     await manage('planned');
     const first = await login('planned');
@@ -178,7 +178,7 @@ member: ${dn}
     expect(await letsIn(upn('planned'), second.password)).toBe(true);
   });
 
-  it('changes nothing where the domain does not like the new password', async () => {
+  it('changes nothing if the domain rejects the new password', async () => {
     await account('strict');
     await account('kept');
     await manage('kept');
@@ -208,7 +208,7 @@ member: ${dn}
       expect(await letsIn(upn(name), (await login(name)).password)).toBe(true);
   });
 
-  it('lets nobody in by the password of an account that was brought back', async () => {
+  it('refuses logins with the password of an account that was checked in', async () => {
     for (const name of ['lent-1', 'lent-2']) await account(name);
     const set = { service_account_names: 'lent-1,lent-2', ttl: '1h' };
     expect((await http.ask('POST /v1/ldap/library/team', set)).status).toBe(204);
@@ -220,7 +220,7 @@ member: ${dn}
     expect((await http.ask('POST /v1/ldap/library/team/check-out')).status).toBe(200);
   });
 
-  it("changes the vault's own password, wherever its account is, and leaves that to nobody else", async () => {
+  it("changes the vault's own password, wherever its account is, and lets no role manage it", async () => {
     await http.ask('POST /v1/ldap/config', { userdn: dc.base });
     const { status, json } = await manage('vault');
     expect([status, json.errors?.[0]]).toEqual([
@@ -233,7 +233,7 @@ member: ${dn}
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 
-  it('changes it as people do where the account may not reset it', async () => {
+  it('changes the password as users do if the account may not reset it', async () => {
     await account('plain', staff());
     await http.ask('POST /v1/sys/mounts/plain', { type: 'ldap' });
     await http.ask('POST /v1/plain/config', config({ binddn: 'CORP\\plain' }));
@@ -249,7 +249,7 @@ member: ${dn}
     expect(await letsIn(upn('plain'), PASSWORD)).toBe(false);
   });
 
-  it('finds accounts by the name that they had before there were domains', async () => {
+  it('finds accounts by their pre-Windows 2000 name', async () => {
     await account('legacy');
     await http.ask('POST /v1/sys/mounts/old', { type: 'ldap' });
     const old = config({ userattr: 'sAMAccountName', binddn: upn('administrator') });
@@ -262,7 +262,7 @@ member: ${dn}
   });
 });
 
-describe.runIf(hasDomainController)('a login by a domain of Active Directory', () => {
+describe.runIf(hasDomainController)('a login with a domain of Active Directory', () => {
   const nobody = { 'x-vault-token': '' };
   const enter = (mount: string, user: string, password = PASSWORD) =>
     http.ask(`POST /v1/auth/${mount}/login/${encodeURIComponent(user)}`, { password }, nobody);
@@ -287,7 +287,7 @@ describe.runIf(hasDomainController)('a login by a domain of Active Directory', (
     await group('outer', `CN=inner,${staff()}`);
   });
 
-  it('takes the principal name, and no account that is closed', async () => {
+  it('accepts the principal name, and refuses closed accounts', async () => {
     await method('upn', { upndomain: dc.domain, userattr: 'userPrincipalName' });
     expect((await enter('upn', 'eva')).status).toBe(200);
     expect((await enter('upn', 'eva', 'wrong')).status).toBe(400);
@@ -304,7 +304,7 @@ describe.runIf(hasDomainController)('a login by a domain of Active Directory', (
     }
   });
 
-  it('begins with TLS on the usual port, without which the domain takes no password', async () => {
+  it('starts TLS on the usual port, because the domain accepts no password without it', async () => {
     await method('tls', { url: dc.url, starttls: true, upndomain: dc.domain });
     expect((await enter('tls', 'eva')).status).toBe(200);
     await http.ask('POST /v1/auth/tls/config', { starttls: false });

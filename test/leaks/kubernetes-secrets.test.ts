@@ -5,7 +5,7 @@ import { found, randomText, rulesIn } from './samples.ts';
 const packed = (text: string | Uint8Array) => Buffer.from(text).toString('base64');
 const linesIn = (text: string) => found(text).map(({ line }) => line);
 
-it('finds each value of a Secret, whatever its name, but not what everybody may know', () => {
+it('each value of a Kubernetes Secret is found, whatever its name, except public ones', () => {
   const manifest = `apiVersion: v1
 data:
   db: ${packed(randomText())}
@@ -31,7 +31,7 @@ data:
   expect(linesIn(manifest.replaceAll('\n', '\r\n'))).toEqual([3, 5, 15]);
 });
 
-it('finds them in a list, and in JSON, where the value is', () => {
+it('Kubernetes Secrets are found in a list and in JSON, at the position of the value', () => {
   const [first, second] = [randomText(), randomText()];
   const list = `items:
 - apiVersion: v1
@@ -53,12 +53,12 @@ it('finds them in a list, and in JSON, where the value is', () => {
   expect(found(json)).toMatchObject([{ line: 3, column: 15, secret: packed(first) }]);
 });
 
-it('leaves what only sounds like a Secret', () => {
+it('a text that only resembles a Kubernetes Secret is ignored', () => {
   for (const kind of ['SealedSecret', 'ExternalSecret', 'SecretStore'])
     expect(rulesIn(`kind: ${kind}\ndata:\n  a: ${packed(randomText())}\n`)).toEqual([]);
 });
 
-it('reads a file of many manifests in a time that grows with its length alone', async () => {
+it('a file of many manifests is scanned in linear time', async () => {
   const texts = [
     'kind: Secret\n'.repeat(200_000),
     '{"kind":"Secret"},'.repeat(200_000),

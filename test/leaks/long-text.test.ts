@@ -19,7 +19,7 @@ async function linesFound(text: string, chunkBytes = 65_521): Promise<readonly n
   return found;
 }
 
-it('finds secrets in a long log on the lines where they stand, also a key where it is cut', async () => {
+it('secrets in a long log are found on their lines, even a key that spans two chunks', async () => {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const pem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const filler = (bytes: number) => `${'x'.repeat(99)}\n`.repeat(Math.floor(bytes / 100));
@@ -30,23 +30,23 @@ it('finds secrets in a long log on the lines where they stand, also a key where 
   expect(await linesFound(text)).toEqual([1, lineOfKey, text.split('\n').length - 1]);
 });
 
-it('takes a line without an end, and a text without any', async () => {
+it('an endless line and a text without line breaks are scanned', async () => {
   expect(await linesFound(`${'y '.repeat(10 * MB)}PASSWORD=${randomText()}`)).toEqual([1]);
   expect(await linesFound('')).toEqual([]);
 });
 
-it('looks through the colours that programs write into logs', async () => {
+it('colour codes in logs do not hide a secret', async () => {
   const token = 'hvs.' + randomText(90);
   const coloured = `\u001b[36;1mAPI_TOKEN\u001b[0m=\u001b[32m${randomText()}\u001b[0m`;
   expect(await linesFound(`${coloured}\n\u001b[1m${token}\u001b[0m\n`)).toEqual([1, 2]);
 });
 
-it('passes over what is no text', async () => {
+it('binary data is skipped', async () => {
   const header = '\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0\x03\0\x3e\0';
   expect(await linesFound(`${header}PASSWORD=${randomText()}`)).toEqual([]);
 });
 
-it('reads a log behind the gap of zero bytes that truncating it leaves', async () => {
+it('a log is read after the zero bytes that truncating it leaves', async () => {
   const gap = '\0'.repeat(200_000);
   expect(await linesFound(`${gap}step 1\nPASSWORD=${randomText()}`)).toEqual([2]);
 });

@@ -17,14 +17,14 @@ function resultOf(one: Parameters<typeof sarifReport>[0][number]) {
   return JSON.parse(sarifReport([one], '1.0.0')).runs[0].results[0];
 }
 
-it('names that somebody chose are neither links nor places for arguments in a report', () => {
+it('user-chosen names become neither links nor placeholders in a report', () => {
   const { message } = resultOf({ ...found, stored: 'secret/[a](b)/{1}' });
   expect(message.text).toContain('a [link\\](http://x) or {{0}}.');
   expect(message.text).toContain('secret/[a\\](b)/{{1}}.');
   expect(resultOf({ ...found, stored: '' }).message.text).toContain('It is stored in the vault.');
 });
 
-it('a file outside of the repository has a whole address', () => {
+it('a file outside of the repository has an absolute address', () => {
   const placeOf = (path: string) =>
     resultOf({ ...found, path }).locations[0].physicalLocation.artifactLocation;
   expect(placeOf('a b/c')).toEqual({ uri: 'a%20b/c', uriBaseId: '%SRCROOT%' });
@@ -57,7 +57,7 @@ it('a report satisfies the standard and GitHub, whatever was found where', () =>
   );
 });
 
-it('a report is found faulty without any of what is required', () => {
+it('a report that lacks any required part fails validation', () => {
   for (const path of REQUIRED) {
     const report = JSON.parse(sarifReport([found], '1.0.0'));
     const names = path.split('.');

@@ -10,15 +10,18 @@ const ALPHABETS = {
   symbols: `${LETTERS}0123456789!#$%*+-=?@_`,
 };
 
-it.each(Object.entries(ALPHABETS))('knows chance in %s, 99 times in a hundred', (_, alphabet) => {
-  const random = new SeededRandom(1);
-  const texts = Array.from({ length: 5000 }, () =>
-    Array.from({ length: 20 }, () => alphabet[random.below(alphabet.length)]).join(''),
-  );
-  expect(texts.filter(looksRandom).length).toBeGreaterThan(0.99 * texts.length);
-});
+it.each(Object.entries(ALPHABETS))(
+  'random text in %s is recognised 99 times in a hundred',
+  (_, alphabet) => {
+    const random = new SeededRandom(1);
+    const texts = Array.from({ length: 5000 }, () =>
+      Array.from({ length: 20 }, () => alphabet[random.below(alphabet.length)]).join(''),
+    );
+    expect(texts.filter(looksRandom).length).toBeGreaterThan(0.99 * texts.length);
+  },
+);
 
-it('takes names in code and prose for what they are, 99 times in a hundred', () => {
+it('names in code and prose are not mistaken for secrets, 99 times in a hundred', () => {
   const text = ['docs/architecture.md', 'docs/api-reference.md', 'src/vault/create-vault.ts']
     .map((file) => readFileSync(file, 'utf8'))
     .join();
@@ -27,7 +30,7 @@ it('takes names in code and prose for what they are, 99 times in a hundred', () 
   expect(words.filter(looksRandom).length).toBeLessThan(0.01 * words.length);
 });
 
-it('an example is none, but a word inside a random text hides nothing', () => {
+it('an example is not a secret, but a word inside a random text does not hide one', () => {
   for (const text of [
     'your-api-key-12',
     'changeme123456',

@@ -36,13 +36,13 @@ regex = '''(?i)acme_((?:live|test)_[a-z0-9]{8})'''
 keywords = ["acme_"]
 `;
 
-it('finds what the rules of a team find, with flags that only Go knows', () => {
+it("a team's rules find their secrets, even with flags that only Go knows", () => {
   const { find } = scannerWith(`\ufefftitle = "ours"\r\n${acme.replaceAll('\n', '\r\n')}`);
   expect(find('x = ACME_live_a1b2c3d4')).toEqual(['acme live_a1b2c3d4']);
   expect(find('x = ACNE_live_a1b2c3d4')).toEqual([]);
 });
 
-it('a rule may ask for a path, a group and an entropy', () => {
+it('a rule may require a path, a group and an entropy', () => {
   const { find } = scannerWith(`
 [[rules]]
 id = "odd"
@@ -56,7 +56,7 @@ path = '''\\.conf$'''
   expect(find('k=abcdefgh', 'x.txt')).toEqual([]);
 });
 
-it('allow lists hold for our rules, too: by path, word, expression and commit', () => {
+it('allow lists also apply to our rules: by path, word, expression and commit', () => {
   const secret = randomText();
   const line = `password = "${secret}"`;
   const { rules, find } = scannerWith(`
@@ -106,7 +106,7 @@ regex = '''odd=\\w+'''
   expect(find('even odd=5')).toEqual(['odd odd=5']);
 });
 
-it('a rule may be about files alone, whatever is in them', () => {
+it('a rule may match files by name alone, whatever is in them', () => {
   const { find } = scannerWith(`
 [[rules]]
 id = "key-file"
@@ -153,6 +153,6 @@ it.each([
   ['a = [', /line 1/],
   ['[extend]\npath = ".gitleaks.toml"', /extend each other/],
   ['[extend]\npath = "away.toml"', /away\.toml: ENOENT/],
-])('says what is wrong with %s', (toml, why) => {
+])('an error says what is wrong with %s', (toml, why) => {
   expect(() => scannerWith(toml)).toThrow(why);
 });

@@ -10,7 +10,7 @@ import { newToken } from '../../src/vault/tokens/token-name.ts';
 import { processorMs } from '../harness/processor-ms.ts';
 import { found, randomText, rulesIn, sampleOf } from './samples.ts';
 
-describe('tokens with a form of their own', () => {
+describe('tokens with a recognisable form', () => {
   it.each(knownTokens.map((rule) => [rule.id, rule] as const))('%s', (id, { pattern }) => {
     const token = sampleOf(new RegExp(`^(?:${pattern.source.replace('(?<secret>', '(?:')})$`));
     const [one, ...others] = found(`first line\nconst grüße = "${token}"; // x\n`);
@@ -21,14 +21,14 @@ describe('tokens with a form of their own', () => {
     expect(one?.endColumn).toBe((one?.column ?? 0) + (one?.secret.length ?? 0));
   });
 
-  it('our own, in every form', () => {
+  it('include our own, in every form', () => {
     for (const form of ['srt', 'hvs'] as const) {
       const token = newToken(new SeededRandom(3), ROOT_NAMESPACE, form);
       expect(found(`export STRONGROOM_TOKEN=${token}`)).toMatchObject([{ secret: token }]);
     }
   });
 
-  it('are not found inside longer words, nor where an example stands for them', () => {
+  it('are not found inside longer words, or in examples', () => {
     const id = `AKIA${'Q7ZXW2MN5PLK3JHG'}`;
     expect(rulesIn(`x ${id} y`)).toEqual(['aws-access-key']);
     expect(rulesIn(`xyz${id}abc`)).toEqual([]);
@@ -37,7 +37,7 @@ describe('tokens with a form of their own', () => {
   });
 });
 
-describe('secrets that only their name tells', () => {
+describe('secrets that only their name reveals', () => {
   it.each([
     (s: string) => `DB_PASSWORD=${s}`,
     (s: string) => `  password: "${s}"`,
@@ -99,7 +99,7 @@ describe('secrets that only their name tells', () => {
     '{"name": "TOKEN_URL", "value": "https://login.example.com/oauth2/token"}',
     '<add key="ApiSecret" value="#{ApiSecret}#" />',
     'System.Web, Version=4.0.0.0, PublicKeyToken=31bf3856ad364e35',
-  ])('%s: is none', (line) => {
+  ])('%s: is not a secret', (line) => {
     expect(rulesIn(line)).toEqual([]);
   });
 
@@ -109,18 +109,18 @@ describe('secrets that only their name tells', () => {
     ['SOPS', (s: string) => `"password": "ENC[AES256_GCM,data:${s.slice(0, 99)},type:str]"`],
     ['the transit engine', (s: string) => `password: vault:v1:${s.slice(0, 99)}`],
     ['Spring', (s: string) => `password: '{cipher}${s.slice(0, 99)}'`],
-  ])('what is encrypted is none: %s', (_, line) => {
+  ])('exclude encrypted values: %s', (_, line) => {
     expect(rulesIn(line(randomText(700)))).toEqual([]);
   });
 
-  it('hashes in lock files are none', () => {
+  it('exclude hashes in lock files', () => {
     const line = `"token": "${randomText(40)}"`;
     expect(rulesIn(line, 'web/package.json')).toHaveLength(1);
     expect(rulesIn(line, 'web/package-lock.json')).toEqual([]);
   });
 });
 
-it('private keys are found as they stand in files and in JSON, but not those with a password', () => {
+it('private keys are found in files and in JSON, unless they have a password', () => {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const pem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   expect(rulesIn(pem)).toEqual(['private-key']);
@@ -145,12 +145,12 @@ it('a signed token counts until it expires', () => {
   expect(rulesIn(jwt(Date.UTC(2025, 0) / 1000))).toEqual([]);
 });
 
-it('a comment lets a secret stand, in our words and in those of gitleaks', () => {
+it('a comment allows a secret, in our syntax and in that of gitleaks', () => {
   const line = `password = "${randomText()}"`;
   expect(rulesIn(`${line}\n${line} # strongroom:allow\n${line} // gitleaks:allow`)).toHaveLength(1);
 });
 
-it('finds all keywords that a plain search finds, whatever the text', () => {
+it('the keyword search finds the same as a plain search, in any text', () => {
   const words = ['abc', 'abcd', 'bca', 'cab-', 'aaa'];
   const finder = new KeywordFinder(new Map(words.map((word) => [word, [word]])));
   fc.assert(
@@ -169,14 +169,14 @@ it('finds all keywords that a plain search finds, whatever the text', () => {
   );
 });
 
-it('a text that was made to hold it up does not', async () => {
+it('a text that was crafted to slow the scanner does not', async () => {
   const key = '-----BEGIN PRIVATE KEY-----';
   const parts = ['password', 'password = ', 'eyJeyJ.', '://a:', key, 'token""'];
   const all = () => parts.forEach((part) => void found(part.repeat(50_000)));
   expect(await processorMs(all)).toBeLessThan(10_000);
 });
 
-it('a file of one line takes a time that grows with its length alone', async () => {
+it('a file of one line is scanned in linear time', async () => {
   const line = (count: number) =>
     Buffer.from(Array.from({ length: count }, () => `{"ü":1,"password":"${randomText()}"}`).join());
   const scanner = new TextScanner({ nowMs: 0 });

@@ -12,11 +12,11 @@ test.each([
   expect(addressGroup(address)).toBe(group);
 });
 
-test('the address of a peer is what stands before its port', () => {
+test('the address of a peer is the part before its port', () => {
   expect(addressGroupOfPeer('10.1.2.3:8200')).toBe('10.1.2.3');
   expect(addressGroupOfPeer('2001:db8:1:2:3:4:5:6:8200')).toBe('2001:db8:1:2');
 });
 
-test('a share is rounded up, and never nothing', () => {
+test("an address's share is rounded up, and is never zero", () => {
   expect([4, 3, 1, 0].map((max) => addressShare(max, 75))).toEqual([3, 3, 1, 1]);
 });

@@ -3,12 +3,12 @@ import { backoffMs, SeededRandom, spreadBackoffMs } from '../../src/lib/index.ts
 
 const backoff = { minMs: 25, maxMs: 400 };
 
-it('doubles with each failure in a row, up to the most', () => {
+it('the backoff doubles with each failure in a row, up to its maximum', () => {
   const pauses = [1, 2, 3, 4, 5, 6, 5_000].map((failures) => backoffMs(backoff, failures));
   expect(pauses).toEqual([25, 50, 100, 200, 400, 400, 400]);
 });
 
-it('spreads those who come back over the second half of the pause', () => {
+it('retries are spread over the second half of the pause', () => {
   const random = new SeededRandom(7);
   for (const failures of [1, 2, 3, 9]) {
     const mostMs = backoffMs(backoff, failures);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { bytesOfBase64 } from '../../src/lib/index.ts';
 
-it('what was written in base 64 is read', () => {
+it('base64 is decoded to the bytes that were encoded', () => {
   fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const text = Buffer.from(bytes).toString('base64');
@@ -12,6 +12,6 @@ it('what was written in base 64 is read', () => {
   );
 });
 
-it.each(['a', 'aGk', 'a b=', 'aG!k', '====', 'aGk=aGk='])('%j is none', (text) => {
+it.each(['a', 'aGk', 'a b=', 'aG!k', '====', 'aGk=aGk='])('%j is not base64', (text) => {
   expect(bytesOfBase64(text)).toBeUndefined();
 });

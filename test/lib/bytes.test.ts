@@ -12,13 +12,13 @@ import {
 } from '../../src/lib/index.ts';
 
 describe('bytes', () => {
-  test('hex and back is the same', () => {
+  test('survive a round trip through hex', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => compareBytes(fromHex(hex(bytes)), bytes) === 0),
     );
   });
 
-  test('text and back is the same, with a byte order mark too', () => {
+  test('survive a round trip through text, with a byte order mark too', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.boolean(), (text, hasMark) => {
         const whole = hasMark ? `\ufeff${text}` : text;
@@ -27,7 +27,7 @@ describe('bytes', () => {
     );
   });
 
-  test('different lists of parts never join to the same bytes', () => {
+  test('of different lists of parts never join to the same result', () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 4 }), { maxLength: 4 });
     fc.assert(
       fc.property(parts, parts, (a, b) => {

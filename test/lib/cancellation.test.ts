@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { asAbortSignal, CancelSource, LinkedCancel, withTimeout } from '../../src/lib/index.ts';
 
-test('a cancellation tells each listener once, with the first reason', () => {
+test('a cancellation notifies each listener once, with the first reason', () => {
   const source = new CancelSource();
   const heard: string[] = [];
   source.addEventListener('abort', () => heard.push('a'));
@@ -17,7 +17,7 @@ test('a cancellation tells each listener once, with the first reason', () => {
   expect(() => source.throwIfAborted()).toThrow('first');
 });
 
-test('a listener that removes another one while it is told changes nothing for the rest', () => {
+test('a listener that removes another during the notification does not affect the rest', () => {
   const source = new CancelSource();
   const heard: string[] = [];
   const second = () => heard.push('second');
@@ -28,7 +28,7 @@ test('a listener that removes another one while it is told changes nothing for t
   expect(heard).toContain('third');
 });
 
-test('a linked cancellation fires with its parent, and lets go of it when disposed', () => {
+test('a linked cancellation fires with its parent, and detaches when it is disposed', () => {
   const parent = new CancelSource();
   const child = new LinkedCancel(parent);
   const other = new LinkedCancel(parent);
@@ -39,7 +39,7 @@ test('a linked cancellation fires with its parent, and lets go of it when dispos
   expect(new LinkedCancel(parent).reason).toBe('gone');
 });
 
-test('its own end does not cancel the parent', () => {
+test('a linked cancellation does not cancel its parent', () => {
   const parent = new AbortController();
   using child = new LinkedCancel(parent.signal);
   child.abort('mine');
@@ -63,7 +63,7 @@ test('a time limit fires when its time is over, and not once it is disposed', ()
   }
 });
 
-test('a platform signal made of a cancellation fires with it, before or after', () => {
+test('an AbortSignal that is derived from a cancellation fires with it, before or after', () => {
   const source = new CancelSource();
   const before = asAbortSignal(source);
   source.abort(new Error('over'));

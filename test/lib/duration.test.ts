@@ -11,14 +11,17 @@ it.each([
   ['2000us', 2],
   ['2000µs', 2],
   ['2000μs', 2],
-])('reads the duration %s, as Go prints them', (text, ms) => {
+])('the duration %s is read as Go prints it', (text, ms) => {
   expect(durationMs(text)).toBe(ms);
 });
 
-it('never turns a short duration into 0, which would mean "without a limit"', () => {
+it('a short duration is never rounded to 0, which would mean "without a limit"', () => {
   expect(durationMs('5us')).toBe(1);
 });
 
-it.each(['', 's', '.5s', '1.s', '1w', '-5s', '5 s', '1h30', '1e3s'])('refuses "%s"', (text) => {
-  expect(durationMs(text)).toBeUndefined();
-});
+it.each(['', 's', '.5s', '1.s', '1w', '-5s', '5 s', '1h30', '1e3s'])(
+  '"%s" is refused as a duration',
+  (text) => {
+    expect(durationMs(text)).toBeUndefined();
+  },
+);

@@ -24,7 +24,7 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
   ),
 }));
 
-it('keeps every number as it was written, wherever it stands', () => {
+it('exact JSON keeps every number as it was written, at any position', () => {
   fc.assert(
     fc.property(value, (json) => {
       expect(stringifyExactly(parseExactly(json))).toBe(json);
@@ -35,7 +35,7 @@ it('keeps every number as it was written, wherever it stands', () => {
   );
 });
 
-it('gives numbers that JavaScript has as they are', () => {
+it('exact JSON returns numbers that JavaScript can represent as plain numbers', () => {
   expect(parseExactly('{"a":[1,-2,9007199254740991]}')).toEqual({ a: [1, -2, 9007199254740991] });
   expect(plainNumber(parseExactly('12345678901234567890'))).toBe('12345678901234567890');
 });

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 beforeEach(() => void vi.stubEnv('HOME', '/home/ann'));
 afterEach(() => void vi.unstubAllEnvs());
 
-it('"~" in front is the home folder, and nothing else is', () => {
+it('only a leading "~" means the home folder', () => {
   expect(['~', '~/vault', '/a/~/b', '~bob/x', 'a~', '~x'].map((path) => homePath(path))).toEqual([
     '/home/ann',
     '/home/ann/vault',
@@ -18,7 +18,7 @@ it('"~" in front is the home folder, and nothing else is', () => {
   ]);
 });
 
-it('what a node has made under the name "~" before is still its own', () => {
+it('a folder named "~" that a node created earlier is still used', () => {
   const folder = temporaryFolder();
   mkdirSync(join(folder, '~', 'vault'), { recursive: true });
   expect(homePath('~/vault', folder)).toBe('~/vault');

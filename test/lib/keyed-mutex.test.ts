@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { deferred, KeyedMutex } from '../../src/lib/index.ts';
 
 describe('a mutex by keys', () => {
-  test('lets one at a time in, first come first served, and holds up nobody of another key', async () => {
+  test('admits one task per key at a time in order of arrival, and blocks no other key', async () => {
     const mutex = new KeyedMutex();
     const shown: string[] = [];
     const first = deferred<void>();
@@ -23,7 +23,7 @@ describe('a mutex by keys', () => {
     expect(shown.slice(3)).toEqual(['1 out', ...[2, 3, 4].flatMap((n) => [`${n} in`, `${n} out`])]);
   });
 
-  test('is free again after a task that failed, for who waits and for who comes', async () => {
+  test('is released after a failed task, for waiting and new callers', async () => {
     const mutex = new KeyedMutex();
     const failing = mutex.run('a', () => Promise.reject(new Error('It failed')));
     const waiting = mutex.run('a', () => Promise.resolve('done'));

@@ -16,7 +16,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('clear' as const), key }) },
 );
 
-describe('a map of what comes and goes', () => {
+describe('a map with short-lived entries', () => {
   it('holds what a Map would hold', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 400 }), (steps) => {
@@ -47,7 +47,7 @@ describe('a map of what comes and goes', () => {
     );
   });
 
-  it('leaves nothing behind that only a full collection could take away', () => {
+  it('leaves no garbage that only a full collection could free', () => {
     setFlagsFromString('--expose-gc');
     const collect = runInNewContext('gc') as (how?: { readonly type: 'minor' }) => void;
     const map = new NumberMap<object>();

@@ -28,7 +28,7 @@ describe('a one-time password', () => {
     expect(codeOfStep(keyOf(64), step, form('SHA512'))).toBe(sha512);
   });
 
-  it('counts a step before and after its time, once, and in its one spelling', () => {
+  it('is accepted one step before and after its time, once, and in only one spelling', () => {
     const [key, six] = [keyOf(20), form('SHA1', 6)];
     const at = (lastStep = 0, skew = 1) => ({ nowMs: 100 * 30_000 + 5, skew, lastStep });
     const code = (step: number) => codeOfStep(key, step, six);
@@ -56,7 +56,7 @@ describe('a one-time password', () => {
       expect(stepOfCode(key, other, six, at())).toBeUndefined();
   });
 
-  it('has a key that programs on telephones take', () => {
+  it('has a key that authenticator apps accept', () => {
     // RFC 4648, section 10, without padding.
     const texts = ['f', 'fo', 'foo', 'foob', 'fooba', 'foobar'].map((text) =>
       otpKeyText(new Uint8Array(Buffer.from(text))),

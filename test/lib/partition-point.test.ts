@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionPoint } from '../../src/lib/index.ts';
 
-it('the partition point is where a look at each place finds it, in any part of a list', () => {
+it('the partition point equals that of a linear search, in any part of a list', () => {
   const sorted = fc.array(fc.nat(20)).map((values) => values.toSorted((a, b) => a - b));
   fc.assert(
     fc.property(sorted, fc.nat(22), fc.nat(10), (values, bound, skipped) => {

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { takeProcessLock } from '../../src/lib/index.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-it('is held once, and free again after its release', () => {
+it('a process lock is held once, and is free again after its release', () => {
   const file = join(temporaryFolder(), 'lock');
   const lock = takeProcessLock(file);
   expect(takeProcessLock(file)).toBeUndefined();
@@ -15,7 +15,7 @@ it('is held once, and free again after its release', () => {
   expect(again).toBeDefined();
 });
 
-it('is free if its process has ended, even if another one has its number', () => {
+it('a process lock is free if its process has ended, even if another one has its id', () => {
   const folder = temporaryFolder();
   const file = join(folder, 'lock');
   const ended = execFileSync(process.execPath, ['-p', 'process.pid'], { encoding: 'utf8' }).trim();

@@ -26,7 +26,7 @@ function identityWith(files: Readonly<Record<string, string>>): string {
   return identityOf(folder);
 }
 
-test('the same modules are the same build, wherever they lie and whatever lies beside them', () => {
+test('the same modules are the same build, wherever they are and whatever is beside them', () => {
   const modules = { 'cli/main.js': 'run();', 'wire.js': 'exports.a = 1;' };
   const one = identityWith(modules);
   expect(one).toMatch(/^[0-9a-f]{12}$/);
@@ -34,13 +34,13 @@ test('the same modules are the same build, wherever they lie and whatever lies b
   expect(identityWith({ ...modules, 'build-id': 'of the build before' })).toBe(one);
 });
 
-test('another byte, or the same in another module, is another build', () => {
+test('a changed byte, or the same bytes in another module, is another build', () => {
   const one = identityWith({ 'a.js': 'x', 'b.js': '' });
   expect(identityWith({ 'a.js': 'y', 'b.js': '' })).not.toBe(one);
   expect(identityWith({ 'a.js': '', 'b.js': 'x' })).not.toBe(one);
 });
 
-test('a built program says its version with the identity of its build, one from sources without', () => {
+test("a built program's version includes the identity of its build, and one run from sources does not", () => {
   const main = join(root, 'dist/cli/main.js');
   const said = execFileSync(process.execPath, [main, 'version'], { encoding: 'utf8' });
   const identity = readFileSync(join(root, 'dist/build-id'), 'utf8').trim();

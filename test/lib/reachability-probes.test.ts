@@ -41,7 +41,7 @@ function startNetwork() {
   return { lookup, asked, heal };
 }
 
-test('tells once when an address that was silent answers, and which attempts are lost', async () => {
+test('a probe reports once when a silent address answers, and which attempts are lost', async () => {
   const door = await startDoor();
   const network = startNetwork();
   using probes = new ReachabilityProbes({ lookup: network.lookup });
@@ -65,7 +65,7 @@ test('tells once when an address that was silent answers, and which attempts are
   await door.stop();
 });
 
-test('says nothing of an address that answers the first knock: it was never silent', async () => {
+test('an address that answers the first probe is not reported, because it was never silent', async () => {
   const door = await startDoor();
   using probes = new ReachabilityProbes();
   const shown: string[] = [];
@@ -82,7 +82,7 @@ test('says nothing of an address that answers the first knock: it was never sile
   await later.stop();
 });
 
-test('takes a refusal for silence, and tells when the port is open again', async () => {
+test('a refused probe counts as silence, and the port is reported when it opens again', async () => {
   const door = await startDoor();
   await door.stop();
   using probes = new ReachabilityProbes();
@@ -93,7 +93,7 @@ test('takes a refusal for silence, and tells when the port is open again', async
   await again.stop();
 });
 
-test('stops knocking some time after the last report', async () => {
+test('probing stops some time after the last report', async () => {
   const network = startNetwork();
   let nowMs = 0;
   let due: (() => void) | undefined;

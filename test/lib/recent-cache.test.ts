@@ -9,8 +9,8 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant('clear' as const) }),
 );
 
-describe('a cache of what was used lately', () => {
-  it('answers with what was set last, or nothing, and never holds more than it may', () => {
+describe('a cache of recently used entries', () => {
+  it('returns the last value or nothing, and never exceeds its size', () => {
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 300 }),

@@ -32,7 +32,7 @@ async function kept(first: Life, ...answers: readonly (Life | undefined | Error)
 
 const hour = { ttlMs: 60 * MINUTE_MS, isRenewable: true };
 
-it('is renewed early, and given up for another once a renewal gives less', async () => {
+it('a lease is renewed early, and replaced once a renewal gives less time', async () => {
   const { askedMs, endedMs } = await kept(hour, hour, { ...hour, ttlMs: 20 * MINUTE_MS });
   expect(askedMs).toHaveLength(2);
   expect(askedMs[0]).toBeGreaterThanOrEqual(30 * MINUTE_MS);
@@ -42,21 +42,21 @@ it('is renewed early, and given up for another once a renewal gives less', async
   expect(endedMs - last).toBeLessThan(14 * MINUTE_MS);
 });
 
-it('is tried again and again while nobody answers, until its time is up', async () => {
+it('a renewal is retried while nobody answers, until the lease expires', async () => {
   const { askedMs, endedMs } = await kept(hour);
   expect(askedMs.length).toBeGreaterThan(5);
   expect(askedMs.every((ms) => ms < hour.ttlMs)).toBe(true);
   expect(endedMs).toBeGreaterThanOrEqual(hour.ttlMs);
 });
 
-it('is never asked for where it cannot be renewed, and is used for longer', async () => {
+it('a lease that is not renewable is never renewed, and is used for longer', async () => {
   const { askedMs, endedMs } = await kept({ ...hour, isRenewable: false });
   expect(askedMs).toEqual([]);
   expect(endedMs / hour.ttlMs).toBeGreaterThanOrEqual(0.75);
   expect(endedMs / hour.ttlMs).toBeLessThan(0.9);
 });
 
-it('is over with a refusal', async () => {
+it('renewing ends with a refusal', async () => {
   const refusal = new Error('refused');
   expect((await kept(hour, refusal)).failure).toBe(refusal);
 });
@@ -75,7 +75,7 @@ it('a wait notices within a minute that the machine has slept', async () => {
   await waited;
 });
 
-it('is replaced at once when its last renewal leaves little', async () => {
+it('a lease is replaced at once when its last renewal leaves little time', async () => {
   const { askedMs, endedMs } = await kept(
     { ttlMs: 4_000, isRenewable: true },
     { ttlMs: 1_000, isRenewable: true },

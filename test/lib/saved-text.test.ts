@@ -20,13 +20,13 @@ describe('a text as people save it', () => {
     ['a password', 'hunter2'],
     ['mostly of another alphabet', '# Это правила команды\npath "секрет/*" {}\n'],
     ['Chinese with its line ends', '- 一: 二\r\n- 三: 四\r\n'],
-  ])('is known for UTF-16 without its mark: %s', (_what, plain) => {
+  ])('is recognised as UTF-16 without a byte order mark: %s', (_what, plain) => {
     const little = Buffer.from(plain, 'utf16le');
     expect(savedText(little)).toBe(plain);
     expect(savedText(Buffer.from(little).swap16())).toBe(plain);
   });
 
-  it('in UTF-8 is never taken for UTF-16, nor is a list that is parted by zeros', () => {
+  it('in UTF-8 is never mistaken for UTF-16, nor is a list that is separated by zeros', () => {
     const lists = fc.array(fc.string({ unit: 'grapheme', minLength: 2 }), { maxLength: 8 });
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (plain) => {
@@ -42,7 +42,7 @@ describe('a text as people save it', () => {
     );
   });
 
-  it('is not seen in binary data', () => {
+  it('is not detected in binary data', () => {
     const marked = Buffer.of(0xfe, 0xff, 0, 0, 0x30, 0x39);
     expect([savedText(marked), savedText(marked.subarray(0, 5))]).toEqual([undefined, undefined]);
     fc.assert(
@@ -63,7 +63,7 @@ describe('a text as people save it', () => {
     expect([savedText(named), savedText(cut)]).toEqual([undefined, undefined]);
   });
 
-  it('of a code page is refused with the place, as it could be any', () => {
+  it('in a legacy code page is refused with the position, because it could be any', () => {
     const bytes = Buffer.from('a: 1\r\nb: Zürich', 'latin1');
     expect(savedText(bytes)).toBeUndefined();
     expect(encodingFault(bytes)).toContain('line 2, column 5');
@@ -71,7 +71,7 @@ describe('a text as people save it', () => {
   });
 });
 
-describe('what is wrong with a JSON text', () => {
+describe('an error in a JSON text', () => {
   it.each([
     ['{"a":1,\n "a":2}', 'a key is given twice, the second time at line 2, column 2'],
     ['{"a":{"b":1,"\\u0062":2}}', 'a key is given twice, the second time at line 1, column 13'],
@@ -80,11 +80,11 @@ describe('what is wrong with a JSON text', () => {
     ['{a:1}', 'a quoted key is expected at line 1, column 2'],
     ['[1,]', 'a value is expected at line 1, column 4'],
     ['{} x', 'something follows the end at line 1, column 4'],
-  ])('is told with its place and without the text: %j', (json, fault) => {
+  ])('is reported with its position and without the text: %j', (json, fault) => {
     expect(jsonFault(json)).toBe(fault);
   });
 
-  it('is nothing when a parser takes it, and something when none does', () => {
+  it('is reported exactly if a parser rejects the text', () => {
     const parses = (json: string) => {
       try {
         JSON.parse(json);

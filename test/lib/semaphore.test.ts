@@ -3,7 +3,7 @@ import { deferred, Semaphore } from '../../src/lib/index.ts';
 
 const never = new AbortController().signal;
 
-test('so many work at once, and the next one begins when one is done, in the order in which they came', async () => {
+test('a semaphore admits its limit at once, and the others in order of arrival', async () => {
   const semaphore = new Semaphore(2, () => new Error('late'));
   const begun: number[] = [];
   const ends = [deferred<void>(), deferred<void>(), deferred<void>(), deferred<void>()];
@@ -23,7 +23,7 @@ test('so many work at once, and the next one begins when one is done, in the ord
   expect(begun).toEqual([0, 1, 2, 3]);
 });
 
-test('whoever has no more time leaves the line, and keeps nobody from a place', async () => {
+test('a caller that times out leaves the queue, and holds no slot', async () => {
   const semaphore = new Semaphore(1, () => new Error('late'));
   const first = deferred<void>();
   const working = semaphore.use(never, () => first.promise);

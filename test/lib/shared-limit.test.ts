@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { SharedLimit } from '../../src/lib/index.ts';
 
-it('one key leaves room for the others, and all of them together have a limit', () => {
+it('one key leaves capacity for the others, and all of them together have a limit', () => {
   const limit = new SharedLimit({ max: 3, maxOfOne: 2 });
   const [first, second] = [limit.enter('a'), limit.enter('a')];
   expect(limit.enter('a')).toBeUndefined();

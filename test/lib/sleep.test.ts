@@ -15,7 +15,7 @@ function heldClock(): { readonly clock: Clock; readonly timers: Set<() => void> 
   return { clock, timers };
 }
 
-it('ends with its time', async () => {
+it('a sleep ends after its time', async () => {
   const { clock, timers } = heldClock();
   const slept = sleep(clock, 5);
   for (const fire of timers) fire();
@@ -23,7 +23,7 @@ it('ends with its time', async () => {
   expect(timers.size).toBe(0);
 });
 
-it('ends with its signal, and leaves no timer behind', async () => {
+it('a sleep ends with its signal, and leaves no timer behind', async () => {
   const { clock, timers } = heldClock();
   const stop = new AbortController();
   const slept = sleep(clock, 5, stop.signal);

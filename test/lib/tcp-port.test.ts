@@ -4,19 +4,19 @@ import { describe, expect, test } from 'vitest';
 import { splitAddress, TcpPort } from '../../src/lib/index.ts';
 
 describe('a TCP port', () => {
-  test('takes any port where 0 is asked for, and says which', async () => {
+  test('binds any port if 0 is requested, and says which', async () => {
     using port = await TcpPort.open('127.0.0.1:0', 'a test', () => {});
     expect(port.address).toMatch(/^127\.0\.0\.1:[1-9]\d*$/);
     await once(connect(splitAddress(port.address)), 'connect');
   });
 
-  test('takes an IPv6 address in brackets', async () => {
+  test('accepts an IPv6 address in brackets', async () => {
     using port = await TcpPort.open('[::1]:0', 'a test', () => {});
     expect(port.address).toMatch(/^\[::1\]:[1-9]\d*$/);
     await once(connect(splitAddress(port.address)), 'connect');
   });
 
-  test('that is taken is named in the error, with what it was wanted for', async () => {
+  test('that is in use is named in the error, with its purpose', async () => {
     using first = await TcpPort.open('127.0.0.1:0', 'a test', () => {});
     await expect(TcpPort.open(first.address, 'other nodes', () => {})).rejects.toMatchObject({
       code: 'node.address-unavailable',
@@ -26,7 +26,7 @@ describe('a TCP port', () => {
     });
   });
 
-  test('loses a connection that is reset, and nothing else, though nobody listens for its errors', async () => {
+  test('loses only the connection that is reset, even without an error listener', async () => {
     const closed: Promise<unknown>[] = [];
     using port = await TcpPort.open('127.0.0.1:0', 'a test', (socket) => {
       closed.push(new Promise((resolve) => socket.once('close', resolve)));
@@ -40,7 +40,7 @@ describe('a TCP port', () => {
     await once(connect(splitAddress(port.address)), 'connect');
   });
 
-  test('that stops accepting keeps whom it has; one that ends keeps nobody', async () => {
+  test('keeps its connections when it stops accepting, and drops them when it closes', async () => {
     const port = await TcpPort.open('127.0.0.1:0', 'a test', (socket) => socket.write('hello'));
     const client = connect(splitAddress(port.address));
     await once(client, 'data');

@@ -25,7 +25,7 @@ describe('free ports', () => {
     expect(new Set(all).size).toBe(600);
   });
 
-  test('can be had in a row', async () => {
+  test('can be reserved in a row', async () => {
     const others = await freePorts(60);
     const first = await freePortRow(30);
     const row = Array.from({ length: 30 }, (_, at) => first + at);
@@ -34,7 +34,7 @@ describe('free ports', () => {
     await expect(freePortRow(1_000)).rejects.toThrow('1000 free ports in a row');
   });
 
-  test('are passed over when somebody else listens on them', async () => {
+  test('are skipped if somebody else listens on them', async () => {
     let [first = 0] = await freePorts(1);
     // Below the last port of a block is the one that reserves it.
     if (first % 50 === 1) [first = 0] = await freePorts(1);

@@ -57,7 +57,7 @@ describe('the layout of a local cluster', () => {
     expect(added.join.addresses).toEqual(['127.0.0.1:20000']);
   });
 
-  it('is kept as it was when there is no room to write down what it has grown by', async () => {
+  it('stays unchanged if there is no space to store its additions', async () => {
     const before = await layOutCluster(options());
     // A file that is overwritten in place is first truncated. The old list must still exist until the new one
     // is complete.
@@ -67,7 +67,7 @@ describe('the layout of a local cluster', () => {
     expect(readLocalCluster(data)?.nodes).toHaveLength(3);
   });
 
-  it('is not taken for its copy, whose nodes would be those of the original', async () => {
+  it('is not confused with its copy, whose nodes would be those of the original', async () => {
     await layOutCluster(options());
     const copy = join(data, 'copy');
     mkdirSync(copy);
@@ -78,7 +78,7 @@ describe('the layout of a local cluster', () => {
     expect(readLocalCluster(link)?.nodes).toHaveLength(2);
   });
 
-  it('is taken away with all secrets, and without what others put into the folder', async () => {
+  it('is removed with all secrets, but without the files of others in the folder', async () => {
     const cluster = await layOutCluster(options());
     writeFileSync(rootTokenFile(data), 'x');
     writeFileSync(join(data, 'notes.txt'), 'mine');

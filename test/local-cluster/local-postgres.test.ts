@@ -10,7 +10,7 @@ import { hasPostgres } from '../harness/servers/postgres.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 it.runIf(hasPostgres)(
-  'the PostgreSQL of a cluster is stopped once by many who stop it, and never for who needs it again',
+  'the PostgreSQL of a cluster is stopped once by concurrent callers, and never while it is needed again',
   async () => {
     const data = join(temporaryFolder(), 'cluster');
     mkdirSync(data);

@@ -5,7 +5,7 @@ import type { LocalNode } from '../../src/local-cluster/layout.ts';
 import { pidOf, stopNodeProcess } from '../../src/local-cluster/processes.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-test('a node that another user runs is not waited for without end', async () => {
+test('a node that another user runs is not waited for forever', async () => {
   const folder = temporaryFolder();
   const configFile = join(folder, 'node.json');
   const node = { name: 'voter-1', dataDir: folder, configFile } as LocalNode;

@@ -30,7 +30,7 @@ function clusterSaying(...answers: readonly (readonly MemberState[] | Strongroom
   return { read, left };
 }
 
-test('an election, or a node that has heard of nothing yet, is waited for', async () => {
+test('settling waits for an election, and for a node that has not heard from the others yet', async () => {
   const { read } = clusterSaying(
     new StrongroomError('raft.no-leader', 'no leader'),
     new StrongroomError('seal.uninitialized', 'not yet'),
@@ -43,7 +43,7 @@ test('an election, or a node that has heard of nothing yet, is waited for', asyn
   });
 });
 
-test('what waiting cannot mend fails at once', async () => {
+test('a problem that waiting cannot fix fails at once', async () => {
   const { read, left } = clusterSaying(
     new StrongroomError('auth.permission-denied', 'Permission denied'),
     well,

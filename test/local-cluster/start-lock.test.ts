@@ -13,7 +13,7 @@ test('two processes do not start the cluster of one folder at the same time', ()
   expect(existsSync(join(data, 'starting'))).toBe(false);
 });
 
-test('a start that was killed holds nobody up, though another process has its pid by now', () => {
+test('a killed start blocks nobody, even if another process has its pid by now', () => {
   const data = temporaryFolder();
   const file = join(data, 'starting');
   for (const left of [`${process.pid} 1`, '4194305 77', '', 'x']) {

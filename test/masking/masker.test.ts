@@ -29,7 +29,7 @@ describe('a masked output', () => {
     }
   });
 
-  it('hides a value behind the name of a user in base64', () => {
+  it('hides a value after the name of a user in base64', () => {
     for (const user of ['a', 'ab', 'abc']) {
       const header = Buffer.from(`${user}:${password}`).toString('base64');
       const out = masked([password], header);
@@ -58,7 +58,7 @@ describe('a masked output', () => {
     );
   });
 
-  it('never shows a value, whatever stands around it', () => {
+  it('never shows a value, whatever surrounds it', () => {
     const letters = fc.string({ unit: fc.constantFrom('a', 'b', '\n'), maxLength: 12 });
     const value = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 4, maxLength: 8 });
     fc.assert(
@@ -79,14 +79,14 @@ describe('a masked output', () => {
     );
   });
 
-  it('keeps the length of the output if it is asked to', () => {
+  it('keeps the length of the output on request', () => {
     const masker = new Masker(['pass&word'], { keepsLength: true });
     const text = 'a pass&word, b pass\\u0026word, c pass%26\nword';
     const out = Buffer.concat([masker.write(Buffer.from(text)), masker.end()]).toString();
     expect(out).toBe(`a ${'*'.repeat(9)}, b ${'*'.repeat(14)}, c ${'*'.repeat(7)}\n****`);
   });
 
-  it('lets a question through that ends as a value begins, and hides what follows all the same', () => {
+  it('passes on a prompt that ends like the start of a value, and still hides what follows', () => {
     const masker = new Masker(['password']);
     expect(masker.write(Buffer.from('continue? p')).toString()).toBe('continue? ');
     expect(masker.pause().toString()).toBe('p');
@@ -95,7 +95,7 @@ describe('a masked output', () => {
     expect(masker.pause().toString()).toBe('');
   });
 
-  it('tells a line that ends with a value while the program is silent', () => {
+  it('prints a line that ends with a value while the program is silent', () => {
     const masker = new Masker(['password']);
     expect(masker.write(Buffer.from('it is password\n')).toString()).toBe('it is ');
     expect(masker.pause().toString()).toBe('***\n');

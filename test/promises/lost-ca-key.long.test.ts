@@ -11,7 +11,7 @@ const place = { mount: 'secret', path: 'team/db' };
 const data = new TextEncoder().encode('{"value":"there"}');
 
 test.skipIf(!hasFirstRelease())(
-  "a cluster whose CA's key the first release has lost gets another CA, and lets nodes in again",
+  'a cluster whose CA key the first release has lost gets a new CA, and admits nodes again',
   async () => {
     const program = buildFirstRelease();
     await using cluster = await TestCluster.start({ voters: 3, program });

@@ -12,7 +12,7 @@ import { misfits } from './still-fits.ts';
 
 const recorded = 'test/promises/format-1';
 
-describe('what was written for the first release', () => {
+describe('programs and files for the first release', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.start({ voters: 1 });
@@ -40,7 +40,7 @@ describe('what was written for the first release', () => {
     expect(differences).toEqual([]);
   });
 
-  test('a program calls the client where it was, and sees the same', async () => {
+  test('a program finds the client where it was, and gets the same results', async () => {
     // The path in the first release's documentation.
     const path = '../../dist/client/index.js';
     const module = (await import(path)) as typeof clientModule;
@@ -60,7 +60,7 @@ describe('what was written for the first release', () => {
     });
   });
 
-  test.each(readdirSync(join(recorded, 'configs')))('the configuration %s is taken', (file) => {
+  test.each(readdirSync(join(recorded, 'configs')))('the configuration %s is accepted', (file) => {
     const text = readFileSync(join(recorded, 'configs', file), 'utf8');
     expect(parseNodeConfig(text, file).seal.slots.length).toBeGreaterThan(0);
   });

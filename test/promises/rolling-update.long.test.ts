@@ -59,7 +59,7 @@ test.skipIf(!isThere)(
 );
 
 test.skipIf(!isThere)(
-  'the first release does not start on the data of a cluster with seal-wrapped mounts, which then goes on',
+  'the first release does not start on the data of a cluster with seal-wrapped mounts, which is unharmed',
   async () => {
     const program = buildFirstRelease();
     await using cluster = await TestCluster.start({ voters: 1 });

@@ -77,7 +77,7 @@ describe.each(releases)('what a node of %s stored', (release) => {
     rmSync(folder, { recursive: true });
   });
 
-  test('is there whole, and reads as it did', async () => {
+  test('is complete, and reads as it did', async () => {
     expect(await differences(readingCommands)).toEqual([]);
   });
 

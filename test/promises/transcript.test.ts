@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { checkTranscript, readTranscript, signingMachineOf } from '../../src/ceremony/index.ts';
 
-test('a transcript of the first release is as good as it was', () => {
+test('a transcript of the first release still verifies', () => {
   const file = 'test/promises/format-1/transcript.jsonl';
   const records = readTranscript(readFileSync(file, 'utf8'), file);
   const { faults, people, head } = checkTranscript(records);

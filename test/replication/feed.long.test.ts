@@ -220,7 +220,7 @@ describe('a read replica', () => {
     expect(await dump(replica.store)).toEqual(await dump(leader.store));
   });
 
-  it('starts with a snapshot when the entries are gone, and goes on with entries', async () => {
+  it('starts with a snapshot if the entries are gone, and continues with entries', async () => {
     await using leader = await startLeader(1);
     for (let i = 0; i < 300; i++) commitTo(leader, [`k${i}`, 'x'.repeat(3000)]);
     leader.entries.reset(leader.store.revision);
@@ -232,7 +232,7 @@ describe('a read replica', () => {
     expect(replica.store.applied().membership).toEqual(members);
   });
 
-  it('turns to the next source when one forgets what comes during each snapshot, and has the log held there', async () => {
+  it('switches to the next source if one compacts its log during each snapshot, and has the log retained there', async () => {
     const held: number[] = [];
     const forgetful = (log: RecentEntries): EntrySource => ({
       commitIndex: log.commitIndex,
@@ -273,7 +273,7 @@ describe('a read replica', () => {
     await expect.poll(() => held, poll).toEqual([1, 2, -1]);
   });
 
-  it('is fed over a long way as fast as that allows, and not one small window at a time', async () => {
+  it('is fed over a long distance at full speed, and not one small window at a time', async () => {
     await using leader = await startLeader(1);
     for (let i = 0; i < 2_000; i++) commitTo(leader, [`k${i}`, 'x'.repeat(3_000)]);
     leader.entries.reset(leader.store.revision);
@@ -294,7 +294,7 @@ describe('a read replica', () => {
     await expect.poll(() => replica.store.revision, poll).toBe(2_000);
   });
 
-  it('gets its snapshot at once though its own disk holds it up: the source is not silent', async () => {
+  it('does not mistake its own slow disk for a silent source during a snapshot', async () => {
     await using leader = await startLeader(1);
     // More than may be in flight.
     for (let i = 0; i < 1_200; i++) commitTo(leader, [`k${i}`, 'x'.repeat(10_000)]);
@@ -319,7 +319,7 @@ describe('a read replica', () => {
     expect(begun).toBe(1);
   });
 
-  it('turns to the next source when one is silently cut off', async () => {
+  it('switches to the next source if one is silently cut off', async () => {
     await using first = await startLeader(1);
     await using second = await startLeader(2);
     await using proxy = await TcpProxy.listen(first.server);
@@ -336,7 +336,7 @@ describe('a read replica', () => {
     expect(replica.follower.status()).toMatchObject({ state: 'following', source: 2 });
   });
 
-  it('turns to a source that answers a knock, and waits for nothing from before', async () => {
+  it('switches to a source that answers a probe, without waiting for earlier attempts', async () => {
     await using leader = await startLeader(1);
     await using front = await startSilentFront(leader.server.port, 2);
     commitTo(leader, ['a', '1']);
@@ -361,7 +361,7 @@ describe('a read replica', () => {
     expect(front.sockets).toHaveLength(3);
   });
 
-  it('goes on having a source knocked at while it waits for it', async () => {
+  it('keeps probing a source while it waits for it', async () => {
     await using leader = await startLeader(1);
     await using front = await startSilentFront(leader.server.port, 2);
     const clock = new ClockByHand();
@@ -384,7 +384,7 @@ describe('a read replica', () => {
     expect(front.sockets).toHaveLength(2);
   });
 
-  it('is found though it takes longer to connect than the first tries are given', async () => {
+  it('connects even if that takes longer than the timeouts of the first attempts', async () => {
     await using leader = await startLeader(1);
     await using front = await startSilentFront(leader.server.port, 0, 100);
     commitTo(leader, ['a', '1']);
@@ -412,7 +412,7 @@ describe('a read replica', () => {
     expect(read(far.store, 'a')).toBe('2');
   });
 
-  it('takes nothing from a source that may not feed it, and leaves one that may no more', async () => {
+  it('accepts nothing from a source that may not feed it, and leaves one that loses that right', async () => {
     await using first = await startLeader(1);
     await using second = await startLeader(2, undefined, (to, challenge) =>
       utf8Bytes(`${to} ${challenge}`),
@@ -456,7 +456,7 @@ describe('a read replica', () => {
     await expect.poll(() => replica.follower.status().source, poll).toBe(1);
   });
 
-  it('leaves a source that speaks but cannot confirm anything, for one that can', async () => {
+  it('leaves a source that answers but cannot confirm anything, for one that can', async () => {
     await using cutOff = await startLeader(1);
     await using leader = await startLeader(2);
     await using replica = await startReplica(9, () => [
@@ -471,7 +471,7 @@ describe('a read replica', () => {
     await expect.poll(() => replica.follower.lag().fresh, poll).toBe(true);
   });
 
-  it('gives a source its time from when it is heard, however long the connection took', async () => {
+  it("starts a source's timeout when it is first heard, however long the connection took", async () => {
     await using leader = await startLeader(1);
     await using other = await startLeader(2);
     await using proxy = await TcpProxy.listen(leader.server);
@@ -497,7 +497,7 @@ describe('a read replica', () => {
     await expect.poll(() => replica.follower.status().source, poll).toBe(2);
   });
 
-  it('whose state differs from its source takes itself out', async () => {
+  it('whose state differs from its source takes itself out of service', async () => {
     await using leader = await startLeader(1);
     // Sends other bytes than the leader has applied.
     const liar = (log: RecentEntries): EntrySource => ({
@@ -539,7 +539,7 @@ describe('a read on a replica', () => {
     );
   });
 
-  it('waits for the revision it asks for, but not when nobody made it', async () => {
+  it('waits for the requested revision, unless that does not exist', async () => {
     await using leader = await startLeader(1);
     await using replica = await startReplica(9, () => [sourceAt(1, leader.server.port)]);
     await expect.poll(() => replica.follower.lag().fresh, poll).toBe(true);
@@ -552,7 +552,7 @@ describe('a read on a replica', () => {
     ).rejects.toMatchObject({ code: 'replication.unknown-revision' });
   });
 
-  it('waits for what was made and does not come, but not for ever', async () => {
+  it('waits for a committed revision that does not arrive, but not forever', async () => {
     const withheld = (log: RecentEntries): EntrySource => ({
       get commitIndex() {
         return log.commitIndex;

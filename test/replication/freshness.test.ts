@@ -17,7 +17,7 @@ function movable(): { readonly clock: Clock; nowMs: number } {
 }
 
 describe('freshness', () => {
-  it('counts from when the index was asked for, once that index is applied here', async () => {
+  it('counts from when the index was requested, once that index is applied here', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     const time = movable();
@@ -44,7 +44,7 @@ describe('freshness', () => {
     expect(freshness.stalenessMs()).toBe(45);
   });
 
-  it('lets a bounded read pass on what is proven, and asks only when that is too old', async () => {
+  it('lets a bounded read use what is proven, and queries the leader only if that is too old', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     const time = movable();
@@ -69,7 +69,7 @@ describe('freshness', () => {
     expect(rounds).toBe(2);
   });
 
-  it('asks once for many linearizable reads, and again for those that come after it asked', async () => {
+  it('needs one query for many linearizable reads, and another for those that arrive after it', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     const asked: ReturnType<typeof deferred<number>>[] = [];
@@ -93,7 +93,7 @@ describe('freshness', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it('of any age is answered by a voter that is cut off only for as long as its bound', async () => {
+  it('of any age is served by a voter that is cut off only up to its bound', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     const time = movable();
@@ -125,7 +125,7 @@ describe('freshness', () => {
     for (const one of anyAge) await gate.ready(one, never);
   });
 
-  it('is not waited for where nobody can confirm that it will come', async () => {
+  it('is not waited for if nobody can confirm that it will come', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     await using freshness = new Freshness({

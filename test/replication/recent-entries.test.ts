@@ -6,7 +6,7 @@ import { RecentEntries } from '../../src/replication/index.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-test('entries that are too old to be kept free their memory, however few and large they are', async () => {
+test('entries that are too old for the cache free their memory, however few and large they are', async () => {
   const recent = new RecentEntries(0);
   const push = (index: number) => {
     const data = new Uint8Array(MEGABYTE);

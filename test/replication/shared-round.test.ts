@@ -4,7 +4,7 @@ import { SharedRound } from '../../src/replication/shared-round.ts';
 
 const never = new AbortController().signal;
 
-test('those who come while a round is under way share the next, and never get its answer', async () => {
+test("callers that arrive during a round share the next, and never get the current one's answer", async () => {
   let rounds = 0;
   const gate = deferred<void>();
   const shared = new SharedRound(async () => {
@@ -21,7 +21,7 @@ test('those who come while a round is under way share the next, and never get it
   expect(rounds).toBe(2);
 });
 
-test('those who come in one turn of the event loop share a round, though each comes by itself', async () => {
+test('separate callers in one turn of the event loop share a round', async () => {
   let rounds = 0;
   const shared = new SharedRound(async () => ++rounds);
   const comes = () =>

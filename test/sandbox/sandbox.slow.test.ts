@@ -200,7 +200,7 @@ describe.runIf(hasBubblewrap())('a program in the sandbox', () => {
     expect(existsSync(mark)).toBe(false);
   });
 
-  it('works in a further work tree of a repository', async () => {
+  it('works in an additional work tree of a repository', async () => {
     const home = new Home();
     home.git('init', '-q');
     home.git('add', '.');

@@ -29,7 +29,7 @@ const compare = (...flags: readonly string[]) => {
   return { status, stdout };
 };
 
-it('two servers of one release answer alike, whatever they are asked', () => {
+it('two servers of one release give the same answers to all requests', () => {
   const { status, stdout } = compare();
   expect([status, stdout]).toEqual([
     0,
@@ -37,7 +37,7 @@ it('two servers of one release answer alike, whatever they are asked', () => {
   ]);
 });
 
-it('an answer that differs is shown with the request, and ends the comparison with 1', async () => {
+it('an answer that differs is shown with its request, and the comparison exits with 1', async () => {
   const [, other] = nodes;
   const stored = await fetch(`http://${other?.address}/v1/cubbyhole/a`, {
     method: 'PUT',
@@ -52,7 +52,7 @@ it('an answer that differs is shown with the request, and ends the comparison wi
   );
 });
 
-it('a server of another machine is taken only from who says so twice', () => {
+it('a server on another machine is compared only after a second confirmation', () => {
   const other = 'https://vault.example:8200';
   expect(() => sideAt(other, 'root', false)).toThrow('add --elsewhere');
   expect(() => sideAt('http://127.evil.example', 'root', false)).toThrow('is another machine');

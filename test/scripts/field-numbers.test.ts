@@ -45,7 +45,7 @@ test('fields of an answer may change places, and keep their numbers', () => {
   ]);
 });
 
-test('a field that went keeps its number', () => {
+test('a removed field keeps its number', () => {
   const numbers = new FieldNumbers();
   const without = message(...known.slice(1));
   numbers.fieldsOf(without);

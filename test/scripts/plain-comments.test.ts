@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { commentsIn, isUnclear } from '../../scripts/plain-comments.ts';
 
-it('finds the comments of a file, each as one line', () => {
+it('the comments of a file are found, each as one line', () => {
   const source = `/** Returns the token,\n * or nothing. */\nconst url = 'https://a';\n  // Sorted by name.\n// biome-ignore x`;
   expect(commentsIn(source)).toEqual(['Returns the token, or nothing.', 'Sorted by name.']);
 });

@@ -15,7 +15,7 @@ function script(name: 'long' | 'seeded', ...flags: readonly string[]) {
 }
 
 describe.each(['long', 'seeded'] as const)('npm run chaos -- %s', (name) => {
-  test('tells its flags when it is asked for help', () => {
+  test('prints its flags as help', () => {
     const { status, stdout, stderr } = script(name, '--help');
     expect(stderr).toBe('');
     expect(status).toBe(0);
@@ -23,7 +23,7 @@ describe.each(['long', 'seeded'] as const)('npm run chaos -- %s', (name) => {
     expect(stdout).toContain('--only NAME,NAME');
   });
 
-  test('says of a flag that there is not which was meant and where to read, and does nothing', () => {
+  test('suggests the intended flag for an unknown one, points to the help, and does nothing', () => {
     const { status, stdout, stderr } = script(name, '--onyl', 'x');
     expect(status).toBe(1);
     expect(stdout).toBe('');
@@ -33,7 +33,7 @@ describe.each(['long', 'seeded'] as const)('npm run chaos -- %s', (name) => {
   });
 });
 
-test('a flag without its value, or a word that belongs to none, is one line', () => {
+test('a flag without its value, or a stray word, gives a one-line error', () => {
   const flags = { only: { type: 'string' } } as const;
   expect(readFlags(['--only', 'a'], flags)).toMatchObject({ only: 'a' });
   for (const words of [['--only'], ['--only', '--x'], ['stray'], ['-q']])

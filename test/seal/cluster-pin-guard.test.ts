@@ -79,7 +79,7 @@ const claimed = (records: MemorySealRecords): Promise<unknown> =>
   expect.poll(() => record(records)).toMatchObject({ claim: expect.any(String) });
 
 describe('the guard of a cluster', () => {
-  it('lets one node present at a time, and the others learn from it', async () => {
+  it('lets one node present a PIN at a time, and the others learn from it', async () => {
     const { records, clock, node } = cluster();
     const answer = deferred<void>();
     const presented: number[] = [];
@@ -119,7 +119,7 @@ describe('the guard of a cluster', () => {
     await expect.poll(() => record(records)).toBeUndefined();
   });
 
-  it('makes others look at the counter again when a different PIN was refused meanwhile', async () => {
+  it('makes others check the counter again if a different PIN was refused meanwhile', async () => {
     const { records, clock, node } = cluster();
     const answer = deferred<void>();
     const first = node(1).present(token, pin('1234'), () => answer.promise);
@@ -136,7 +136,7 @@ describe('the guard of a cluster', () => {
     expect(presented).toBe(false);
   });
 
-  it('asks the counter of the token how a try ended that was never answered', async () => {
+  it("uses the token's counter to learn the result of an unanswered attempt", async () => {
     const { clock, node } = cluster();
     const broken = node(1).present(token, pin('1234'), () => Promise.reject(died()));
     await expect(broken).rejects.toMatchObject({ code: 'hsm.timeout' });
@@ -155,7 +155,7 @@ describe('the guard of a cluster', () => {
     await node(1).present(token, pin('1234'), async () => {});
   });
 
-  it('knows after a restart that it was another PIN whose answer was lost, and presents the right one', async () => {
+  it('knows after a restart that the unanswered attempt used another PIN, and presents the right one', async () => {
     const { records, node } = cluster();
     const wrong = node(1).present(token, pin('1234'), () => Promise.reject(died()));
     await expect(wrong).rejects.toMatchObject({ code: 'hsm.timeout' });
@@ -167,7 +167,7 @@ describe('the guard of a cluster', () => {
     await expect.poll(() => record(records)).toBeUndefined();
   });
 
-  it('blames no login that broke off for a wrong PIN that was counted before it', async () => {
+  it('does not blame an interrupted login for a wrong PIN that was counted before it', async () => {
     const { records, node } = cluster();
     const low = { ...token, pinCountLow: true };
     let tries = 0;
@@ -189,7 +189,7 @@ describe('the guard of a cluster', () => {
     expect(tries).toBe(3);
   });
 
-  it('takes the claim of its own former life over at once', async () => {
+  it('takes over the claim of its own previous process at once', async () => {
     const { records, clock, node } = cluster();
     void node(1).present(token, pin('1234'), () => deferred<void>().promise);
     await claimed(records);
@@ -197,7 +197,7 @@ describe('the guard of a cluster', () => {
     expect(clock.waiting()).toBe(0);
   });
 
-  it('reads the counter again after a wait in vain, so that a wrong PIN is not presented twice', async () => {
+  it('reads the counter again after a wait times out, so that a wrong PIN is not presented twice', async () => {
     const { records, clock, node } = cluster();
     let tries = 0;
     // Node 1 is killed while the token reports that the PIN is wrong.
@@ -220,7 +220,7 @@ describe('the guard of a cluster', () => {
     expect(tries).toBe(1);
   });
 
-  it('goes on after a wait in vain when the counter says that nothing was wrong', async () => {
+  it('continues after a wait times out if the counter shows no wrong PIN', async () => {
     const { records, clock, node } = cluster();
     void node(1).present(token, pin('1234'), () => deferred<void>().promise);
     await claimed(records);
@@ -233,7 +233,7 @@ describe('the guard of a cluster', () => {
     await expect.poll(() => record(records)).toBeUndefined();
   });
 
-  it('counts lost logins itself where the token hides its counter, and goes on once the PIN is given anew', async () => {
+  it('counts lost logins itself if the token hides its counter, and continues once the PIN is entered again', async () => {
     const { records, node } = cluster();
     let tries = 0;
     // Each time, the node is killed before the token has answered.
@@ -261,7 +261,7 @@ describe('the guard of a cluster', () => {
     }
   });
 
-  it('takes its claim back later when it could not at once', async () => {
+  it('releases its claim later if it could not at once', async () => {
     const { records, clock, node } = cluster();
     await node(1).present(token, pin('1234'), async () => {
       records.writeFailure = new StrongroomError('raft.no-leader', 'an election is under way');
@@ -286,7 +286,7 @@ describe('the guard of a cluster', () => {
     await expect.poll(() => record(records)).toEqual({ rejected: [expect.any(String)] });
   });
 
-  it('takes a claim back whose writing has an unknown outcome', async () => {
+  it('releases a claim whose write has an unknown outcome', async () => {
     const { records, clock, node } = cluster();
     const write = records.write.bind(records);
     records.write = async (...args) => {

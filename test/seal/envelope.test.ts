@@ -57,7 +57,7 @@ describe('a seal envelope', () => {
     expect(openEnvelope(decoded, key).equals(root)).toBe(true);
   });
 
-  it('opens under no other secret, which its commitment tells before decrypting', () => {
+  it('opens under no other secret, which its commitment shows before decrypting', () => {
     const root = secret();
     const sealed = sealEnvelope(contextFor(root), new Uint8Array(0), secret(), root, random);
     expect(codeOf(() => openEnvelope(sealed, secret()))).toBe('seal.envelope-corrupt');
@@ -107,7 +107,7 @@ describe('a seal envelope', () => {
     );
   });
 
-  it('refuses any other bytes by name', () => {
+  it('refuses any other bytes with a clear error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         expect(codeOf(() => decodeEnvelope(bytes, 'hsm-a'))).toBe('seal.envelope-corrupt');
@@ -122,7 +122,7 @@ describe('a seal envelope', () => {
     }
   });
 
-  it('says different things for different contexts', () => {
+  it('differs for different contexts', () => {
     const root = secret();
     const text = fc.string({ maxLength: 12, unit: 'grapheme-ascii' });
     fc.assert(

@@ -3,7 +3,7 @@ import type { Token } from '../../src/hsm/index.ts';
 import { StrongroomError } from '../../src/lib/index.ts';
 import { markGone, refuseGone } from '../../src/seal/slots/gone-mark.ts';
 
-test('the mark of a lost node is found again, and is no key of a slot, whatever that is called', async () => {
+test("the mark of a lost node is found again, and cannot collide with a slot's key, whatever its name", async () => {
   const labels: string[] = [];
   const token = {
     generateKek: async (label: string) => void labels.push(label),

@@ -41,7 +41,7 @@ test.each([
   ['a slot', 'seal/pin/people'],
   ['an HSM that engines use', 'seal/pin/hsm/keys'],
 ])(
-  'a member claims and settles its own logins to %s, and forgets no PIN that was refused',
+  'a member claims and settles its own logins to %s, and cannot clear a refused PIN',
   async (_, PIN) => {
     const { ask, records } = await cluster();
     const login = (claim: string | undefined, ...rejected: string[]) =>
@@ -59,7 +59,7 @@ test.each([
   },
 );
 
-test('a seal by hand is lifted by a member that has opened the root, and by no other', async () => {
+test('a manual seal is lifted only by a member that has opened the root', async () => {
   const { ask, proof, seal } = await cluster();
   await seal.sealByHand();
   // A second request comes when the root is gone, and leaves the order as it is.
@@ -75,7 +75,7 @@ test('a seal by hand is lifted by a member that has opened the root, and by no o
   expect(ask(lift, proof)).toEqual(['seal/manual']);
 });
 
-test('an order to seal by hand of an older version can be lifted as it was then', async () => {
+test('a manual seal of an older version can be lifted as it was then', async () => {
   const { ask, records } = await cluster();
   records.contents.set('seal/manual', utf8Bytes('{"atMs":1,"node":1}'));
   expect(ask({ 'seal/manual': undefined })).toEqual(['seal/manual']);
@@ -90,7 +90,7 @@ test('the envelope for shares stays as it was unless the root was opened', async
   expect(ask({ [name]: envelope, 'seal/manual': undefined }, proof)).toHaveLength(2);
 });
 
-test('no second root is made where there is a keyring, whatever else is gone', async () => {
+test('no second root is created if there is a keyring, whatever else is gone', async () => {
   const records = new MemorySealRecords();
   records.contents.set('keyring', utf8Bytes('all that there is'));
   const seal = nodeSeal(records, [{ name: 'people', kind: 'shamir' }]);

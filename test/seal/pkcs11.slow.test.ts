@@ -83,7 +83,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     return held;
   };
 
-  it('makes a key only in the token that people have inspected, and takes only the key that they name', async () => {
+  it('creates a key only in the token that people have inspected, and accepts only the key that they name', async () => {
     const { seal } = await initialized([a()]);
     const before = seal.status().slots[0]?.kekFingerprint;
     for (const next of [{ serial: 'another' }, { fingerprint: new Uint8Array(32) }])
@@ -103,7 +103,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     }
   });
 
-  it('keeps serving without its HSMs, says that a restart would hurt, and why', async () => {
+  it('keeps serving without its HSMs, and reports why a restart would fail', async () => {
     const { seal } = await initialized([a()]);
     expect(seal.status()).toMatchObject({ restartReady: true, reason: '' });
     const conf = join(hsmA.directory, 'softhsm2.conf');
@@ -126,7 +126,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(seal.status().restartReady).toBe(true);
   });
 
-  it('is not ready for a restart whose PIN file is gone, and goes on with the login that it has', async () => {
+  it('is not ready for a restart if its PIN file is gone, and continues with its current login', async () => {
     const path = hsmA.pinFile(PIN, 'going');
     const { seal, rootText } = await initialized([{ ...a(), pin: pinFromFile(path) }]);
     await seal.prove();
@@ -145,7 +145,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(seal.status()).toMatchObject({ restartReady: true, reason: '' });
   });
 
-  it('holds no login once it is sealed by hand, though it was just proving its slots', async () => {
+  it('holds no login once it is sealed by hand, even if it was just proving its slots', async () => {
     const others = childrenOf(process.pid);
     const agents = () => childrenOf(process.pid).filter((pid) => !others.includes(pid));
     const { seal } = await initialized([a(), b()]);
@@ -216,7 +216,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     });
   });
 
-  it('outlives the loss of a key: another slot opens, and a new one is added at once', async () => {
+  it('survives the loss of a key: another slot opens, and a new one is added at once', async () => {
     const { seal, rootText } = await initialized([a(), b()]);
     const label = `strongroom/${clusterId}/hsm-a/g1`;
     await using token = await openToken(tokenA, pinFromFile(hsmA.pinFile()), tokenOptions());
@@ -232,7 +232,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(await third.unseal()).toMatchObject({ kind: 'unsealed' });
   });
 
-  it('refuses another key that took the label, and does not mend towards it', async () => {
+  it('refuses another key that took the label, and does not repair the slot with it', async () => {
     const { seal } = await initialized([a()]);
     const label = `strongroom/${clusterId}/hsm-a/g1`;
     const before = records.contents.get('seal/slots/hsm-a');
@@ -246,7 +246,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(await node([a()]).unseal()).toMatchObject({ kind: 'waiting' });
   });
 
-  it('tells a damaged envelope from a dead token, and mends it', async () => {
+  it('distinguishes a damaged envelope from a dead token, and repairs it', async () => {
     const { seal } = await initialized([a()]);
     // Flips a bit of the wrapped secret, which only the token can check.
     records.tamper('seal/slots/hsm-a', (bytes) => {
@@ -285,7 +285,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
   });
 
   it.skipIf(!compilerInstalled)(
-    'begins nothing without the chance of its HSM, and rotates with its own alone',
+    'is not initialised without random bytes from its HSM, but rotates without them',
     async () => {
       using hsm = new SoftHsm();
       const module = new FaultyModule(await hsm.makeToken('gamma'), hsm.directory);
@@ -308,7 +308,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     },
   );
 
-  it('rotates the root while one HSM is away; that one catches up when it is back', async () => {
+  it('rotates the root while one HSM is unreachable, which catches up when it is back', async () => {
     const { seal } = await initialized([a(), b()]);
     const away = join(hsmB.directory, 'tokens-away');
     renameSync(join(hsmB.directory, 'tokens'), away);
@@ -376,7 +376,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(await restarted.unseal()).toMatchObject({ kind: 'unsealed' });
   });
 
-  it('does not present a PIN while it cannot tell the others about it', async () => {
+  it('does not present a PIN while it cannot inform the other nodes', async () => {
     await initialized([a()]);
     records.writeFailure = new Error('no quorum');
     const watch = spied(tokenA, hsmA.directory);

@@ -32,7 +32,7 @@ function heldRoot(seal: ReturnType<typeof nodeSeal>): string {
   return held;
 }
 
-it('opens a node that begins again in the same process without shares, once', async () => {
+it('a retained root unseals a node once without shares when it restarts in the same process', async () => {
   const { records, kept, after, rootText } = await beginningAgain();
   expect(await after.unseal()).toMatchObject({ kind: 'unsealed' });
   expect(heldRoot(after)).toBe(rootText);
@@ -41,7 +41,7 @@ it('opens a node that begins again in the same process without shares, once', as
   expect(await next.unseal()).toMatchObject({ kind: 'shares-needed' });
 });
 
-it('is not used, and is overwritten, when the cluster was sealed by hand meanwhile', async () => {
+it('a retained root is overwritten unused if the cluster was sealed by hand meanwhile', async () => {
   const { kept, other, after } = await beginningAgain();
   await other.sealByHand();
   expect(await after.unseal()).toEqual({ kind: 'sealed-by-hand' });
@@ -50,7 +50,7 @@ it('is not used, and is overwritten, when the cluster was sealed by hand meanwhi
   expect(await after.unseal()).toMatchObject({ kind: 'shares-needed' });
 });
 
-it('leads on to a root that was rotated meanwhile', async () => {
+it('a retained root leads to a root that was rotated meanwhile', async () => {
   const { other, after, rootText } = await beginningAgain();
   await other.rotateRoot(noReseal);
   expect(await after.unseal()).toMatchObject({ kind: 'unsealed' });
@@ -58,7 +58,7 @@ it('leads on to a root that was rotated meanwhile', async () => {
   expect(heldRoot(after)).not.toBe(rootText);
 });
 
-it('waits for a state that is still being filled', async () => {
+it('a retained root waits for a state that is still being filled', async () => {
   const { records, after } = await beginningAgain();
   const layout = records.read(LAYOUT_RECORD);
   await records.write(new Map([[LAYOUT_RECORD, undefined]]));
@@ -67,7 +67,7 @@ it('waits for a state that is still being filled', async () => {
   expect(await after.unseal()).toMatchObject({ kind: 'unsealed' });
 });
 
-it('is kept for a bounded time', async () => {
+it('a retained root expires after a limited time', async () => {
   const { clock, kept, after } = await beginningAgain();
   clock.advance(RETENTION_MS_MAX - 1);
   expect(kept.isEmpty).toBe(false);
@@ -76,7 +76,7 @@ it('is kept for a bounded time', async () => {
   expect(await after.unseal()).toMatchObject({ kind: 'shares-needed' });
 });
 
-it('is not left by a node that is sealed', async () => {
+it('a sealed node retains no root', async () => {
   const { kept, after } = await beginningAgain();
   kept[Symbol.dispose]();
   after.retainRoot();

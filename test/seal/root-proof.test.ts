@@ -7,7 +7,7 @@ const random = new SystemRandom();
 const at = (wallMs: number): Clock => ({ ...systemClock, wallMs: () => wallMs });
 const rootOf = (seed: number) => SecretBytes.take(new Uint8Array(32).fill(seed));
 
-test('only who holds the root proves it, with a challenge of a node that holds it too, and in time', () => {
+test('only a holder of the root can answer the challenge of an unsealed node, and only in time', () => {
   fc.assert(
     fc.property(fc.nat(255), fc.nat(255), fc.integer({ min: -90, max: 90 }), (one, other, late) => {
       const root = rootOf(one);
@@ -19,7 +19,7 @@ test('only who holds the root proves it, with a challenge of a node that holds i
   );
 });
 
-test('a challenge that was changed, cut or made by a stranger proves nothing', () => {
+test('a challenge that was changed, truncated or forged proves nothing', () => {
   const root = rootOf(1);
   const challenge = rootChallenge(root, systemClock, random);
   const changed = challenge.map((byte, index) => (index === 3 ? byte ^ 1 : byte));

@@ -78,7 +78,7 @@ describe('rotating the root', () => {
     expect(records.contents).toEqual(contents);
   });
 
-  it('is followed by nodes that run', async () => {
+  it('is followed by running nodes', async () => {
     const seal = node([dev('a')]);
     await seal.initialize(NONE);
     const other = node([dev('a')]);
@@ -96,7 +96,7 @@ describe('rotating the root', () => {
     expect(roots[1]).toBe(heldRoot(seal));
   });
 
-  it('leaves a slot behind that is away, which opens all the same and catches up', async () => {
+  it('skips an unreachable slot, which still opens and catches up', async () => {
     const seal = node([dev('a'), dev('b'), people]);
     const { shares } = await seal.initialize(SHARES);
     renameSync(join(directory, 'b'), join(directory, 'away'));
@@ -125,7 +125,7 @@ describe('rotating the root', () => {
     expect([...records.contents.keys()].filter((name) => name.includes('catch-up'))).toEqual([]);
   });
 
-  it('after a compromise drops what cannot be sealed anew, and leaves no bridge', async () => {
+  it('after a compromise drops slots that cannot be sealed again, and leaves no bridge', async () => {
     const seal = node([dev('a'), people]);
     const { shares } = await seal.initialize(SHARES);
     const { dropped } = await seal.rotateRoot({ reseal, compromise: true });
@@ -151,7 +151,7 @@ describe('an envelope in the records', () => {
   const slotA = 'seal/slots/a';
   const slotB = 'seal/slots/b';
 
-  it('that was damaged does not open, is named, and is mended by a node that runs', async () => {
+  it('that was damaged does not open, is named, and is repaired by a running node', async () => {
     const { log, lines } = recordingLogger();
     const seal = node([dev('a'), dev('b')], { log });
     await seal.initialize(NONE);
@@ -164,7 +164,7 @@ describe('an envelope in the records', () => {
     expect(await restarted.unseal()).toMatchObject({ kind: 'unsealed' });
   });
 
-  it('swapped with that of another slot is refused for that, and mended', async () => {
+  it("that was swapped with another slot's is refused for that reason, and repaired", async () => {
     const seal = node([dev('a'), dev('b')]);
     await seal.initialize(NONE);
     const a = records.contents.get(slotA) ?? new Uint8Array();
@@ -178,7 +178,7 @@ describe('an envelope in the records', () => {
     expect(await restarted.unseal()).toMatchObject({ kind: 'unsealed' });
   });
 
-  it('that was rolled back to before a rotation is refused, and mended', async () => {
+  it('that was rolled back to before a rotation is refused, and repaired', async () => {
     const seal = node([dev('a'), dev('b')]);
     await seal.initialize(NONE);
     const old = records.contents.get(slotA) ?? new Uint8Array();
@@ -200,7 +200,7 @@ describe('an envelope in the records', () => {
     await expect(stranger.unseal()).rejects.toMatchObject({ code: 'seal.envelope-corrupt' });
   });
 
-  it('is not followed back when all records are rolled back under a running node', async () => {
+  it('is not adopted when all records are rolled back under a running node', async () => {
     const { log, lines } = recordingLogger();
     const seal = node([dev('a')], { log });
     await seal.initialize(NONE);

@@ -79,7 +79,7 @@ async function unsealed(slots: readonly SlotConfig[]): Promise<Seal> {
 }
 
 describe('the key of seal-wrapped mounts', () => {
-  it('is the same for every node and slot, and comes from no root key', async () => {
+  it('is the same for every node and slot, and is not derived from a root key', async () => {
     const seal = await prepared([slot('a'), slot('b')]);
     expect(keyOf(seal)).toMatch(/^[0-9a-f]{64}$/);
     await seal.prepareSealWrap(1);
@@ -88,7 +88,7 @@ describe('the key of seal-wrapped mounts', () => {
     expect(keyOf(await unsealed([slot('a')]))).toBe(keyOf(seal));
   });
 
-  it('is kept for an hour without an HSM, then forgotten, and found again with it', async () => {
+  it('is cached for an hour without an HSM, then forgotten, and opened again with it', async () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     away('a');
@@ -103,7 +103,7 @@ describe('the key of seal-wrapped mounts', () => {
     expect(keyOf(seal)).toBe(key);
   });
 
-  it('is opened again in each round, so that it never ends while an HSM is there', async () => {
+  it('is opened again in each round, so it never expires while an HSM is available', async () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     for (let round = 0; round < 3; round++) {
@@ -127,7 +127,7 @@ describe('the key of seal-wrapped mounts', () => {
     expect(keyOf(seal)).toBe('seal.wrap-unavailable');
   });
 
-  it('is not made where only people open the seal', async () => {
+  it('is not created if only shares open the seal', async () => {
     const seal = node([{ kind: 'shamir', name: 'people' }]);
     await seal.initialize({ shares: 3, threshold: 2 });
     await expect(seal.prepareSealWrap(1)).rejects.toMatchObject({ code: 'seal.slot-unfit' });
@@ -147,7 +147,7 @@ describe('the key of seal-wrapped mounts', () => {
 });
 
 describe('when the keyring is rotated', () => {
-  it('the key changes to one that every node had before, and the former opens what is older', async () => {
+  it('the key changes to one that every node already had, and the previous one opens older values', async () => {
     const seal = await prepared([slot('a')]);
     const other = await unsealed([slot('a')]);
     const seen = new Set([keyOf(seal, 1)]);
@@ -180,8 +180,8 @@ describe('when the keyring is rotated', () => {
   });
 });
 
-describe('a value is never sealed under another key than the cluster takes for its epoch', () => {
-  it('by a node that has only the key before open', async () => {
+describe("a value is only sealed under the cluster's key for its epoch, even", () => {
+  it('on a node that has only the previous key open', async () => {
     const seal = await prepared([slot('a'), slot('b')]);
     const other = await unsealed([slot('b')]);
     away('b');
@@ -197,7 +197,7 @@ describe('a value is never sealed under another key than the cluster takes for i
     expect(keyOf(other, 3)).toBe(keyOf(seal, 3));
   });
 
-  it('by the leader, which has the next key open as soon as the keyring was rotated', async () => {
+  it('on the leader, which has the next key open as soon as the keyring was rotated', async () => {
     const seal = await prepared([slot('a')]);
     const keys = new Set([keyOf(seal, 1)]);
     for (let epoch = 2; epoch <= 5; epoch++) {
@@ -208,7 +208,7 @@ describe('a value is never sealed under another key than the cluster takes for i
     expect(keys).not.toContain('seal.wrap-unavailable');
   });
 
-  it('because the keyring was rotated again while the next key was made', async () => {
+  it('if the keyring was rotated again while the next key was created', async () => {
     const seal = await prepared([slot('a')]);
     const second = keyOf(seal, 2);
     const before = keyringOf(1, 2);
@@ -220,7 +220,7 @@ describe('a value is never sealed under another key than the cluster takes for i
     expect([keyOf(seal, 3), keyOf(seal, 4) === second]).toEqual([second, false]);
   });
 
-  it('after another record took the place of the one that a node has open', async () => {
+  it('after another record has replaced the one that a node has open', async () => {
     const seal = await prepared([slot('a')]);
     const then = records.read(SEAL_WRAP_RECORD) ?? new Uint8Array();
     const second = keyOf(seal, 2);
@@ -235,7 +235,7 @@ describe('a value is never sealed under another key than the cluster takes for i
 });
 
 describe('when slots change', () => {
-  it('a new slot, and the new key of one, open it at once; former keys open nothing of it', async () => {
+  it("a new slot, and a slot's new key, open it at once, and previous keys do not", async () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     await seal.addSlot(slot('b'));
@@ -250,7 +250,7 @@ describe('when slots change', () => {
     }
   });
 
-  it('a slot that was away gets it later; until then its status says so, and the other one stays', async () => {
+  it('an unreachable slot gets it later, its status says so until then, and the other slot stays', async () => {
     const seal = await prepared([slot('a'), slot('b')]);
     const key = keyOf(seal);
     away('b');
@@ -290,7 +290,7 @@ describe('when slots change', () => {
 });
 
 describe('its record', () => {
-  it('of a restored snapshot opens with the keys that protect it here by now', async () => {
+  it('of a restored snapshot opens with the keys that protect it here now', async () => {
     const seal = await prepared([slot('a')]);
     const then = records.read(SEAL_WRAP_RECORD) ?? new Uint8Array();
     await seal.rotateKek('a');
@@ -299,7 +299,7 @@ describe('its record', () => {
     expect(restoredSealWrap(undefined, then)).toEqual(then);
   });
 
-  it('of another cluster opens by the HSM of that time, and from then on by the present one', async () => {
+  it('of another cluster opens with the HSM of that time, and from then on with the present one', async () => {
     const former = await prepared([slot('a')]);
     const restored = records.read(SEAL_WRAP_RECORD) ?? new Uint8Array();
     records = new MemorySealRecords();
@@ -321,7 +321,7 @@ describe('its record', () => {
     expect(keyOf(other)).toBe(keyOf(former));
   });
 
-  it('of a snapshot opens its own keys, whatever this cluster takes for the same epochs', async () => {
+  it('of a snapshot opens its own keys, whatever keys this cluster has for the same epochs', async () => {
     const former = await prepared([slot('a')]);
     const snapshot = records.read(SEAL_WRAP_RECORD);
     records = new MemorySealRecords();
@@ -341,7 +341,7 @@ describe('its record', () => {
     expect(keyOf(seal)).not.toBe(keyOf(former));
   });
 
-  it('keeps what protects the keys where only people open the seal', async () => {
+  it('keeps the protection of the keys if only shares open the seal', async () => {
     const former = await prepared([slot('a')]);
     const restored = records.read(SEAL_WRAP_RECORD) ?? new Uint8Array();
     records = new MemorySealRecords();
@@ -357,7 +357,7 @@ describe('its record', () => {
     expect(keyOf(seal)).toBe(keyOf(former));
   });
 
-  it('keeps what protects the keys while the envelope of a slot is damaged', async () => {
+  it('keeps the protection of the keys while the envelope of a slot is damaged', async () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     records.tamper('seal/slots/a', () => new Uint8Array(3));
@@ -400,7 +400,7 @@ describe('its record', () => {
     }),
   );
 
-  test('any record reads as it was written', () => {
+  test('is read as it was written', () => {
     fc.assert(
       fc.property(fc.array(anyEntry, { maxLength: 4 }), (entries) => {
         expect(decodeSealWrap(encodeSealWrap(entries))).toEqual(entries);
@@ -409,7 +409,7 @@ describe('its record', () => {
     );
   });
 
-  test('any other bytes are refused by name', () => {
+  test('is refused with a clear error if it has any other bytes', () => {
     const refused = (bytes: Uint8Array) => {
       const corrupt = expect.objectContaining({ code: 'seal.envelope-corrupt' });
       expect(() => decodeSealWrap(bytes)).toThrow(corrupt);
@@ -418,7 +418,7 @@ describe('its record', () => {
     fc.assert(fc.property(fc.json(), (text) => refused(utf8Bytes(text))));
   });
 
-  test('an envelope of the root key has no place in it', async () => {
+  test('cannot contain an envelope of the root key', async () => {
     await prepared([slot('a')]);
     const bytes = Buffer.from(records.read('seal/slots/a') ?? []).toString('base64');
     const moved = JSON.stringify({ format: 1, keys: [{ fromEpoch: 0, envelopes: [bytes] }] });

@@ -51,7 +51,7 @@ async function initialized(slots: readonly SlotConfig[], counts = NONE) {
 }
 
 describe('a seal', () => {
-  it('is uninitialized, then unsealed by whoever made the root, and opens it again elsewhere', async () => {
+  it('starts uninitialized, is unsealed on the node that creates the root, and opens on other nodes', async () => {
     const first = node([dev('a')]);
     expect(first.state()).toBe('uninitialized');
     expect(await first.unseal()).toEqual({ kind: 'uninitialized' });
@@ -75,7 +75,7 @@ describe('a seal', () => {
     });
   });
 
-  it('makes no root where there is a keyring, whatever else is gone', async () => {
+  it('creates no root if there is a keyring, whatever else is gone', async () => {
     records.contents.set('keyring', utf8Bytes('all that there is'));
     const along = () => new Map([['keyring', utf8Bytes('another')]]);
     await expect(node([dev('a')]).initialize(NONE, along)).rejects.toMatchObject({
@@ -84,7 +84,7 @@ describe('a seal', () => {
     expect(records.read('keyring')).toEqual(utf8Bytes('all that there is'));
   });
 
-  it('writes what goes along with the root in the same write', async () => {
+  it('writes the accompanying records in the same write as the root', async () => {
     await node([dev('a')]).initialize(
       NONE,
       (_root, rootId) => new Map([['barrier/keyring', new TextEncoder().encode(rootId)]]),
@@ -93,7 +93,7 @@ describe('a seal', () => {
     expect(keyring).toMatch(/^[0-9a-f]{32}$/);
   });
 
-  it('says loudly that a dev slot protects nothing, and keeps its key out of the log', async () => {
+  it('warns that a dev slot protects nothing, and keeps its key out of the log', async () => {
     const { log, lines } = recordingLogger();
     await node([dev('a')], { log }).initialize(NONE);
     expect(lines.join('\n')).toContain('DEV SEAL');
@@ -109,7 +109,7 @@ describe('a seal', () => {
     for (const share of shares) expect(stored).not.toContain(share);
   });
 
-  it('tells subscribers at once, and again before the root is overwritten', async () => {
+  it('notifies subscribers at once, and again before the root is overwritten', async () => {
     const { seal } = await initialized([dev('a')]);
     const seen: string[] = [];
     let kept: SecretBytes | undefined;
@@ -155,7 +155,7 @@ describe('a seal', () => {
     expect(seal.state()).toBe('sealed');
   });
 
-  it('stays sealed when it is sealed by hand again in the moment that shares lift that', async () => {
+  it('stays sealed when it is sealed by hand again just as shares lift the first seal', async () => {
     const { seal, shares } = await initialized([dev('a'), people], SHARES);
     await seal.sealByHand();
     const write = records.write.bind(records);
@@ -179,7 +179,7 @@ describe('a seal', () => {
     expect(waiting.state()).toBe('unsealed');
   });
 
-  it('opens by a slot that it learns of while it waits for another', async () => {
+  it('opens with a slot that it learns of while it waits for another', async () => {
     const { seal: first } = await initialized([dev('a')]);
     await first.addSlot(dev('b'));
     rmSync(join(directory, 'a'));
@@ -192,7 +192,7 @@ describe('a seal', () => {
     expect(seal.state()).toBe('unsealed');
   });
 
-  it('waits, says for what, and opens when it comes', async () => {
+  it('waits, reports what for, and opens when that is available', async () => {
     const { rename } = await import('node:fs/promises');
     await initialized([dev('a')]);
     await rename(join(directory, 'a'), join(directory, 'away'));
@@ -206,7 +206,7 @@ describe('a seal', () => {
 });
 
 describe('shares', () => {
-  it('unseal from any three of five, in any order, and lift a seal by hand', async () => {
+  it('unseal from any three of five, in any order, and lift a manual seal', async () => {
     const { seal, shares, rootText } = await initialized([people], SHARES);
     await seal.sealByHand();
     const other = node([people]);
@@ -240,7 +240,7 @@ describe('shares', () => {
     expect(seal.status().sharesGiven).toBe(0);
   });
 
-  it('are refused by name when wrong, and the others stay counted', async () => {
+  it('are refused with a clear error when wrong, and the others stay counted', async () => {
     const { shares } = await initialized([people], SHARES);
     const foreign = new MemorySealRecords();
     const stranger = nodeSeal(foreign, [people]);
@@ -294,7 +294,7 @@ describe('slots', () => {
     expect(await node([dev('a')]).unseal()).toMatchObject({ kind: 'unsealed' });
   });
 
-  it('have names of their own, and are changed only while unsealed', async () => {
+  it('have unique names, and are changed only while unsealed', async () => {
     const { seal } = await initialized([dev('a')]);
     await expect(seal.addSlot(dev('a'))).rejects.toMatchObject({ code: 'seal.slot-exists' });
     await expect(seal.addSlot({ ...dev('b'), name: '../b' })).rejects.toMatchObject({
@@ -314,7 +314,7 @@ describe('slots', () => {
     expect(heldRoot(other)).toBe(rootText);
   });
 
-  it('changed by two nodes at once are changed by one', async () => {
+  it('that two nodes change at once are changed by only one', async () => {
     const { seal } = await initialized([dev('a')]);
     const other = node([dev('a')]);
     await other.unseal();

@@ -176,7 +176,7 @@ it('a copy of the state keeps refused PINs, but no login in progress', () => {
   expect(utf8Text(copied(['ab']) ?? new Uint8Array())).toBe('{"rejected":["ab"]}');
 });
 
-it('broken glass is reported until the node holds another root', () => {
+it('an unseal with shares beside HSMs is reported until the node holds another root', () => {
   const glass = new BreakGlass(quietMetrics, quietLogger);
   glass.opened('a', { slots: [{ name: 'hsm', kind: 'pkcs11' }] } as unknown as SealLayout);
   glass.holds('a');

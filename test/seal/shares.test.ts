@@ -15,7 +15,7 @@ const random = new SystemRandom();
 const secret = () => SecretBytes.take(random.bytes(32));
 
 describe('shares', () => {
-  it('give the secret back from any subset of threshold size', async () => {
+  it('recover the secret from any subset of threshold size', async () => {
     const counts = fc
       .integer({ min: 2, max: 9 })
       .chain((total) => fc.tuple(fc.constant(total), fc.integer({ min: 2, max: total })));
@@ -39,7 +39,7 @@ describe('shares', () => {
     );
   });
 
-  it('of one of one are possible, and one of many is refused', async () => {
+  it('can be one of one, but not one of many', async () => {
     const whole = secret();
     const { shares } = await splitSecret(whole, 1, 1, random);
     expect((await combineShares(shares.map(decodeShare))).equals(whole)).toBe(true);
@@ -56,7 +56,7 @@ describe('shares', () => {
     }
   });
 
-  it('tell every wrong character', async () => {
+  it('detect every wrong character', async () => {
     const { shares } = await splitSecret(secret(), 3, 2, random);
     const share = shares[0] ?? '';
     const body = share.lastIndexOf('-') + 1;
@@ -71,7 +71,7 @@ describe('shares', () => {
     expect(() => decodeShare(share.replace('-1-', '-2-'))).toThrow('checksum');
   });
 
-  it('may be typed in capitals, with blanks around and with O for 0', async () => {
+  it('may be typed in capitals, with surrounding spaces and with O for 0', async () => {
     const { shares } = await splitSecret(secret(), 2, 2, random);
     for (const share of shares) {
       const at = share.lastIndexOf('-');
@@ -80,7 +80,7 @@ describe('shares', () => {
     }
   });
 
-  it('refuse whatever else is typed, without repeating it', () => {
+  it('refuse any other input, without quoting it', () => {
     fc.assert(
       fc.property(fc.string({ maxLength: 300 }), (text) => {
         let message = '';
@@ -101,7 +101,7 @@ describe('shares', () => {
     expect(() => decodeShare(text)).toThrow('zero');
   });
 
-  it('are told apart from forgeries by their own number', async () => {
+  it('are distinguished from forgeries by their own number', async () => {
     const { set } = await splitSecret(secret(), 3, 2, random);
     const forged = { setId: set.id, index: 2, threshold: 2, total: 3 };
     const value = SecretBytes.take(concatBytes(random.bytes(32), Uint8Array.of(5)));
@@ -119,7 +119,7 @@ describe('shares', () => {
     }
   });
 
-  it('say nothing alone: each byte of a share is spread evenly whatever the secret is', async () => {
+  it('reveal nothing alone: each byte of a share is evenly distributed whatever the secret is', async () => {
     const zeros = SecretBytes.take(new Uint8Array(32));
     const counts = Array.from({ length: 256 }, () => 0);
     const rounds = 120;

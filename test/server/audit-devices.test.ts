@@ -10,7 +10,7 @@ import { quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { startVault } from '../harness/vault.ts';
 
-test('clients can have audit records on standard output, or nowhere, and neither lets a request go on', async () => {
+test('clients can enable audit devices for standard output or for discarding, and neither counts as a working sink', async () => {
   const folder = temporaryFolder();
   await using v = await startVault();
   const quiet = { clock: systemClock, log: quietLogger, metrics: quietMetrics };

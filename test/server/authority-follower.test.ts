@@ -17,7 +17,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const clusterId = '0f'.repeat(16);
 const parts = { clusterId, clock: systemClock, random: new SystemRandom() };
 
-it('a certificate that comes while the CA is replaced never stands beside a CA that did not sign it', async () => {
+it('a certificate that arrives while the CA is replaced is never stored with a CA that did not sign it', async () => {
   const dataDir = temporaryFolder();
   const [former, present] = [await createClusterCa(parts), await createClusterCa(parts)];
   const sign = (ca: typeof former, csrPem: string) =>

@@ -89,7 +89,7 @@ const paths = () =>
     (JSON.parse(body) as { changes: { path: string }[] }).changes.map(({ path }) => path),
   );
 
-it('is told of a change by a signed message without the value, and of no other path', async () => {
+it('a webhook gets a signed message without the value for a change, and none for other paths', async () => {
   await using _ = await report();
   await put('other/db');
   await put('app/db');
@@ -106,7 +106,7 @@ it('is told of a change by a signed message without the value, and of no other p
   expect(headers['webhook-signature']).toBe(`v1,${mac}`);
 });
 
-it('gets what it did not take, also from the next leader, and nothing that it had', async () => {
+it('a webhook gets the messages that it did not accept, also from the next leader, and none twice', async () => {
   {
     await using _ = await report();
     await put('app/first');
@@ -121,7 +121,7 @@ it('gets what it did not take, also from the next leader, and nothing that it ha
   await expect.poll(paths).toEqual(['app/first', 'app/second', 'app/third']);
 });
 
-it('is told when changes were missed, as they are not kept for ever', async () => {
+it('a webhook is notified when changes were missed, because they are not retained forever', async () => {
   let isAway = true;
   const changes: Service['changes'] = (asked) => {
     if (!isAway) return watch(asked);

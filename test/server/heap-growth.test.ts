@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 const module = new URL('../../src/server/heap-growth.ts', import.meta.url).href;
 
-it('the V8 of this Node knows the setting that lets a heap grow: it complains of others, and goes on', async () => {
+it("this Node's V8 knows the setting for heap growth, and only warns about unknown ones", async () => {
   const script = `import { tuneHeapGrowth } from '${module}'; tuneHeapGrowth();`;
   const { stdout, stderr } = await promisify(execFile)(process.execPath, [
     '--input-type=module',

@@ -87,7 +87,7 @@ async function inventoryOf(metrics = promMetrics()) {
 
 const look = async () => (await inventoryOf()).look();
 
-it('tells a receiver once before a secret ends, signed and without its value', async () => {
+it('a receiver gets one signed warning without the value before a secret expires', async () => {
   await look();
   expect(receiver.messages).toEqual([]);
   v.clock.advance(50 * DAY_MS);
@@ -120,7 +120,7 @@ it('tells a receiver once before a secret ends, signed and without its value', a
   expect(headers['webhook-signature']).toBe(`v1,${mac}`);
 });
 
-it('tells Prometheus what it has counted, and nothing where it leads no more or has not looked yet', async () => {
+it("the inventory's counts are exported only by a leader that has counted them", async () => {
   const { metrics, look, leads } = await inventoryOf();
   const secrets = () => shown(metrics, 'strongroom_secrets');
   expect(await secrets()).toEqual({});

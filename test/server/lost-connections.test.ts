@@ -15,7 +15,7 @@ function run(code: string) {
   return spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 120_000 });
 }
 
-test('a connection that is reset while nobody listens for it ends no node', () => {
+test('a connection that is reset without an error listener does not end the node', () => {
   const { status, stdout } = run(`
     const server = createServer((socket) => {
       server.close();
@@ -31,7 +31,7 @@ test('a connection that is reset while nobody listens for it ends no node', () =
   });
 });
 
-test('any other error that nobody catches ends it, and is told', () => {
+test('any other uncaught error ends the node, and is logged', () => {
   const { status, stdout, stderr } = run("setImmediate(() => { throw new Error('a fault'); });");
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
   expect(stderr).toContain('a fault');

@@ -8,7 +8,7 @@ import { type Issued, issue } from '../harness/certificates.ts';
 import { recordingLogger } from '../harness/seal.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-describe('a certificate of one’s own for the API', () => {
+describe("an operator's own certificate for the API", () => {
   let first: Issued;
   let second: Issued;
   let files: { readonly certificateFile: string; readonly keyFile: string };
@@ -33,7 +33,7 @@ describe('a certificate of one’s own for the API', () => {
   });
   const shown = (own: OwnCertificate) => own.identity.context.cert;
 
-  it('is shown anew once both of its files are, and until then the former one is', async () => {
+  it('is replaced once both of its files are, and the previous one is served until then', async () => {
     const own = await OwnCertificate.open(files, parts);
     const replaced: unknown[] = [];
     own.identity.onReplace(({ cert }) => replaced.push(cert));
@@ -51,7 +51,7 @@ describe('a certificate of one’s own for the API', () => {
     );
   });
 
-  it('keeps a node from starting when its files do not fit together, and tells nothing of the key', async () => {
+  it('keeps a node from starting if its files do not match, and reveals nothing of the key', async () => {
     writeFileSync(files.keyFile, second.privateKey);
     const opened = OwnCertificate.open(files, parts);
     await expect(opened).rejects.toMatchObject({

@@ -44,7 +44,7 @@ describe('a node that gets SIGHUP', () => {
     begin(reload);
   });
 
-  it('makes up for a signal that came while it was starting', () => {
+  it('handles a signal that arrived while it was starting', () => {
     const { log } = recordingLogger();
     const own = new LiveConfig(() => readNodeConfig(file));
     using starting = new Reload(own, async () => undefined, log);
@@ -56,7 +56,7 @@ describe('a node that gets SIGHUP', () => {
     expect(reopened).toBe(1);
   });
 
-  it('knows the seal slots that are new in its configuration, and says what waits for a restart', () => {
+  it('loads new seal slots from its configuration, and says which changes need a restart', () => {
     const moved = { name: 'old', kind: 'dev', path: 'elsewhere.key' };
     write({ seal: { slots: [moved, fresh] }, raft: { tickMs: 99 }, region: 'west' });
     process.emit('SIGHUP');

@@ -41,7 +41,7 @@ function markedMessage(spec: MessageSpec, depth = 0): Record<string, unknown> {
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
-it('nothing that a client sends leaves the node with a trace, whatever it asks for', async () => {
+it('nothing that a client sends leaves the node in a trace, whatever it requests', async () => {
   await using collector = await startCollector();
   const clock = new SteppedClock();
   using tracing = await startTracing(collector, clock);
@@ -79,7 +79,7 @@ it('nothing that a client sends leaves the node with a trace, whatever it asks f
     expect(collector.bodies.some((body) => body.includes(form))).toBe(false);
 });
 
-it('only who has a token decides which trace his request belongs to, and the audit log names it', async () => {
+it('only a caller with a token chooses the trace of their request, and the audit log names it', async () => {
   await using collector = await startCollector();
   using tracing = await startTracing(collector, new SteppedClock());
   await using v = await startVault({ tracing });
@@ -99,27 +99,24 @@ it('only who has a token decides which trace his request belongs to, and the aud
   }
 });
 
-it.skipIf(!softHsmInstalled)(
-  'a call to an HSM is a step of the request that it is made for',
-  async () => {
-    await using collector = await startCollector();
-    const clock = new SteppedClock();
-    using tracing = await startTracing(collector, clock);
-    await using hsm = await ConfiguredHsm.start({ metrics: tracing.metrics(promMetrics()) });
-    const engines = plugins(undefined, false, hsm.keys).filter(({ type }) => type !== 'kv');
-    await using v = await startVault({ plugins: engines, tracing });
-    await v.call('hsm.putKey', newManagedKey('signs'));
-    await v.call('namespace.mount', { path: 'transit', type: 'transit' });
-    const key = { mount: 'transit', name: 'signs' };
-    await v.call('transit.createKey', { ...key, type: 'managed_key', managedKeyName: 'signs' });
-    await v.call('transit.sign', { ...key, input: utf8Bytes('text') });
-    const parents = () => {
-      clock.advance(1_000);
-      const { spans } = collector;
-      return spans
-        .filter(({ name }) => name === 'hsm.sign')
-        .map(({ parentSpanId }) => spans.find(({ spanId }) => spanId === parentSpanId)?.name);
-    };
-    await expect.poll(parents).toContain('transit.sign');
-  },
-);
+it.skipIf(!softHsmInstalled)('a call to an HSM is a step in the trace of its request', async () => {
+  await using collector = await startCollector();
+  const clock = new SteppedClock();
+  using tracing = await startTracing(collector, clock);
+  await using hsm = await ConfiguredHsm.start({ metrics: tracing.metrics(promMetrics()) });
+  const engines = plugins(undefined, false, hsm.keys).filter(({ type }) => type !== 'kv');
+  await using v = await startVault({ plugins: engines, tracing });
+  await v.call('hsm.putKey', newManagedKey('signs'));
+  await v.call('namespace.mount', { path: 'transit', type: 'transit' });
+  const key = { mount: 'transit', name: 'signs' };
+  await v.call('transit.createKey', { ...key, type: 'managed_key', managedKeyName: 'signs' });
+  await v.call('transit.sign', { ...key, input: utf8Bytes('text') });
+  const parents = () => {
+    clock.advance(1_000);
+    const { spans } = collector;
+    return spans
+      .filter(({ name }) => name === 'hsm.sign')
+      .map(({ parentSpanId }) => spans.find(({ spanId }) => spanId === parentSpanId)?.name);
+  };
+  await expect.poll(parents).toContain('transit.sign');
+});

@@ -4,7 +4,7 @@ import { ByteQueue } from '../../src/store/byte-queue.ts';
 
 const MIB = 1024 * 1024;
 
-it('A queue of bytes keeps each copy as it was until it is let go, whatever came and went before', () => {
+it('a queue of bytes keeps each copy unchanged until it is released, whatever came and went before', () => {
   const size = fc.oneof(
     { weight: 8, arbitrary: fc.nat(300_000) },
     { weight: 1, arbitrary: fc.integer({ min: MIB - 2, max: 2 * MIB }) },

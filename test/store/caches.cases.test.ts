@@ -153,7 +153,7 @@ describe('the caches of a store', () => {
     );
   });
 
-  it('change nothing after restarts and snapshots that are installed while they are read through', async () => {
+  it('change nothing after restarts and snapshots that are installed while they are being filled', async () => {
     const event = fc.constantFrom('restart', 'install', 'none' as const);
     const steps = fc.array(fc.tuple(step, event), { maxLength: 10 });
     const sizes = fc.constantFrom(TINY_CACHE, LARGE_CACHE);
@@ -201,7 +201,7 @@ describe('the caches of a store', () => {
     );
   });
 
-  it('are filled with rests between, however few records are read at once', async () => {
+  it('are filled with pauses, however few records are read at once', async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path);
@@ -272,7 +272,7 @@ describe('the caches of a store', () => {
     );
   });
 
-  it('take nothing more, and answer as before, when the disk refuses a batch', async () => {
+  it('accept nothing more, and answer as before, when the disk refuses a batch', async () => {
     await using directory = await tempDirectory();
     let failures = 0;
     const onFailed = () => {
@@ -336,7 +336,7 @@ describe('the caches of a store', () => {
     });
   });
 
-  it('know soon after a restart what a put replaces, and which keys there are not', async () => {
+  it('know soon after a restart what a put replaces, and which keys are absent', async () => {
     await using directory = await tempDirectory();
     const names = Array.from({ length: 1000 }, (_, at) => `key ${at}`);
     {
@@ -377,7 +377,7 @@ describe('the caches of a store', () => {
     expect(looked).toHaveBeenCalledOnce();
   });
 
-  it('never take a key for absent that was put while the keys were being read', async () => {
+  it('never report a key as absent that was put while the keys were being read', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, { cache: { ...NO_CACHE, filterKeysMin: 1 } });
     const names = Array.from({ length: 300 }, (_, at) => `key ${at}`);

@@ -10,8 +10,8 @@ const MIB = 1024 * 1024;
 /** Long keys with the same prefix, like the hidden names of one mount. */
 const key = (number: number) => utf8Bytes(`${'*'.repeat(180)}secret ${number}`);
 
-describe('The cache of heads', () => {
-  test('gives what was said of a key last, or nothing, whatever its size', () => {
+describe('the cache of heads', () => {
+  test('returns the last head of a key, or nothing, whatever its size', () => {
     const head: fc.Arbitrary<Head> = fc.oneof(
       fc.nat().map((revision) => revision + 1),
       fc.constant(ABSENT),
@@ -72,7 +72,7 @@ describe('The cache of heads', () => {
     );
   });
 
-  test('learns a whole view when it has room, and nothing once that has ended', () => {
+  test('learns a whole view if it has space, and nothing once that view is closed', () => {
     const cache = new HeadCache(MIB, new KeyHash());
     cache.beginLearning();
     for (let number = 0; number < 1000; number++) cache.learn(key(number), number + 1);
@@ -82,7 +82,7 @@ describe('The cache of heads', () => {
     expect(known.filter((head) => head !== undefined)).toHaveLength(1000);
   });
 
-  test('keeps nearly all of half as many keys as it has room for, however often they come in turn', () => {
+  test('keeps nearly all keys if they fill half its capacity, however often they alternate', () => {
     const keys = MIB / 32 / 2;
     const cache = new HeadCache(MIB, new KeyHash());
     for (let number = 0; number < keys; number++) cache.set(key(number), number + 1);
@@ -95,8 +95,8 @@ describe('The cache of heads', () => {
   });
 });
 
-describe('The hash of a key', () => {
-  test('is the same of the key as bytes and as text', () => {
+describe('the hash of a key', () => {
+  test('is the same for the key as bytes and as text', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 70 }), { minLength: 1 }), (keys) => {
         const hash = new KeyHash();
@@ -114,7 +114,7 @@ describe('The hash of a key', () => {
     return [hash.a, hash.b, hash.c, hash.d] as const;
   };
 
-  test('is the same for the same bytes, and another for bytes with a zero more', () => {
+  test('is the same for the same bytes, and differs for one more zero byte', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 70 }), fc.uint8Array({ maxLength: 70 }), (a, b) => {
         const hash = new KeyHash();
@@ -126,7 +126,7 @@ describe('The hash of a key', () => {
     );
   });
 
-  test('tells keys apart that MurmurHash3 itself never does, whatever it begins from', () => {
+  test('separates keys that collide in MurmurHash3 with any seed', () => {
     const made = Buffer.from(
       'f5cef060000000000000000081a5bb5500001354000000000000000000000000',
       'hex',
@@ -156,7 +156,7 @@ describe('The hash of a key', () => {
     }
   });
 
-  test('begins elsewhere in each state, so that nobody can choose keys that meet', () => {
+  test('has another seed in each state, so that nobody can choose colliding keys', () => {
     expect(hashOf(new KeyHash(), key(1))).not.toEqual(hashOf(new KeyHash(), key(1)));
   });
 });

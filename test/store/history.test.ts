@@ -88,8 +88,8 @@ function expectRemembered(store: Store, ids: ReadonlySet<number>): void {
   }
 }
 
-describe('what transactions leave behind', () => {
-  it('is remembered for its number of entries, and is the same in a snapshot, whatever was persisted, restarted or installed', async () => {
+describe('the history of transactions', () => {
+  it('is retained for its number of entries, and is the same in a snapshot, whatever was persisted, restarted or installed', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
         await using calm = await tempDirectory();
@@ -133,7 +133,7 @@ describe('what transactions leave behind', () => {
     );
   });
 
-  it('is on disk with the entry that left it: a range read after a restart meets the change', async () => {
+  it('is on disk with its entry, so a range read after a restart sees the change', async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path, options);
@@ -149,7 +149,7 @@ describe('what transactions leave behind', () => {
     expect(commit(store, reading(4)).kind).toBe('committed');
   });
 
-  it('loses its keys on the disk once no range read asks for them: a node that starts reads it all', async () => {
+  it('drops its keys on disk once no range read needs them, because a starting node reads all of it', async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path, options);
@@ -163,7 +163,7 @@ describe('what transactions leave behind', () => {
     expect(found.without).toBeGreaterThan(0);
   });
 
-  it('is read from a state of the former format, in which each had a record of its own', async () => {
+  it('is read from a state in the previous format, which had one record for each', async () => {
     await using directory = await tempDirectory();
     const home = await StateDirectory.open(directory.path);
     const { disk } = await LevelDisk.open(home.live);

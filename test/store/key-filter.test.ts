@@ -5,16 +5,16 @@ import { KeyHash } from '../../src/store/key-hash.ts';
 const KEYS = 20_000;
 const BYTES_MAX = 1024 * 1024;
 
-describe('A filter of keys', () => {
+describe('a filter of keys', () => {
   test('never denies a key that was added', () => {
     expect(held(filled(0, KEYS, BYTES_MAX), 0, KEYS)).toBe(KEYS);
   });
 
-  test('denies nearly all others, also when it holds as many as it was made for', () => {
+  test('denies nearly all others, even at its full capacity', () => {
     expect(held(filled(0, KEYS, BYTES_MAX), KEYS, 2 * KEYS)).toBeLessThan(KEYS / 50);
   });
 
-  test('that has less room than it needs errs more, and denies none that was added', () => {
+  test('with too little memory has more false positives, and denies no added key', () => {
     const filter = filled(0, KEYS, KEYS / 4);
     expect(held(filter, 0, KEYS)).toBe(KEYS);
     expect(held(filter, KEYS, 2 * KEYS)).toBeGreaterThan(KEYS / 20);

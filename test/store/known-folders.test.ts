@@ -10,7 +10,7 @@ const belowFolder = (folder: string) => ({
   end: Uint8Array.of(...utf8Bytes(folder), 0xff),
 });
 
-it('what a folder holds is known without the disk as with it, also after a restart', async () => {
+it('the contents of a folder are the same from memory as from disk, also after a restart', async () => {
   await using directory = await tempDirectory();
   const random = new SeededRandom(11);
   const stored = new Set<string>();

@@ -54,7 +54,7 @@ it('a million records are read once the node has had time to serve, and a few at
   await Promise.all([many.keys.stop(), few.keys.stop()]);
 });
 
-it('a node that stops before that reads nothing', async () => {
+it('a node that stops before it has loaded its keys reads nothing', async () => {
   const { keys, timers, view } = opened(1_000_000);
   await vi.waitFor(() => expect(timers).toHaveLength(1));
   await keys.stop();

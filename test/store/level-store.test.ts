@@ -124,7 +124,7 @@ describe('a transaction', () => {
     });
   });
 
-  it('rewraps a value without changing its revision or deadline, and tells no watcher', async () => {
+  it('rewraps a value without changing its revision or deadline, and notifies no watcher', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, { watchWindow: { progressMs: 0 } });
     commit(store, { writes: [put('a', 'old', 50)] });
@@ -243,7 +243,7 @@ describe('the state on disk', () => {
     expect(await dump(store)).toEqual(['a=1@1']);
   });
 
-  it('goes on with range deletes that were under way', async () => {
+  it('resumes range deletes that were under way', async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path);

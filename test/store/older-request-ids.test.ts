@@ -7,7 +7,7 @@ const history = { requestRevisions: 50, changeRevisions: 20 };
 const requestId = new Uint8Array(16).fill(9);
 const receipt = new Uint8Array([1, 2, 3]);
 
-it('a retry is known for a minute, however much was written since, and no state depends on it', async () => {
+it('a retry is recognised for a minute, however much was written since, and no state depends on it', async () => {
   await using first = await tempDirectory();
   await using second = await tempDirectory();
   let nowMs = 0;
@@ -39,7 +39,7 @@ it('a retry is known for a minute, however much was written since, and no state 
   expect(store.receiptOf(requestId)).toBeUndefined();
 });
 
-it('a retry that comes later, and does not say how old it is, is known to have been made', async () => {
+it('a later retry that does not state its age is recognised as already applied', async () => {
   await using first = await tempDirectory();
   await using second = await tempDirectory();
   let nowMs = 0;
@@ -71,7 +71,7 @@ async function* batches(entries: readonly Entry[]): AsyncGenerator<readonly Entr
   for (let at = 0; at < entries.length; at += 30) yield entries.slice(at, at + 30);
 }
 
-it('after a restart, what only the log still has is known to have been sent', async () => {
+it('after a restart, requests that only the log still has are recognised as sent', async () => {
   await using directory = await tempDirectory();
   const entries = written(200);
   const first = await open(directory.path, { history });
@@ -90,7 +90,7 @@ it('after a restart, what only the log still has is known to have been sent', as
   expect(store.mayHaveForgotten(idOf(201), 0)).toBe(false);
 });
 
-it('who was caught up with a snapshot cannot say what was made before', async () => {
+it('a node that caught up with a snapshot cannot say which earlier requests were applied', async () => {
   await using first = await tempDirectory();
   await using second = await tempDirectory();
   await using leader = await open(first.path, { history });

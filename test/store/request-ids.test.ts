@@ -3,7 +3,7 @@ import { SeededRandom } from '../../src/lib/index.ts';
 import { RequestIds } from '../../src/store/request-ids.ts';
 
 describe('the ids of recent requests', () => {
-  it('are found as in a map, while they come and are forgotten in their order', () => {
+  it('are found as in a map, while they are added and forgotten in order', () => {
     const random = new SeededRandom(11);
     const ids = new RequestIds();
     const given: { readonly id: Uint8Array; readonly revision: number }[] = [];
@@ -34,7 +34,7 @@ describe('the ids of recent requests', () => {
     expectFound({ id: first?.id ?? new Uint8Array(), revision });
   });
 
-  it('are known as spent once they are forgotten, 1.8 million at least', () => {
+  it('are recognised as spent after they are forgotten, at least 1.8 million of them', () => {
     const random = new SeededRandom(12);
     const ids = new RequestIds();
     const count = 2_200_000;

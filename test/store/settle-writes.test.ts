@@ -15,7 +15,7 @@ const write: fc.Arbitrary<Write> = fc.oneof(
 );
 
 describe('settling writes', () => {
-  it('gives the same for a few writes as the way that takes any', () => {
+  it('gives the same result on the path for few writes as on the general one', () => {
     fc.assert(
       fc.property(fc.array(write, { maxLength: 6 }), (writes) => {
         expect(settleWrites(writes)).toEqual(settleAll(writes));

@@ -44,7 +44,7 @@ describe('the content of the state', () => {
     expect(hex(a.digest)).toBe(hex(b.digest));
   });
 
-  it('is read as it was at a revision in the midst of a batch', async () => {
+  it('is read as it was at a revision in the middle of a batch', async () => {
     await using first = await tempDirectory();
     await using second = await tempDirectory();
     await using alone = await open(first.path);
@@ -64,7 +64,7 @@ describe('the content of the state', () => {
     expect(await found).toEqual(wanted);
   });
 
-  it('differs when a record was altered together with its checksum, which nothing else tells', async () => {
+  it('differs when a record was altered together with its checksum, which nothing else detects', async () => {
     await using directory = await tempDirectory();
     let before: StateContent;
     let running: string;
@@ -96,7 +96,7 @@ describe('the content of the state', () => {
 });
 
 describe('a damaged record', () => {
-  it('that a reader meets is told once to whoever keeps the node in service', async () => {
+  it("that a reader finds is reported once to the node's supervision", async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path);

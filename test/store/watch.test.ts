@@ -37,7 +37,7 @@ async function collect(
 const quick = { watchWindow: { progressMs: 0 } };
 
 describe('a watch', () => {
-  it('tells the changes below its prefix from its revision on, and how far it is', async () => {
+  it('reports the changes below its prefix from its revision on, and its progress', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, quick);
     commit(store, { writes: [put('a/1', 'x'), put('b/1', 'x')] });
@@ -52,7 +52,7 @@ describe('a watch', () => {
     expect(await collect(store, 'a/', 3, 4)).toEqual(['delete a/1 @3']);
   });
 
-  it('goes on with what happens after it began', async () => {
+  it('continues with changes after it began', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, quick);
     const shown = collect(store, '', 1, 3);
@@ -63,7 +63,7 @@ describe('a watch', () => {
     expect(await shown).toEqual(['put k=1 @1', 'put k=2 @2', 'put k=3 @3']);
   });
 
-  it('tells each key that a range delete took, in its place among the changes', async () => {
+  it('reports each key that a range delete removed, in order with the other changes', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, quick);
     commit(store, { writes: [put('a', '1'), put('b', '1'), put('c', '1')] });
@@ -72,7 +72,7 @@ describe('a watch', () => {
     expect(await collect(store, '', 2, 3)).toEqual(['delete b @2', 'put a=2 @2', 'put d=1 @3']);
   });
 
-  it('is told store.compacted when its revision is older than the window, at once or when slow', async () => {
+  it('gets store.compacted if its revision is older than the window, at once or when it is slow', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, {
       watchWindow: { revisions: 5, progressMs: 0 },
@@ -86,7 +86,7 @@ describe('a watch', () => {
     expect(await collect(store, 'k', 6, 10)).toHaveLength(5);
   });
 
-  it('leaves the events that it told as they were, long after the window passed them', async () => {
+  it('leaves delivered events unchanged, long after the window has passed them', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, {
       watchWindow: { revisions: 2, progressMs: 0 },
@@ -99,7 +99,7 @@ describe('a watch', () => {
     expect(shown.map(line)).toEqual(['put held=value @1']);
   });
 
-  it('of a revision before a restart is told store.compacted, never a part of it', async () => {
+  it('from a revision before a restart gets store.compacted, never a part of the changes', async () => {
     await using directory = await tempDirectory();
     {
       await using store = await open(directory.path);
@@ -111,7 +111,7 @@ describe('a watch', () => {
     expect(await collect(store, 'k', 2, 2)).toEqual(['put k=2 @2']);
   });
 
-  it('that starts anywhere tells exactly the rest, whatever happens', async () => {
+  it('that starts anywhere reports exactly the rest, whatever happens', async () => {
     const key = fc.constantFrom('a', 'ab', 'b', 'ba', 'c');
     const write: fc.Arbitrary<Write> = fc.oneof(
       { weight: 4, arbitrary: fc.tuple(key, fc.constantFrom('1', '2')).map(([k, v]) => put(k, v)) },
@@ -168,7 +168,7 @@ describe('a watch', () => {
 });
 
 describe('waiting for a revision', () => {
-  it('ends when it is applied, and with the reason when called off', async () => {
+  it('ends when it is applied, and with the reason when it is cancelled', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     const waiting = store.whenApplied(rev(2), never);

@@ -48,7 +48,7 @@ async function makersOf(cluster: TestCluster): Promise<ReadonlyMap<string, reado
   return makers;
 }
 
-test('a follower makes the backups, one at a time, each is proved, and a fail-over stops them not', async () => {
+test('a follower makes and proves the backups one at a time, and a fail-over does not stop them', async () => {
   await using cluster = await TestCluster.start({
     voters: 3,
     config: { backups: { to: folder, everyMs: 1_000 } },
@@ -86,7 +86,7 @@ test('a follower makes the backups, one at a time, each is proved, and a fail-ov
   expect((await filesIn('.damaged')).length).toBe(0);
 });
 
-test('an operator has one made and proved now', async () => {
+test('an operator can have a backup made and proved now', async () => {
   await using cluster = await TestCluster.start({
     voters: 1,
     config: { backups: { to: folder } },
@@ -108,7 +108,7 @@ test('an operator has one made and proved now', async () => {
   expect(await filesIn('.proved')).toHaveLength(2);
 });
 
-test('a byte that changes where the backup lies is found, told, and the next one is proved', async () => {
+test('a changed byte in a stored backup is found and reported, and the next backup is proved', async () => {
   await using cluster = await TestCluster.start({
     voters: 1,
     config: { backups: { to: folder, everyMs: 1_000 } },
@@ -148,7 +148,7 @@ test('a byte that changes where the backup lies is found, told, and the next one
 });
 
 test.skipIf(!s3Installed)(
-  'a store that is away or refuses is told, a maker that is killed leaves nothing, and its credentials are nowhere',
+  'an unreachable or refusing store is reported, a killed backup leaves nothing, and credentials appear nowhere',
   async () => {
     await using store = await S3Server.start();
     const environment = {

@@ -4,7 +4,7 @@ import { eventually, TestCluster } from '../harness/cluster.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 
 test.skipIf(!softHsmInstalled)(
-  'shares open a node while its HSM is away; when it is back the root key is another one',
+  'shares unseal a node while its HSM is down, and the root key is rotated when that is back',
   async () => {
     using hsm = new SoftHsm();
     const { module, label, environment = {} } = await hsm.makeToken('strongroom');

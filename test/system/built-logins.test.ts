@@ -68,7 +68,7 @@ test.skipIf(!hasDirectory)(
   },
 );
 
-test('the built program refuses a JWT that is signed by another key, has expired or is none', async () => {
+test('the built program refuses a JWT that is signed by another key, has expired or is malformed', async () => {
   await using node = await startDevelopmentNode([cli], temporaryFolder());
   const post = poster(node);
   const [own, other] = [await generateKeyPair('ES256'), await generateKeyPair('ES256')];

@@ -41,7 +41,7 @@ describe('the CA of a cluster', () => {
     return await caOf(fresh);
   };
 
-  test('is replaced under its clients, though the leader fails over and a node is off meanwhile', async () => {
+  test('is replaced under its clients, although the leader fails over and a node is down meanwhile', async () => {
     const former = ca;
     await cluster.node(3).stop();
     const begun = (await client.call('seal.rotateCa', {})).ca;
@@ -83,7 +83,7 @@ describe('the CA of a cluster', () => {
     await expect(put(former)).rejects.toMatchObject({ code: expect.stringMatching(/^client\./) });
   });
 
-  test('can be replaced again and again, and lets nodes in and start afterwards', async () => {
+  test('can be replaced repeatedly, and nodes can join and start afterwards', async () => {
     for (let rotation = 2; rotation <= 3; rotation++) {
       await using before = await clientWith(ca);
       await insist(() => before.call('seal.rotateKeyring', {}), 'a new epoch');

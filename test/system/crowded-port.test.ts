@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { splitAddress } from '../../src/lib/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
-test('a node whose port has nearly as many connections as it takes says so in its status, and only then', async () => {
+test("a node's status warns only when its port is near its limit of connections", async () => {
   const limits = { connectionsMax: 10, addressSharePercent: 100 };
   await using cluster = await TestCluster.start({ voters: 1, config: { limits } });
   const client = await cluster.client();

@@ -49,7 +49,7 @@ describe('a cluster whose machines are gone', () => {
   });
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
-  test('lives on in a new one that can open its seal, which needs the old seal no more', async () => {
+  test('continues in a new one that can open its seal, which then no longer needs the old seal', async () => {
     await using cluster = await TestCluster.start({
       voters: 3,
       replicas: ['west'],

@@ -8,7 +8,7 @@ import { freePorts, launchBy } from '../../src/local-cluster/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { PIN, SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 
-describe.skipIf(!softHsmInstalled)('a node lets nobody in but by its door', () => {
+describe.skipIf(!softHsmInstalled)('a node offers no access besides its ports', () => {
   const hsm = new SoftHsm();
   let cluster: TestCluster;
   let client: StrongroomClient;
@@ -46,7 +46,7 @@ describe.skipIf(!softHsmInstalled)('a node lets nobody in but by its door', () =
   });
 });
 
-test('400 silent connections do not take from a node with 200 files what it needs itself', async () => {
+test('400 silent connections leave a node with 200 file descriptors enough for itself', async () => {
   const [api = 0, peer = 0, metrics = 0] = await freePorts(3);
   const listen = (port: number) => ({ listen: `127.0.0.1:${port}` });
   const site: Site = {

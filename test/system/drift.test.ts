@@ -6,7 +6,7 @@ import { TestCluster } from '../harness/cluster.ts';
 const place = { mount: 'secret', path: 'app/db' };
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
 
-it('a read replica hears of a change at once, and what it hands out is known to the cluster', async () => {
+it('a read replica learns of a change at once, and the cluster knows what it delivers', async () => {
   await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'] });
   const root = await cluster.client();
   const replica = cluster.node(2).ready.apiAddress;

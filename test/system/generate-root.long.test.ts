@@ -38,7 +38,7 @@ async function abandoned(slots: Parameters<typeof TestCluster.start>[0]['slots']
   return { cluster, shares: shares.shares, generate };
 }
 
-test('enough shares make a new root token where none is left, fewer do not', async () => {
+test('enough shares create a new root token if none is left, and fewer do not', async () => {
   const { cluster, shares, generate } = await abandoned(undefined);
   await using _cluster = cluster;
   const files = shares.map((share, at) => {
@@ -58,7 +58,7 @@ test('enough shares make a new root token where none is left, fewer do not', asy
   expect(audit).not.toContain(made.rootToken);
 });
 
-test('holders who do not meet give one share each; the last gets a token, which ends by itself', async () => {
+test('holders submit their shares separately, and the last one gets a token that expires', async () => {
   const { cluster, shares, generate } = await abandoned(undefined);
   await using _cluster = cluster;
   const give = (share: string, ...more: string[]) => {
@@ -79,7 +79,7 @@ test('holders who do not meet give one share each; the last gets a token, which 
 });
 
 test.skipIf(!softHsmInstalled)(
-  'whoever holds the HSM makes one with the configuration of a node',
+  'the holder of the HSM creates a root token with the configuration of a node',
   async () => {
     using hsm = new SoftHsm();
     const { module, label, environment = {} } = await hsm.makeToken('strongroom');

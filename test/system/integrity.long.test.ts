@@ -12,7 +12,7 @@ const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ valu
 const valueOf = (answer: { readonly data?: unknown }) =>
   (JSON.parse(new TextDecoder().decode(answer.data as Uint8Array)) as { value: unknown }).value;
 
-describe('a node whose state is not what it should be', () => {
+describe('a node with a damaged state', () => {
   let cluster: TestCluster;
   let client: StrongroomClient;
   beforeEach(async () => {
@@ -53,7 +53,7 @@ describe('a node whose state is not what it should be', () => {
     return true;
   };
 
-  test('whose files cannot be opened any more is made anew from its own log', async () => {
+  test('whose files can no longer be opened is rebuilt from its own log', async () => {
     await write(0, 5, 10);
     await cluster.node(2).stop();
     await damageState(cluster.node(2), /^MANIFEST/);
@@ -65,7 +65,7 @@ describe('a node whose state is not what it should be', () => {
     expect(await metric(cluster.node(2), 'strongroom_integrity_out_of_service')).toBe(0);
   });
 
-  test('is fed by another when its log does not go back, even two of three and the founder at once', async () => {
+  test('is fed by another if its log is too short, even if two of three including the founder are affected', async () => {
     await write(0, 60, 20_000);
     for (const id of [1, 2]) await untilLogWasCut(cluster.node(id));
     await Promise.all(cluster.nodes.map((node) => node.stop('SIGKILL')));
@@ -85,7 +85,7 @@ describe('a node whose state is not what it should be', () => {
   });
 
   for (const who of ['leader', 'follower', 'replica'] as const) {
-    test(`whose record was altered with its checksum is found and made anew: a ${who}`, async () => {
+    test(`whose record was altered with its checksum is detected and rebuilt: a ${who}`, async () => {
       await write(0, 5, 10);
       const { leader } = await client.call('cluster.status', {});
       const id =
@@ -108,7 +108,7 @@ describe('a node whose state is not what it should be', () => {
   }
 });
 
-test('a node that makes its state anew keeps the key that it held', async () => {
+test('a node that rebuilds its state keeps the key that it held', async () => {
   await using cluster = await TestCluster.start({
     voters: 3,
     config: { integrity: { compareEveryMs: 200, verifyEveryMs: 6_000 } },

@@ -14,7 +14,7 @@ async function login(client: StrongroomClient, password: string): Promise<string
   }
 }
 
-test('a name that was guessed at on two nodes at once had its tries once, and is locked when the leader is gone', {
+test('guesses at a name on two nodes share one limit, and the lock survives the loss of the leader', {
   timeout: 180_000,
 }, async () => {
   await using cluster = await TestCluster.start({ voters: 3 });

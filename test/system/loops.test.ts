@@ -18,7 +18,7 @@ const made: readonly (readonly [path: string, body: (name: string) => object])[]
   ['identity/oidc/key/NAME', () => ({ algorithm: 'ES256' })],
 ];
 
-it(`${AT_ONCE} of a kind can be made at the same time`, async () => {
+it(`${AT_ONCE} of a kind can be created at the same time`, async () => {
   await using node = await startDevelopmentNode(['dist/cli/main.js'], temporaryFolder());
   const make = async (path: string, body: object) => {
     const answer = await fetch(`http://${node.address}/v1/${path}`, {

@@ -39,8 +39,8 @@ async function keep(cluster: TestCluster, ...nodes: readonly number[]): Promise<
   }
 }
 
-describe('a majority that is gone for good', () => {
-  test('one command on a node that is left has the cluster go on, and the lost ones cannot come back', async () => {
+describe('after the permanent loss of a majority', () => {
+  test('one command on a remaining node lets the cluster continue, and the lost nodes cannot come back', async () => {
     await using cluster = await TestCluster.start({ voters: 3 });
     const client = await cluster.client();
     await keep(cluster, 3);
@@ -60,7 +60,7 @@ describe('a majority that is gone for good', () => {
     }
     await client.kv.put('after', { b: 3 });
   });
-  test('where all voters are gone a read replica becomes the only one, and the next replica a voter beside it', async () => {
+  test('a read replica becomes the only voter if all voters are gone, and the next replica a second one', async () => {
     await using cluster = await TestCluster.start({ voters: 1, replicas: ['west', 'west'] });
     const client = await cluster.client();
     await keep(cluster, 2, 3);
@@ -81,7 +81,7 @@ describe('a majority that is gone for good', () => {
   });
 
   test.skipIf(!softHsmInstalled)(
-    'a node that is left and sealed, for want of a majority to unseal with, goes on and unseals',
+    'a remaining node that is sealed for lack of a majority continues and unseals',
     async () => {
       using hsm = new SoftHsm();
       const { module, label, environment = {} } = await hsm.makeToken('strongroom');

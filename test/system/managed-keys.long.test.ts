@@ -13,7 +13,7 @@ async function configured(hsm: SoftHsm) {
 }
 
 test.skipIf(!softHsmInstalled)(
-  'a read replica without the HSM has the leader sign, and without one there it says what is missing',
+  'a read replica without the HSM has the leader sign, and says what is missing if that has none either',
   async () => {
     using hsm = new SoftHsm();
     const hsms = await configured(hsm);
@@ -52,7 +52,7 @@ test.skipIf(!softHsmInstalled)(
 );
 
 test.skipIf(!softHsmInstalled)(
-  'an agent that dies or hangs while it signs is noticed by nobody who asks for something else',
+  'an agent that dies or hangs while it signs affects no other request',
   async () => {
     using hsm = new SoftHsm();
     await using cluster = await TestCluster.start({

@@ -21,7 +21,7 @@ import { eventually, TestCluster } from '../harness/cluster.ts';
 const place = { mount: 'secret', path: 'team/db' };
 const data = new TextEncoder().encode('{"value":"there"}');
 
-describe('who may take part', () => {
+describe('membership', () => {
   let cluster: TestCluster;
   let client: StrongroomClient;
   const tokenFor = async (kind: 'voter' | 'replica', ttlMs: number) => {
@@ -34,7 +34,7 @@ describe('who may take part', () => {
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  test('a join token lets one node in, and no second one', async () => {
+  test('a join token admits one node, and no second one', async () => {
     const token = await tokenFor('replica', 600_000);
     const replica = await cluster.join({ token, kind: 'replica' });
     expect(replica.ready.node).toBe(4);
@@ -43,7 +43,7 @@ describe('who may take part', () => {
     );
   });
 
-  test('a join token that has expired, or that nobody made, lets no node in', async () => {
+  test('an expired or forged join token admits no node', async () => {
     const token = await tokenFor('voter', 1_000);
     const madeAt = performance.now();
     await eventually(() => Promise.resolve(performance.now() > madeAt + 1_001), 'it has expired');
@@ -54,7 +54,7 @@ describe('who may take part', () => {
     await expect(cluster.join({ token: forged })).rejects.toThrow(/cluster\.join-refused/);
   });
 
-  test('a join token of another region or kind than the configuration says lets no node in, and stays good', async () => {
+  test('a join token for another region or kind than configured admits no node, and stays valid', async () => {
     const asked = { kind: 'replica', region: 'west', ttlMs: 600_000 };
     const token = String((await client.call('cluster.createJoinToken', asked)).joinToken);
     await expect(cluster.join({ token, kind: 'replica', region: 'east' })).rejects.toThrow(
@@ -69,7 +69,7 @@ describe('who may take part', () => {
     await client.call('cluster.remove', { node: replica.ready.node });
   });
 
-  test('a join token that was withdrawn lets no node in', async () => {
+  test('a revoked join token admits no node', async () => {
     const listed = async () => (await client.call('cluster.listJoinTokens', {})).joinTokens;
     for (const { id } of await listed()) await client.call('cluster.withdrawJoinToken', { id });
     const token = await tokenFor('replica', 600_000);
@@ -104,7 +104,7 @@ describe('who may take part', () => {
     expect(await join(['vault.invalid'])).toContain('DNS:vault.invalid');
   });
 
-  test('a host that a node is newly reached by is in its certificate at once', async () => {
+  test("a node's new host name is in its certificate at once", async () => {
     const node = cluster.node(2);
     const hosts = async () => {
       const [own] = await chainOf(node.ready.apiAddress, AbortSignal.timeout(60_000));
@@ -118,7 +118,7 @@ describe('who may take part', () => {
     expect(members.every((one) => one.certificateEndsMs > Date.now())).toBe(true);
   });
 
-  test("a replica's key changes nothing that other nodes unseal by, and puts none to work", async () => {
+  test("a replica's key changes nothing that other nodes unseal with, and cannot make them do work", async () => {
     const thief = cluster.node(4);
     const pem = await readFile(join(thief.dataDir, 'tls', 'node.pem'), 'utf8');
     const caPem = await readFile(cluster.caFile, 'utf8');
@@ -162,7 +162,7 @@ describe('who may take part', () => {
     expect(await greet({ as: cluster.node(2), from: 2, to })).toBe('accepted');
   });
 
-  test('a removed node is served by none from that moment on, and ends for good', async () => {
+  test('a removed node is served by no other from that moment on, and exits permanently', async () => {
     const removed = cluster.node(4);
     // The files that a thief of its disk has.
     const thief = { dataDir: join(cluster.folder, 'copy') };

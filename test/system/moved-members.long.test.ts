@@ -26,7 +26,7 @@ describe('members at other addresses than before', () => {
   };
   const real = () => cluster.nodes.map(({ ready }) => ready.peerAddress);
 
-  test('a voter that starts elsewhere takes part again', async () => {
+  test('a voter that starts at a new address takes part again', async () => {
     const voter = cluster.node(3);
     await voter.stop();
     await cluster.move([voter]);

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const main = join(release, 'cli/main.js');
 
 test.skipIf(oldestNode === undefined)(
-  'an installation with Node 20.15 goes on after an update: nodes, commands and the client',
+  'an installation with Node 20.15 keeps working after an update: nodes, commands and the client',
   async () => {
     const home = temporaryFolder();
     await using node = await startDevelopmentNode([main], home, {}, [], oldestNode);

@@ -56,7 +56,7 @@ describe('what operators do to a running cluster', () => {
     }
   });
 
-  test('a retry is known again by whichever node it comes, and whether it is streamed or not', async () => {
+  test('a retry is recognised through any node, whether or not it is streamed', async () => {
     const request = { ...place, data: bytes('once') };
     const requestId = randomBytes(16);
     const { leader } = await client.call('cluster.status', {});
@@ -73,7 +73,7 @@ describe('what operators do to a running cluster', () => {
     }
   });
 
-  test('a restored snapshot brings no token back that was revoked since, unless that is asked for', async () => {
+  test('a restored snapshot brings back no token that was revoked since, unless that is requested', async () => {
     const made = async (more: Record<string, unknown> = {}) => {
       const answer = await client.call('token.create', { policies: ['default'], ...more });
       return answer.token;
@@ -110,7 +110,7 @@ describe('what operators do to a running cluster', () => {
     expect(await after()).toEqual([true, true, true, true, true, false]);
   });
 
-  test('a snapshot that was changed on its way is refused, and nothing with it', async () => {
+  test('a snapshot that was changed in transit is refused, and changes nothing', async () => {
     await client.call('kv.put', { ...place, data: bytes('stays') });
     const saved: Uint8Array[] = [];
     for await (const chunk of client.saveSnapshot()) saved.push(chunk);
@@ -123,7 +123,7 @@ describe('what operators do to a running cluster', () => {
     expect(valueOf(await client.call('kv.get', place))).toBe('stays');
   });
 
-  test('the keyring rotates under writes without losing one, and every node goes on to the newest epoch', async () => {
+  test('the keyring rotates under writes without losing one, and every node moves to the newest epoch', async () => {
     const before = await client.call('seal.status', {});
     const written = new Map<string, number>();
     const running = { yes: true };
@@ -160,7 +160,7 @@ describe('what operators do to a running cluster', () => {
     }
   });
 
-  test('a seal by hand closes every node, outlives a restart of all, and is lifted by the token that set it', async () => {
+  test('a manual seal closes every node, survives a restart of all, and is lifted by the token that set it', async () => {
     await client.call('kv.put', { ...place, data: bytes('behind the seal') });
     await client.call('seal.seal', {});
     const states = () =>

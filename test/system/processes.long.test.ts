@@ -55,7 +55,7 @@ const untilShared = (cluster: TestCluster, times = 1) =>
     return Promise.resolve(logs.every(isShared));
   }, 'each node has a second process');
 
-test('every process knows clients by their proxy and certificate, and shows a new certificate', async () => {
+test('every process identifies clients by their proxy and certificate, and serves a new certificate', async () => {
   await using cluster = await TestCluster.start({ voters: 1, config: { processes: 2 } });
   const node = cluster.node(1);
   const files = {

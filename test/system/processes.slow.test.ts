@@ -162,7 +162,7 @@ const countOf = async (outcome: string) => {
   return counts[0] ?? 0;
 };
 
-test('whoever was refused anywhere can ask why, and a request is counted once', async () => {
+test('a caller who was refused by any process can ask why, and a request is counted once', async () => {
   const { token } = await client.call('token.create', { policies: ['default'] });
   const before = [await countOf('ok'), await countOf('auth.permission-denied')];
   const refused = await times(6, () => ask('GET', 'secret/data/counter', { token }));
@@ -232,7 +232,7 @@ test('a process that hangs is replaced, and its clients are not left waiting', a
   await untilShared();
 });
 
-test('if a process is killed, the others go on, and another one takes its place', async () => {
+test('if a process is killed, the others continue, and a new one replaces it', async () => {
   const [killed = Number.NaN] = await workers();
   const before = await countOf('ok');
   process.kill(killed, 'SIGKILL');

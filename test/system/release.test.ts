@@ -64,7 +64,7 @@ test('every import of the release resolves, and no package is loaded twice', asy
 const LOOP = /^(?:For(?:In|Of)?|While|DoWhile)Statement$/;
 const FUNCTION = /Function|StaticBlock/;
 
-test('no loop goes on after an error with `using`, which esbuild would report again', () => {
+test('no loop continues after an error with `using`, which esbuild would report again', () => {
   const found: string[] = [];
   for (const file of readdirSync(release, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.js') || file.startsWith('console')) continue;
@@ -91,7 +91,7 @@ test('no loop goes on after an error with `using`, which esbuild would report ag
 /** `{ name: local } = await import("./file.js")`, in its minified form. */
 const TAKEN = /\{([^{}]+)\}=await import\("(\.{1,2}\/[^"]+)"\)/g;
 
-test('each name that is taken from a module on demand is there', () => {
+test('each name that is imported from a module on demand exists', () => {
   const taken: (readonly [file: string, name: string])[] = [];
   for (const file of readdirSync(release, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.js') || file.startsWith('console')) continue;

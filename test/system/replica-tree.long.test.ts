@@ -49,7 +49,7 @@ describe('the replicas of one region', () => {
     await expect.poll(lastSources).toEqual([RELAY, RELAY]);
   });
 
-  test('go on when the first is killed, and come back to it later', async () => {
+  test('continue when the first is killed, and return to it later', async () => {
     await cluster.node(RELAY).stop('SIGKILL');
     for (const id of LEAVES) await reaches(cluster.node(id), `after ${id}`);
     for (const id of LEAVES) await boundedRead(cluster.node(id));
@@ -59,7 +59,7 @@ describe('the replicas of one region', () => {
     for (const id of LEAVES) await reaches(cluster.node(id), `again ${id}`);
   });
 
-  test('leave the first when it stands still', async () => {
+  test('leave the first when it hangs', async () => {
     await cluster.node(RELAY).signal('SIGSTOP');
     for (const id of LEAVES) await reaches(cluster.node(id), `past ${id}`);
     for (const id of LEAVES) await boundedRead(cluster.node(id));

@@ -58,7 +58,7 @@ const slotsOf = async (client: StrongroomClient) =>
   (await client.call('seal.status', {})).slots.map((slot) => slot.name);
 
 describe.skipIf(!softHsmInstalled)('the seal of a real cluster', () => {
-  test('moves from a file to people, to an HSM, and to another while a node is down, and never closes the cluster', async () => {
+  test('moves from a file to shares, to an HSM, and to another while a node is down, and never seals the cluster', async () => {
     using oldHsm = new SoftHsm();
     using newHsm = new SoftHsm();
     const before = await device(oldHsm, 'before');
@@ -115,7 +115,7 @@ describe.skipIf(!softHsmInstalled)('the seal of a real cluster', () => {
     await opens(client, 'after', [1, 2, 3]);
   });
 
-  test('lets a snapshot of a cluster with another HSM in, and needs that HSM no more', async () => {
+  test('accepts a snapshot of a cluster with another HSM, and then no longer needs that HSM', async () => {
     using oldHsm = new SoftHsm();
     using newHsm = new SoftHsm();
     const theirs = await device(oldHsm, 'theirs');

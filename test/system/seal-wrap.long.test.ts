@@ -29,7 +29,7 @@ const read = (client: StrongroomClient, mount: string, path = 'db', address?: st
   client.kv.get(path, { mount, ...(address === undefined ? {} : { address }) });
 
 test.skipIf(!softHsmInstalled)(
-  'the disks and the root key open no seal-wrapped mount without the HSM, and all others',
+  'the disks and the root key open all mounts without the HSM, except seal-wrapped ones',
   async () => {
     using hsm = new SoftHsm();
     await using cluster = await TestCluster.start({

@@ -27,7 +27,7 @@ function writing(cluster: TestCluster) {
 }
 
 describe('a second site', () => {
-  test('takes over under load and gives back, with nothing lost; after the loss of the first it goes on alone', async () => {
+  test('takes over under load and hands back without loss, and continues alone after the first is lost', async () => {
     await using cluster = await TestCluster.start({
       voters: 1,
       voterRegions: ['here'],

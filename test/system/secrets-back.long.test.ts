@@ -11,7 +11,7 @@ const valueOf = (answer: { readonly data?: unknown }) =>
     ? undefined
     : (JSON.parse(new TextDecoder().decode(answer.data as Uint8Array)) as { value: unknown }).value;
 
-describe('secrets taken back from a snapshot', () => {
+describe('secrets that are restored from a snapshot', () => {
   let folder: string;
   let cluster: TestCluster;
   let snapshot: string;
@@ -74,7 +74,7 @@ describe('secrets taken back from a snapshot', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('one of a seal-wrapped mount comes back, also after a rotation of all keys', async () => {
+  test('come back from a seal-wrapped mount, also after a rotation of all keys', async () => {
     await client.call('seal.rotateKeyring', {});
     await client.call('seal.rotateRoot', {});
     expect(await restore(['bank/db', '--yes'])).toMatchObject({ secrets: [{ written: 3 }] });
@@ -82,7 +82,7 @@ describe('secrets taken back from a snapshot', () => {
     expect(valueOf(back)).toBe('right');
   });
 
-  test('one is shown, and written as a new version once somebody is sure', async () => {
+  test('are shown first, and written as a new version after a confirmation', async () => {
     const shown = await restore(['secret/app/db']);
     expect(shown).toMatchObject({ status: 0, states: { 'app/db': 'changed' } });
     expect(shown.err).toContain('--yes');
@@ -99,7 +99,7 @@ describe('secrets taken back from a snapshot', () => {
     expect(values.secrets).toMatchObject([{ data: '{"value":"db"}' }]);
   });
 
-  test('a folder comes back whole, but what was destroyed only where that is said', async () => {
+  test('come back as a whole folder, but destroyed ones only on request', async () => {
     const before = await restore(['secret/app/']);
     expect(before.states).toMatchObject({
       'app/kept': 'same',
@@ -126,7 +126,7 @@ describe('secrets taken back from a snapshot', () => {
     expect(await get('app/destroyed')).toBe('destroyed');
   });
 
-  test('needs the right to restore, and the right to write there; values need the right to read', async () => {
+  test('need the rights to restore and to write there, and their values need the right to read', async () => {
     const tokenWith = async (name: string, policy: string) => {
       await client.call('policy.put', { name, policy });
       const { token } = await client.call('token.create', { policies: [name], ttlMs: 600_000 });
@@ -151,7 +151,7 @@ describe('secrets taken back from a snapshot', () => {
     expect(shown.secrets).toMatchObject([{ reason: expect.any(String) }]);
   });
 
-  test('what a deleted namespace held comes back into its successor only where that is said', async () => {
+  test('come back from a deleted namespace into its successor only on request', async () => {
     const inTenant = { namespace: 'tenant' };
     const place = { mount: 'kv', path: 'api' };
     const found = async () =>

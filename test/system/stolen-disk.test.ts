@@ -73,7 +73,7 @@ describe('the disk of a read replica', () => {
     });
   }
 
-  test('logs nobody in whose certificate is known, while the replica itself does', async () => {
+  test("cannot log in with a client's public certificate, while the replica itself forwards logins", async () => {
     const agent = new Agent({
       ca: readFileSync(cluster.caFile, 'utf8'),
       cert: machine.certificate,
@@ -92,7 +92,7 @@ describe('the disk of a read replica', () => {
     await expect(refused).rejects.toMatchObject({ code: 'seal.sealed' });
   });
 
-  test('uses no token from an address that it makes up, while the replica knows where clients are', async () => {
+  test("cannot use a token from a made-up address, while the replica reports its clients' addresses", async () => {
     const bound = async (role: string, network: string) => {
       const items = [network];
       await client.call('token.putRole', { role, tokenBoundCidrs: { items } });

@@ -10,7 +10,7 @@ const HOUR_MS = 3_600_000;
 const spanId = 'f'.repeat(16);
 const place = { mount: 'secret', path: 'app/db' };
 
-it('a request is followed from its program over a region to the leader, its log and its disk', {
+it('a request is traced from its program through a region to the leader, its log and its disk', {
   timeout: 240_000,
 }, async () => {
   await using collector = await startCollector();

@@ -87,7 +87,7 @@ async function leadershipStaysWithWhoIsOpen(
 }
 
 describe('strongroom up', () => {
-  test('unseals the nodes that join with the shares it keeps, at the first start too', async () => {
+  test('unseals joining nodes with its stored shares, at the first start too', async () => {
     const args = ['--seal', 'shamir', '--replica', 'west=1', '--insecure-plaintext'];
     const port = await basePort();
     const first = run([
@@ -125,7 +125,7 @@ describe('strongroom up', () => {
     expect(refused).toMatchObject({ status: 1, err: expect.stringContaining('--seal') });
   });
 
-  test('stops what it started at the first Ctrl-C, and goes on from there the next time', async () => {
+  test('stops what it started at the first Ctrl-C, and continues from there the next time', async () => {
     const port = await basePort();
     const args = ['--seal', 'dev', '--voters', '2', '--no-replica', '--base-port', port];
     const first = run(['up', '--detach', ...args, '--data', data]);
@@ -154,7 +154,7 @@ describe('strongroom up', () => {
     });
   });
 
-  test('starts a node again that ended after it was found running', async () => {
+  test('restarts a node that exited after it was found running', async () => {
     const args = ['--seal', 'dev', '--no-replica', '--base-port', await basePort()];
     const first = await ended(run(['up', '--detach', ...args, '--data', data, '--format', 'json']));
     expect(first).toMatchObject({ status: 0 });
@@ -227,7 +227,7 @@ describe('strongroom up', () => {
   });
 
   test.runIf(softHsmInstalled)(
-    'unseals a founder that was killed as soon as the cluster was there',
+    'unseals a founder that was killed as soon as the cluster existed',
     async () => {
       const args = ['--seal', 'pkcs11', '--no-replica', '--base-port', await basePort()];
       const first = await ended(

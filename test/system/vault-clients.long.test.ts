@@ -61,14 +61,14 @@ describe('clients of Vault', () => {
   });
 
   test.each([1, 2, 3])(
-    'node-vault does all that it has functions for, and finds what its schemas want, by node %i',
+    'node-vault can use all its functions, and gets what its schemas expect, through node %i',
     async (node) => {
       expect((await useNodeVault(ground(node))).failed).toEqual([]);
     },
   );
 
   test.each([1, 2, 3])(
-    'hashi-vault-js passes the tests that it ships, by node %i',
+    'hashi-vault-js passes the tests that it ships, through node %i',
     async (node) => {
       const { done, failed } = await useHashiVaultJs(ground(node));
       expect(failed).toEqual([]);
@@ -76,7 +76,7 @@ describe('clients of Vault', () => {
     },
   );
 
-  test('@litehex/node-vault and node-vault-client work by each node', () => {
+  test('@litehex/node-vault and node-vault-client work through each node', () => {
     const program = fileURLToPath(new URL('clients-of-vault/others.ts', import.meta.url));
     const shown = run(process.execPath, [program], JSON.stringify([1, 2, 3].map(ground)), {
       ...process.env,

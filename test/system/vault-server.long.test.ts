@@ -15,7 +15,7 @@ const program = fileURLToPath(new URL('vault-server.py', import.meta.url));
 const vault = fileURLToPath(new URL('../../bin/vault', import.meta.url));
 
 test.runIf(hasHvac())(
-  '`vault server -config` starts a node that keeps its data, behind a certificate from elsewhere',
+  '`vault server -config` starts a node that keeps its data, with an external certificate',
   async () => {
     const folder = temporaryFolder();
     const address = `localhost:${await freePortRow(2)}`;

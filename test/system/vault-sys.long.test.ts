@@ -33,7 +33,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('node-vault finds what it has for the vault itself, in the form that it checks', async () => {
+test("node-vault's functions for the vault itself get answers in the form that it checks", async () => {
   const vault = vaultClient({ endpoint: `http://${address}`, token: 'root' });
   expect(await vault.initialized()).toEqual({ initialized: true });
   expect(await vault.status()).toMatchObject({ sealed: false, t: 1, n: 1, progress: 0 });
@@ -56,7 +56,7 @@ test('node-vault finds what it has for the vault itself, in the form that it che
   expect(await vault.unseal({ key })).toMatchObject({ sealed: false });
 });
 
-test('scripts that call vault save and restore the state, and make a root token', () => {
+test('scripts that call vault save and restore the state, and create a root token', () => {
   const vault = (words: string) => {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
@@ -86,7 +86,7 @@ test('scripts that call vault save and restore the state, and make a root token'
   expect(vault(`token lookup -field=policies ${token}`)).toContain('root');
 });
 
-test('holders of shares agree by the paths of OpenBao, too, where clients look within the data', async () => {
+test('holders of shares can also use the paths of OpenBao, where clients look inside the data', async () => {
   const ask = async (method: string, path: string, body?: object, token = 'root') => {
     const answer = await fetch(`http://${address}/v1/${path}`, {
       method,
@@ -110,7 +110,7 @@ test('holders of shares agree by the paths of OpenBao, too, where clients look w
   expect(await ask('GET', `${rotate}/init`)).toMatchObject({ started: false, required: 1 });
 });
 
-test.runIf(hasHvac())('so does the library that Python has', () => {
+test.runIf(hasHvac())("the library for Python works with the vault's own paths", () => {
   const { status, stdout, stderr } = spawnSync(PYTHON, [program], {
     encoding: 'utf8',
     // Tokens are passed on standard input, where other users of the machine can't read them.

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Clock } from '../../src/lib/index.ts';
 import { reportLoopDelay } from '../../src/telemetry/loop-delay.ts';
 
-it('how late the event loop came is told once, in seconds', async () => {
+it('the delay of the event loop is exported once, in seconds', async () => {
   let nowMs = 0;
   let run = () => {};
   const clock = {

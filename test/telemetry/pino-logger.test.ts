@@ -29,7 +29,7 @@ describe('pinoLogger', () => {
     expect(last()).not.toHaveProperty('correlationId');
   });
 
-  it('writes no key twice in a line, as node was written by its name, its id and the event', () => {
+  it('writes no key twice in a line, although the node\'s name, its id and the event all set "node"', () => {
     const { log, lines, last } = logging();
     const child = log.child({ node: 1 }).child({ node: 'again', part: 'raft' });
     child.info({ node: 2, part: 'other', pid: 7, term: 3 }, 'admitted');
@@ -46,7 +46,7 @@ describe('pinoLogger', () => {
     expect(lines).toEqual([]);
   });
 
-  it('lets others read along from a level of their own, and keeps nothing while nobody does', () => {
+  it('streams to subscribers from their own level, and buffers nothing without them', () => {
     const { log, lines } = logging('warn');
     const { tail } = log.levels;
     log.error({}, 'before');
@@ -65,7 +65,7 @@ describe('pinoLogger', () => {
     expect(tail.read('debug', shown.next).lines).toEqual([]);
   });
 
-  it('has each part write from the level that it is given, and all others from theirs', () => {
+  it('lets each part log from its configured level, and all others from theirs', () => {
     const { log, lines } = logging('warn');
     const seal = log.child({ part: 'seal' });
     const shown = () => {
@@ -151,7 +151,7 @@ describe('pinoLogger', () => {
     });
   });
 
-  it('tells the stack of a bug, and not that of a failure with a code of its own', () => {
+  it('logs the stack of a bug, but not that of a failure with an error code', () => {
     const { log, last } = logging();
     const stackOf = (error: Error) => {
       log.warn({ error }, 'x');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { StrongroomError } from '../../src/lib/index.ts';
 import { promMetrics, RequestMetrics } from '../../src/telemetry/index.ts';
 
-test('what is measured once is told under the names and labels of former releases, too', async () => {
+test('each measurement is also exported under the names and labels of earlier releases', async () => {
   const metrics = promMetrics();
   const requests = new RequestMetrics(metrics);
   requests.inFlight(7);
@@ -29,7 +29,7 @@ test('what is measured once is told under the names and labels of former release
   }
 });
 
-test('fetches and refusals are counted from 0, and blame the vault only for what lies with it', async () => {
+test("fetches and refusals are counted from 0, and only the vault's own failures count against it", async () => {
   const metrics = promMetrics();
   const requests = new RequestMetrics(metrics);
   const shown = async () =>

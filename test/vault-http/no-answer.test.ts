@@ -16,7 +16,7 @@ async function ask(address: string) {
   return requireAnswer(await http.ask({ method: 'GET', path: 'sys/health' }), 'Cannot look');
 }
 
-it('says in words of people why a server cannot be reached', async () => {
+it('the reason why a server cannot be reached is given in plain words', async () => {
   const { certificate: cert, privateKey: key } = await testIdentity();
   const plain = await portOf(createPlain((_, answer) => answer.writeHead(400).end('Speak TLS.\n')));
   const secure = await portOf(createServer({ cert, key }));

@@ -36,7 +36,7 @@ function quickClock() {
   return { after, wallMs: () => 0, monotonicMs: () => 0 } as never;
 }
 
-it('asks the first server that answers, with names as people write them', async () => {
+it('the client uses the first server that answers, with addresses as people write them', async () => {
   const address = await listen((request, response) => {
     const { 'x-vault-token': token, 'x-vault-namespace': namespace } = request.headers;
     response.end(JSON.stringify({ data: [request.method, request.url, token, namespace] }));
@@ -50,7 +50,7 @@ it('asks the first server that answers, with names as people write them', async 
   expect(body).toEqual({ data: ['GET', '/v1/secret/a%20b/%C3%BC%3F?after=x', 't', 'team'] });
 });
 
-it('asks by a socket of this machine', async () => {
+it('the client can use a Unix socket', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'vault-http-'));
   try {
     const address = await listen(
@@ -65,7 +65,7 @@ it('asks by a socket of this machine', async () => {
   }
 });
 
-it('asks again what a server could not answer, as often as it is told', async () => {
+it('the client retries what a server could not answer, as often as configured', async () => {
   let asked = 0;
   const address = await listen((_, response) => {
     asked++;
@@ -76,7 +76,7 @@ it('asks again what a server could not answer, as often as it is told', async ()
   expect(asked).toBe(3);
 });
 
-it('sends a write once that may have been done, and a read again', async () => {
+it('the client retries a read, but not a write that may have been applied', async () => {
   let asked = 0;
   const address = await listen((request) => {
     asked++;
@@ -91,7 +91,7 @@ it('sends a write once that may have been done, and a read again', async () => {
   expect(asked).toBe(4);
 });
 
-it('tells a refusal in the words of the server, with its status', async () => {
+it("a refusal is reported in the server's words, with its status", async () => {
   const address = await listen((_, response) =>
     response.writeHead(403).end('{"errors": ["permission denied"]}'),
   );
@@ -105,7 +105,7 @@ it('tells a refusal in the words of the server, with its status', async () => {
   );
 });
 
-it('tells a list of refusals, as Vault has them, in one line', async () => {
+it('a list of errors, as Vault sends it, is reported in one line', async () => {
   const errors = ['2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n', 'ask again'];
   const address = await listen((_, response) =>
     response.writeHead(403).end(JSON.stringify({ errors })),

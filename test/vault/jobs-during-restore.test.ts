@@ -3,7 +3,7 @@ import { json, startVault } from '../harness/vault.ts';
 
 const SECOND_MS = 1_000;
 
-it('a leader survives a restore of several minutes, and goes on with its background jobs', async () => {
+it('a leader survives a restore of several minutes, and continues its background jobs', async () => {
   await using v = await startVault();
   const unhandled: unknown[] = [];
   const note = (error: unknown) => void unhandled.push(error);

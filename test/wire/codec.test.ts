@@ -19,7 +19,7 @@ test.each([
   expect(() => decodeStrictly(request, message)).toThrow(WireFormatError);
 });
 
-test('the fullest frame that a pipeline takes is read', () => {
+test('the fullest frame that a pipeline accepts is read', () => {
   const call = {
     operation: 'kv.put',
     request: new Uint8Array(100),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { api, methods } from '../../src/wire/index.ts';
 
 // Otherwise, each start would create a thousand of them, and so would each command.
-test('a message is made when somebody first asks for it, and once', () => {
+test('a message type is created once, on first use', () => {
   const isMade = () => {
     const found = Object.getOwnPropertyDescriptor(api.v1, 'PolicyRequest');
     return found !== undefined && 'value' in found;

@@ -27,7 +27,7 @@ it('a name is read in the order in which it was written', () => {
   ]);
 });
 
-it('a name of an older program is read as Latin-1, and a value that is no text as hex', () => {
+it('a name of an older program is read as Latin-1, and a value that is not text as hex', () => {
   const latin = der(TELETEX, Buffer.from('Müller', 'latin1'));
   const name = sequence(attribute(latin), attribute(integer(5)), attribute(explicit(0)));
   const texts = readAttributes(name).flat();

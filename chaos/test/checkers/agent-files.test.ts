@@ -24,7 +24,7 @@ class Story extends Scribe<FilesInput, FilesOutput> {
 const judged = ({ entries }: Story) => verdict(filesDelivered, entries);
 
 describe('the checker of files that an agent writes', () => {
-  test('accepts files that come late, and are the newest in the end', async () => {
+  test('accepts files that are updated late but are current in the end', async () => {
     const story = new Story().finds('none').finds(1).finds(1).finds(3).finds('none', 2).finds(7, 2);
     expect(await judged(story.ends(3, 3).ends(7, 7, 2).hasLogins('accepted', 1, 1))).toBe('ok');
   });
@@ -44,11 +44,11 @@ describe('the checker of files that an agent writes', () => {
       new Story().finds(1).ends(1, 1).hasLogins('accepted', 2, 1),
       '2 logins at the',
     ],
-  ])('sees %s', async (_, story, why) => {
+  ])('detects %s', async (_, story, why) => {
     expect(await judged(story)).toContain(why);
   });
 
-  test('proves nothing where nobody looked in the end', async () => {
+  test('proves nothing if the files were not read at the end', async () => {
     expect(await judged(new Story().finds(1))).toBe('undecided');
   });
 });

@@ -92,13 +92,13 @@ describe('the checker of audit logs', () => {
       : judgement.kind;
   }
 
-  test('accepts a pair for each acknowledged request, on whichever node, with tries that came to nothing', async () => {
+  test('accepts a pair of records for each acknowledged request on any node, and failed attempts', async () => {
     await log(1, [['request', 'b'], ...pair('a')]);
     await log(2, [...pair('b'), ['request', 'c', 'auth.permission-denied']]);
     expect(await judged([entryFor('a'), entryFor('b'), entryFor('c', 'denied')])).toBe('ok');
   });
 
-  test('rejects an acknowledged request without an answer on record, and one that nobody recorded', async () => {
+  test('rejects an acknowledged request without a response record, or without any record', async () => {
     await log(1, [['request', 'a']]);
     await log(2, []);
     expect(await judged([entryFor('a')])).toContain(
@@ -107,7 +107,7 @@ describe('the checker of audit logs', () => {
     expect(await judged([entryFor('never')])).toContain('no audit log');
   });
 
-  test('does not take the answer of one node for the request of another', async () => {
+  test('does not match the response on one node with the request on another', async () => {
     await log(1, [['request', 'a']]);
     await log(2, [['response', 'a']]);
     expect(await judged([entryFor('a')])).toContain(
@@ -115,7 +115,7 @@ describe('the checker of audit logs', () => {
     );
   });
 
-  test('does not take a refusal for an answer', async () => {
+  test('does not count a refusal as a response', async () => {
     await log(1, [['request', 'a', 'auth.permission-denied']]);
     await log(2, []);
     expect(await judged([entryFor('a')])).toContain('no audit log');
@@ -137,7 +137,7 @@ describe('the checker of audit logs', () => {
     expect(await judged([entryFor('b')])).toContain('begins with record 3');
   });
 
-  test('rejects a chain that was written anew and fits in itself, by its committed head', async () => {
+  test('rejects a rewritten but consistent chain, because of its committed head', async () => {
     const path = await log(1, pair('a'));
     const before = [...heads];
     await log(2, []);
@@ -147,7 +147,7 @@ describe('the checker of audit logs', () => {
     expect(await judged([entryFor('z')])).toContain('was rewritten');
   });
 
-  test('proves nothing on a ground that cannot reach the files, or without correlation ids', async () => {
+  test('proves nothing in an environment without access to the files, or without correlation ids', async () => {
     await log(1, pair('a'));
     await log(2, []);
     expect(await judged([entryFor('a')], false)).toBe('undecided');

@@ -35,11 +35,11 @@ class Story extends Scribe<CertificateInput, CertificateOutput> {
 describe('the checker of serial numbers', () => {
   const judged = ({ entries }: Story) => verdict(serialsUnique, entries, LISTED);
 
-  test('accepts numbers that differ and are stored', async () => {
+  test('accepts unique numbers that are stored', async () => {
     expect(await judged(new Story().issues('1a').issues('2b').stores('0', '1a', '2b'))).toBe('ok');
   });
 
-  test('rejects one that comes twice, and one that is gone', async () => {
+  test('rejects a duplicate number and a missing one', async () => {
     expect(await judged(new Story().issues('1a').issues('1a').stores('1a'))).toBe(
       'tried: two certificates have the number 1a (2)',
     );
@@ -48,7 +48,7 @@ describe('the checker of serial numbers', () => {
     );
   });
 
-  test('proves nothing when nobody looked at what is stored', async () => {
+  test('proves nothing if the stored certificates were not read', async () => {
     expect(await judged(new Story().issues('1a'))).toBe('undecided');
   });
 });
@@ -57,7 +57,7 @@ describe('the checker of revocations', () => {
   const judged = ({ entries }: Story) => verdict(reportedRevocations, entries, LISTED);
   const revoked = () => new Story().issues('1a').hears('1a', 'good').lists().revokes('1a');
 
-  test('accepts what is told at once by OCSP, and in the list after its time', async () => {
+  test('accepts revocations that OCSP reports at once and the list reports in time', async () => {
     const story = revoked().hears('1a', 'revoked').lists().wait(1_000).lists('1a');
     expect(await judged(story)).toBe('ok');
   });
@@ -71,14 +71,14 @@ describe('the checker of revocations', () => {
     );
   });
 
-  test('rejects what nobody has revoked, and what a node does not know at all', async () => {
+  test('rejects a revocation that nobody requested, and a certificate that a node does not know', async () => {
     const issued = () => new Story().issues('1a');
     expect(await judged(issued().hears('1a', 'revoked'))).toContain('nobody had revoked 1a');
     expect(await judged(issued().lists('1a'))).toContain('nobody had revoked it');
     expect(await judged(issued().hears('1a', 'unknown'))).toContain('does not know 1a');
   });
 
-  test('lets a revocation whose answer was lost be told or not', async () => {
+  test('accepts either state for a revocation whose response was lost', async () => {
     const lost = () => new Story().maybe(1, 'write', { kind: 'revoke', serial: '1a' });
     const rest = (story: Story) =>
       story.revokes('2b').hears('2b', 'revoked').wait(2_000).lists('2b');

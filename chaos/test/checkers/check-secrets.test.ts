@@ -9,7 +9,7 @@ const plainly = (history: Parameters<typeof checkSecrets>[0]) =>
   checkLinearizability(secretModel, history).kind;
 
 describe('the check of secrets', () => {
-  test('says what the plain search says, of thousands of small histories', () => {
+  test('agrees with the plain search on thousands of small histories', () => {
     const counts = { linearizable: 0, violation: 0, undecided: 0 };
     for (let seed = 0; seed < 6_000; seed++) {
       const random = new SeededRandom(seed);

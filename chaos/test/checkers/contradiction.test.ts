@@ -29,14 +29,14 @@ const because = (...history: Step[]) => {
 };
 
 describe('a contradiction between a few answers', () => {
-  test('is none where an order explains them', () => {
+  test('is not reported if some order explains them', () => {
     expect(because(put([0, 1], 'a', 1, 1), got([2, 3], 'a', 1, 1))).toBeUndefined();
     expect(
       because(put([0, 9], 'a', 1, 1), got([2, 3], 'a', 1, 5), got([4, 5], 'a', 1, 7)),
     ).toBeUndefined();
   });
 
-  test('names two answers for each way to be wrong, however much else was done', () => {
+  test('names two answers for each kind of violation, however long the history is', () => {
     const others = Array.from({ length: 50 }, (_, at) =>
       put([10 * at, 10 * at + 5], `v${at}`, at + 1, at + 1),
     );
@@ -74,7 +74,7 @@ describe('a contradiction between a few answers', () => {
     expect(because(cas)).toBe('a compare-and-set was made on another version (1)');
   });
 
-  test('is what the check of registers shows, of a long history', async () => {
+  test('is what the register check reports for a long history', async () => {
     const shown = new Scribe<SecretInput, SecretOutput>();
     for (let at = 1; at <= 200; at++)
       shown.ok(

@@ -33,8 +33,8 @@ class Story extends Scribe<UsesInput, UsesOutput> {
 const made = (uses: number) => new Story().makes(uses);
 const judged = ({ entries }: Story) => verdict(loginsCounted, entries);
 
-describe('the checker of what works a certain number of times', () => {
-  test('accepts what is used up and then refused, and uses whose answer was lost', async () => {
+describe('the checker of limited uses', () => {
+  test('accepts a refusal after the last use, and uses whose response was lost', async () => {
     expect(await judged(made(2).uses('used').uses('used').uses('refused').sees(0))).toBe('ok');
     expect(await judged(made(2).uses('used').loses().uses('refused').sees(0))).toBe('ok');
     expect(await judged(made(2).uses('used').loses().uses('used').sees(0))).toBe('ok');
@@ -51,7 +51,7 @@ describe('the checker of what works a certain number of times', () => {
     );
   });
 
-  test('rejects uses that were lost, by a refusal or by what is left', async () => {
+  test('rejects lost uses, as shown by a refusal or by the remaining count', async () => {
     expect(await judged(made(2).uses('used').uses('refused'))).toBe(
       'tried: id was refused with uses left (3)',
     );
@@ -61,14 +61,14 @@ describe('the checker of what works a certain number of times', () => {
     expect(await judged(made(3).uses('used').sees(3))).toContain('has 3 left');
   });
 
-  test('rejects what was given for a time and still exist long after their expiry', async () => {
+  test('rejects items that still exist long after their expiry', async () => {
     const story = made(1)
       .uses('used')
       .ok(9, 'read', { kind: 'outlive', item: 'tokens' }, { kind: 'left', uses: 2 });
     expect(await judged(story)).toContain('still exist long after their expiry');
   });
 
-  test('proves nothing of what was never used', async () => {
+  test('proves nothing about items that were never used', async () => {
     expect(await verdict(openedOnce, made(1).entries)).toBe('undecided');
   });
 });

@@ -38,27 +38,27 @@ class Story extends Scribe<DatabaseInput, DatabaseOutput> {
   }
 }
 
-describe('the checker of passwords that change', () => {
+describe('the checker of rotating passwords', () => {
   const judged = ({ entries }: Story) => verdict(neverRefused, entries);
 
-  test('accepts logins between the changes, and a database that is away', async () => {
+  test('accepts logins between rotations, and an unreachable database', async () => {
     expect(await judged(new Story().uses('accepted').rotates().uses('away').uses('accepted'))).toBe(
       'ok',
     );
   });
 
-  test('sees an application that was left outside', async () => {
+  test('detects an application that was locked out', async () => {
     expect(await judged(new Story().uses('accepted').rotates().uses('refused'))).toMatch(
       'refused a password that the vault had just returned',
     );
   });
 
-  test('proves nothing where no password changed', async () => {
+  test('proves nothing if no password changed', async () => {
     expect(await judged(new Story().uses('accepted'))).toBe('undecided');
   });
 });
 
-describe('the checkers of a chain', () => {
+describe('the checkers of a rotation chain', () => {
   const story = () => new Story().follows().rotates().usesSecond('accepted').follows();
 
   test('accept a second password that follows the first one', async () => {
@@ -67,7 +67,7 @@ describe('the checkers of a chain', () => {
     expect(await verdict(neverRefused, entries)).toBe('ok');
   });
 
-  test('see one that does not follow, and one that is refused', async () => {
+  test('detect a second password that does not follow, and one that is refused', async () => {
     expect(await verdict(chainFollowed, story().rotates().follows(false).entries)).toMatch(
       'did not follow',
     );
@@ -77,7 +77,7 @@ describe('the checkers of a chain', () => {
   });
 });
 
-describe('the checker of the book', () => {
+describe('the checker of logins and their leases', () => {
   const judged = ({ entries }: Story) => verdict(loginsMatchLeases, entries);
   const made = () => new Story().makes('a').makes('b').revokes('a');
 
@@ -90,7 +90,7 @@ describe('the checker of the book', () => {
     ['a lease without a login', [], ['b'], '0 logins at the database'],
     ['a login that was revoked and stayed', ['v-a'], ['b'], 'v-a was revoked, and is still there'],
     ['a login that nobody ended and that is gone', ['v-x'], ['b'], 'nobody ended the login v-b'],
-  ])('sees %s', async (_, atServer, leases, why) => {
+  ])('detects %s', async (_, atServer, leases, why) => {
     expect(await judged(made().sees(atServer, leases))).toMatch(why);
   });
 });

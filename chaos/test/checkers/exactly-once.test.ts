@@ -37,14 +37,14 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(exactlyOnce, entries);
 
 describe('the checker of exactly-once writes', () => {
-  test('accepts retries that are answered as the first was, whether the first was heard of or not', async () => {
+  test('accepts retries that get the first response, whether or not that one arrived', async () => {
     expect(await judged(story().sends('a').sends('a').loses('b', true).sends('b').reads())).toBe(
       'ok',
     );
     expect(await judged(story().loses('a', false).sends('b').reads())).toBe('ok');
   });
 
-  test('rejects a request that was made twice, in its answers and in its versions', async () => {
+  test('rejects a request that was applied twice, by its responses and by its versions', async () => {
     expect(await judged(story().sends('a').sends('a', 2).reads(['a', 'a']))).toBe(
       'tried: k: a was answered differently when it was sent again (2)',
     );
@@ -56,26 +56,26 @@ describe('the checker of exactly-once writes', () => {
     );
   });
 
-  test('rejects a retry that is told another revision', async () => {
+  test('rejects a retry that returns another revision', async () => {
     expect(await judged(story().sends('a', 1, 10).sends('a', 1, 11).reads(['a']))).toContain(
       'differently',
     );
   });
 
-  test('rejects an acknowledged request that is gone, or is another version than it was told', async () => {
+  test('rejects an acknowledged request that is missing, or has another version than it returned', async () => {
     expect(await judged(story().sends('a').reads([]))).toContain('acknowledged as version 1');
     expect(await judged(story().sends('a').loses('b', true).reads(['b', 'a']))).toContain(
       'acknowledged as version 1',
     );
   });
 
-  test('rejects two requests that were told the same version', async () => {
+  test('rejects two requests that returned the same version', async () => {
     expect(await judged(story().sends('a').sends('b', 1).reads(['a', 'b']))).toContain(
       'two requests made version 1 (2)',
     );
   });
 
-  test('rejects a version that nobody asked for, and metadata that counts otherwise', async () => {
+  test('rejects a version that nobody wrote, and metadata with another count', async () => {
     expect(await judged(story().sends('a').reads(['a', 'x']))).toContain(
       'nobody sent the request of version 2',
     );
@@ -84,11 +84,11 @@ describe('the checker of exactly-once writes', () => {
     );
   });
 
-  test('proves nothing without the reading at the end', async () => {
+  test('proves nothing without the final read', async () => {
     expect(await judged(story().sends('a'))).toBe('undecided');
   });
 
-  test('accepts every honest history, and rejects it with a version doubled, dropped or swapped', async () => {
+  test('accepts every correct history, and rejects it with a version doubled, dropped or swapped', async () => {
     const steps = fc.array(
       fc.record({ request: fc.nat(7), isAnswered: fc.boolean(), isMade: fc.boolean() }),
       { minLength: 2, maxLength: 30 },

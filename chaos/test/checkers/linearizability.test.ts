@@ -79,13 +79,13 @@ describe('the linearizability checker', () => {
     expect(verdict(put('a', 0, 1, 1, 5), got('a', 2, 3, 1, 4))).toBe('violation');
   });
 
-  test('says undecided when its budget ends, never linearizable', () => {
+  test('reports undecided when its budget ends, never linearizable', () => {
     const many = Array.from({ length: 14 }, (_, i) => lostPut(`v${i}`, 0));
     const history = [...many, got('never', 1, 2, 3, 3)];
     expect(checkLinearizability(secretModel, history, 1000).kind).toBe('undecided');
   });
 
-  test('accepts every history that one register really made, and refuses it with one value changed', () => {
+  test('accepts every history of a real register, and refuses it with one value changed', () => {
     const plan = fc.array(fc.record({ write: fc.boolean(), lead: fc.nat(5), tail: fc.nat(5) }), {
       minLength: 2,
       maxLength: 12,

@@ -37,7 +37,7 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(listAppend, entries);
 
 describe('the checker of append lists', () => {
-  test('accepts what lists would tell, with unknown appends made, not made, and made late', async () => {
+  test('accepts correct lists, whether appends of unknown outcome were applied, not applied or applied late', async () => {
     expect(
       await judged(story().reads('k').appends('k', 'a').reads('k').appends('k', 'b').reads('k')),
     ).toBe('ok');
@@ -60,7 +60,7 @@ describe('the checker of append lists', () => {
     expect(await judged(other)).toContain('k: a is lost (2)');
   });
 
-  test('rejects an element that is there twice, out of nowhere, or before it was appended', async () => {
+  test('rejects an element that appears twice, without an append, or before its append', async () => {
     expect(await judged(story().unknown('k', 'a').reads('k', ['a', 'a']))).toContain('twice');
     expect(await judged(story().reads('k', ['x']))).toContain('x was never appended');
     expect(await judged(story().reads('k', ['a']).unknown('k', 'a'))).toContain('before it was');
@@ -68,19 +68,19 @@ describe('the checker of append lists', () => {
     expect(await judged(middle)).toContain('x was never appended');
   });
 
-  test('rejects two appends that made the same element, and one that is elsewhere than was said', async () => {
+  test('rejects two appends that created the same element, and an element at another position than reported', async () => {
     expect(await judged(story().appends('k', 'a', 1).appends('k', 'b', 1).reads('k'))).toContain(
       'two appends made element 1 (2)',
     );
     expect(await judged(story().appends('k', 'a', 2).reads('k', ['a']))).toContain('is element 1');
   });
 
-  test('rejects a read that goes back to a shorter list, as a circle in time', async () => {
+  test('rejects a read that goes back to a shorter list, as a cycle in time', async () => {
     const shown = story().appends('k', 'a').appends('k', 'b').reads('k').reads('k', ['a'], 9);
     expect(await judged(shown)).toContain('in a circle');
   });
 
-  test('rejects what goes wrong only between two keys, by their revisions', async () => {
+  test('rejects violations that involve two keys, by their revisions', async () => {
     // The read of q has revision 2 but lacks the element that revision 1 appended to q, while both are in flight.
     const entry = (
       client: number,
@@ -113,7 +113,7 @@ describe('the checker of append lists', () => {
     expect(await verdict(listAppend, history(0))).toBe('ok');
   });
 
-  test('accepts every history of honest lists, and rejects each kind of corruption of a read', async () => {
+  test('accepts every history of correct lists, and rejects each kind of corrupted read', async () => {
     const steps = fc.array(
       fc.record({
         key: fc.constantFrom('p', 'q'),
@@ -145,8 +145,8 @@ describe('the checker of append lists', () => {
   });
 });
 
-describe('the shortest circle of a graph', () => {
-  test('is none in a graph without one, and the smaller of two', () => {
+describe('the shortest cycle of a graph', () => {
+  test('is absent in an acyclic graph, and is the smaller of two', () => {
     const graph = new Graph();
     const [a, b, c, d] = [graph.addNode(), graph.addNode(), graph.addNode(), graph.addNode()];
     graph.addEdge(a, b);

@@ -23,7 +23,7 @@ class Story extends Scribe<MessageInput, MessageOutput> {
 const judged = ({ entries }: Story) => verdict(messagesOpen, entries);
 const right = { kind: 'told', isRight: true } as const;
 
-describe('the checker of what transit has encrypted and signed', () => {
+describe("the checker of transit's ciphertexts and signatures", () => {
   test('accepts messages of every version, and rotations whose answer was lost', async () => {
     const story = new Story().made('a', 1).rotated(2).made('b', 2).looked('a', right);
     expect(await judged(story.looked('b', right))).toBe('ok');
@@ -31,7 +31,7 @@ describe('the checker of what transit has encrypted and signed', () => {
     expect(await judged(story.made('c', 3).rotated(4).made('d', 4))).toBe('ok');
   });
 
-  test('rejects what comes back otherwise, or is refused after a rotation', async () => {
+  test('rejects a message that decrypts differently, or is refused after a rotation', async () => {
     const story = () => new Story().made('a', 1).rotated(2);
     expect(await judged(story().looked('a', { kind: 'told', isRight: false }))).toBe(
       'tried: a was encrypted, and does not open (2)',
@@ -50,7 +50,7 @@ describe('the checker of what transit has encrypted and signed', () => {
     );
   });
 
-  test('proves nothing where nothing was looked at again', async () => {
+  test('proves nothing if no message was checked again', async () => {
     expect(await judged(new Story().made('a', 1))).toBe('undecided');
   });
 });

@@ -5,7 +5,7 @@ import { compareRestored, restoredElsewhere } from '../../checkers/restored-else
 const of = (...records: readonly (readonly [string, string])[]) => new Map(records);
 const before = of(['secret a', '1'], ['policy p', '2']);
 
-test('a restored cluster that tells the same of everything holds', () => {
+test('a restored cluster with the same data passes', () => {
   expect(compareRestored(before, new Map(before), 9)).toMatchObject({
     kind: 'ok',
     about: '2 records from a snapshot of 9 bytes, the same on new hardware',
@@ -23,12 +23,12 @@ test.each([
   });
 });
 
-test('nothing to restore, or too much to compare, proves nothing', () => {
+test('the check proves nothing if there is nothing to restore or too much to compare', () => {
   expect(compareRestored(new Map(), new Map(), 9).kind).toBe('undecided');
   expect(compareRestored(before, undefined, 9).kind).toBe('undecided');
 });
 
-test('where there are no other machines it is told as not checked', async () => {
+test('the restore is reported as not checked if there are no other machines', async () => {
   const evidence = { cluster: {}, histories: [] } as unknown as Evidence;
   expect((await restoredElsewhere.check(evidence)).kind).toBe('not-checked');
 });

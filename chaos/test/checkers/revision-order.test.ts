@@ -33,27 +33,27 @@ const got = (put: SecretEntry, at: readonly [number, number], revision: number):
 const verdictOn = (...entries: readonly SecretEntry[]) => verdict(linearizable, entries);
 
 describe('revisions of several secrets', () => {
-  test('are one counter: a later write of another secret has a later one', async () => {
+  test('share one counter, so a later write of another secret has a higher revision', async () => {
     expect(await verdictOn(put('a', [0, 5], 10), put('b', [10, 15], 9))).toBe(
       'a write of b was answered with revision 9, and before it began a write of a had been answered with 10 (2)',
     );
     expect(await verdictOn(put('a', [0, 5], 10), put('b', [10, 15], 11))).toBe('ok');
   });
 
-  test('show the answer that is impossible', async () => {
+  test('identify the impossible answer', async () => {
     const found = await judge(linearizable, [put('b', [10, 15], 9), put('a', [0, 5], 10)]);
     expect(found).toMatchObject({ kind: 'violation', impossible: 1 });
     expect(found).toHaveProperty('history.1.input.key', 'b');
   });
 
-  test('may come in either order where operations overlap, and never twice', async () => {
+  test('may come in either order if operations overlap, but never twice', async () => {
     expect(await verdictOn(put('a', [0, 12], 10), put('b', [10, 15], 9))).toBe('ok');
     expect(await verdictOn(put('a', [0, 12], 10), put('b', [10, 15], 10))).toBe(
       'writes of a and of b were both answered with revision 10 (2)',
     );
   });
 
-  test('go on for reads too, which make none of their own', async () => {
+  test('also increase across reads, which create none themselves', async () => {
     const [a, b] = [put('a', [0, 5], 10), put('b', [10, 15], 12)];
     expect(await verdictOn(a, b, got(a, [20, 25], 12), got(b, [30, 35], 12))).toBe('ok');
     expect(await verdictOn(a, b, got(a, [20, 25], 11))).toBe(
@@ -61,7 +61,7 @@ describe('revisions of several secrets', () => {
     );
   });
 
-  test('are not known of a write that nobody answered', async () => {
+  test('are unknown for a write without a response', async () => {
     const { output: _, ...unanswered } = put('b', [6, 8], 0);
     const lost: SecretEntry = { ...unanswered, outcome: 'maybe', error: 'client.unreachable' };
     expect(await verdictOn(put('a', [0, 5], 10), lost, put('c', [10, 15], 11))).toBe('ok');

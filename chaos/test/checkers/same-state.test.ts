@@ -57,14 +57,14 @@ async function judged(nodes: Readonly<Record<string, Secrets>>): Promise<string>
   return judgement.kind === 'violation' ? judgement.because : judgement.kind;
 }
 
-describe('the check that all nodes tell the same', () => {
+describe('the check that all nodes have the same state', () => {
   const secrets = { 'a/b': '1', 'a/c': '2', d: '3', e: 'deleted' };
 
-  test('accepts nodes that tell the same at different revisions, folders and pages and all', async () => {
+  test('accepts nodes with the same data at different revisions, including folders and pages', async () => {
     expect(await judged({ n1: secrets, n2: { ...secrets }, n3: { ...secrets } })).toBe('ok');
   });
 
-  test('rejects a node that lacks, has more, or tells another value of a secret', async () => {
+  test('rejects a node with a missing secret, an extra secret or another value', async () => {
     const { d: _, ...fewer } = secrets;
     expect(await judged({ n1: secrets, n2: fewer })).toContain('different data for');
     expect(await judged({ n1: secrets, n2: { ...secrets, 'a/x': '9' } })).toContain('a/x');
@@ -74,7 +74,7 @@ describe('the check that all nodes tell the same', () => {
     expect(await judged({ n1: secrets, n2: { ...secrets, e: 'alive' } })).toContain('of e');
   });
 
-  test('proves nothing of a cluster without nodes or records', () => {
+  test('proves nothing about a cluster without nodes or records', () => {
     expect(compare(new Map()).kind).toBe('undecided');
     expect(compare(new Map([['n1', new Map()]])).kind).toBe('undecided');
   });

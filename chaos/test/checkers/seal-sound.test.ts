@@ -12,7 +12,7 @@ const well = (name: string): SealFacts => ({
 });
 const nodes = (changed: Partial<SealFacts>) => [well('a'), { ...well('b'), ...changed }];
 
-test('nodes that are open, ready and of one mind are sound, whatever people do with their shares', () => {
+test('unsealed, ready nodes that agree are sound, whatever people do with their shares', () => {
   expect(judgeSeals(nodes({}))).toMatchObject({
     kind: 'ok',
     about: '2 nodes under one root in epoch 2, each could open itself',
@@ -25,10 +25,10 @@ test.each([
   [{ rootId: 'r0' }, 'a and b are under different roots'],
   [{ epoch: 1 }, 'a and b are in epochs 2 and 1'],
   [{ slots: [slot('hsm', 'stale')] }, 'slot hsm is stale at b'],
-])('a seal with %j is none', (changed, because) => {
+])('a seal with %j is not sound', (changed, because) => {
   expect(judgeSeals(nodes(changed))).toMatchObject({ kind: 'violation', because });
 });
 
-test('of no nodes nothing is known', () => {
+test('the seal check proves nothing without nodes', () => {
   expect(judgeSeals([]).kind).toBe('undecided');
 });

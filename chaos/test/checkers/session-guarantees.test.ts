@@ -77,14 +77,14 @@ describe('the checker of sessions', () => {
     expect(await judged(shown)).toContain('older revision than its bound allows (2)');
   });
 
-  test('rejects a read that has not the revision it asked for', async () => {
+  test('rejects a read that is older than the revision it requested', async () => {
     const shown = story().writes(0).writes(0).reads(1, 'k0', atLeast(2), 1, 1);
     expect(await judged(shown)).toContain('revision 1 and asked for 2 (1)');
     const none = story().writes(0).reads(1, 'k0', atLeast(1), 0, 0);
     expect(await judged(none)).toContain('lacks a write (2)'.replace(' (2)', ''));
   });
 
-  test('rejects a read that lacks a write which its own revision holds', async () => {
+  test('rejects a read that lacks a write included in its revision', async () => {
     const shown = story().writes(0).writes(0).reads(1, 'k0', bounded(60_000), 1, 2);
     expect(await judged(shown)).toBe('tried: a read lacks a write that its revision holds (2)');
   });
@@ -100,7 +100,7 @@ describe('the checker of sessions', () => {
     expect(await judged(story().writes(0))).toBe('undecided');
   });
 
-  test('accepts every history that replicas with some lag make, and rejects one stale answer', async () => {
+  test('accepts every history of lagging replicas, and rejects one stale answer', async () => {
     const steps = fc.array(
       fc.record({
         client: fc.nat(2),

@@ -38,7 +38,7 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(setElements, entries);
 
 describe('the checker of sets', () => {
-  test('accepts what one set would tell, with unknown outcomes either way', async () => {
+  test('accepts a correct set, whichever way unknown outcomes went', async () => {
     expect(await judged(story().done('add', 'a').sees('a').done('remove', 'a').sees())).toBe('ok');
     expect(await judged(story().unknown('add', 'a').sees())).toBe('ok');
     expect(await judged(story().unknown('add', 'a').sees().sees('a').sees('a'))).toBe('ok');
@@ -47,7 +47,7 @@ describe('the checker of sets', () => {
     ).toBe('ok');
   });
 
-  test('rejects an acknowledged element that a later read misses, with the two that show it', async () => {
+  test('rejects an acknowledged element that a later read misses, and names both operations', async () => {
     const shown = await judged(story().done('add', 'b').sees('b').done('add', 'a').sees('b'));
     expect(shown).toBe('tried: s: a is lost (2)');
   });
@@ -58,11 +58,11 @@ describe('the checker of sets', () => {
     );
   });
 
-  test('rejects an element that is told twice', async () => {
+  test('rejects an element that is returned twice', async () => {
     expect(await judged(story().done('add', 'a').sees('a', 'a'))).toContain('twice (1)');
   });
 
-  test('rejects an addition that finds its element there: it was made twice', async () => {
+  test('rejects an addition that finds its own element, because it was applied twice', async () => {
     const twice = story().ok(0, 'write', change('add', 'a'), { kind: 'there' });
     expect(await judged(twice)).toContain('was there before');
   });
@@ -74,12 +74,12 @@ describe('the checker of sets', () => {
     expect(await judged(unsure)).toBe('tried: s: a was gone and came back (4)');
   });
 
-  test('rejects an element out of nowhere, and one that is read before it was added', async () => {
+  test('rejects an element that nobody added, and one that is read before it was added', async () => {
     expect(await judged(story().sees('x'))).toContain('x was never added');
     expect(await judged(story().sees('a').done('add', 'a'))).toContain('before it was added');
   });
 
-  test('rejects a read whose revision holds an addition that it lacks', async () => {
+  test('rejects a read that lacks an addition included in its revision', async () => {
     const overlapping: Entry<SetInput, SetOutput>[] = [
       {
         client: 0,

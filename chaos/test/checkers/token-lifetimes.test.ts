@@ -59,17 +59,17 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(tokenLifetimes, entries, bounds);
 
 describe('the checker of token lifetimes', () => {
-  test('accepts a life with a revocation, and a stale node that honours it for a while', async () => {
+  test('accepts a revoked token that a stale node still accepts for a while', async () => {
     const shown = story().makes('a').use('a', 'used').revokes('a').use('a', 'denied');
     expect(await judged(shown.use('a', 'used', 'stale'))).toBe('ok');
   });
 
-  test('rejects a use after the acknowledged revocation, with the three that show it', async () => {
+  test('rejects a use after the acknowledged revocation, and names the three operations', async () => {
     const shown = story().makes('a').use('a', 'used').revokes('a').use('a', 'used');
     expect(await judged(shown)).toBe('tried: a was used at n after it was revoked (3)');
   });
 
-  test('rejects that a token is let in to what it may not, and takes no refusal of that for its end', async () => {
+  test("rejects access beyond the token's rights, and does not mistake that refusal for its end", async () => {
     const shown = story().makes('a').trespass('a', 'denied').use('a', 'used');
     expect(await judged(shown)).toBe('ok');
     expect(await judged(shown.trespass('a', 'trespassed'))).toBe(
@@ -95,7 +95,7 @@ describe('the checker of token lifetimes', () => {
     );
   });
 
-  test('rejects a token that is refused before its end, and accepts it after a revocation that may have been made', async () => {
+  test('rejects a token that is refused too early, unless a revocation of unknown outcome explains it', async () => {
     expect(await judged(story().makes('a').use('a', 'used').use('a', 'denied'))).toBe(
       'tried: a was refused at n before its end (2)',
     );
@@ -109,7 +109,7 @@ describe('the checker of token lifetimes', () => {
     expect(await judged(shown)).toBe('tried: a was refused and then honoured (2)');
   });
 
-  test('rejects a use after its time, and a refusal before it', async () => {
+  test('rejects a use after the expiry, and a refusal before it', async () => {
     const life = () => story().makes('a', { ttlMs: 2_000 }).use('a', 'used');
     expect(await judged(life().wait(2_500).use('a', 'used'))).toContain('after its time');
     expect(await judged(life().wait(1_000).use('a', 'denied'))).toContain('before its end');
@@ -133,7 +133,7 @@ describe('the checker of token lifetimes', () => {
     expect(await judged(story().makes('a').revokes('a'))).toBe('undecided');
   });
 
-  test('accepts every honest life, and rejects it with one answer turned round', async () => {
+  test('accepts every correct lifetime, and rejects it with one answer inverted', async () => {
     const steps = fc.array(
       fc.record({
         who: fc.nat(3),

@@ -60,12 +60,12 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(watchComplete, entries);
 
 describe('the checker of watches', () => {
-  test('accepts what is told in order, over several batches, with unknown changes', async () => {
+  test('accepts events in order, over several batches, with changes of unknown outcome', async () => {
     const shown = story().lists(10).puts('a').makes('b').hears(10).puts('a').hears(10);
     expect(await judged(shown)).toBe('ok');
   });
 
-  test('rejects a change that is missing from the middle, with the change and the batch past it', async () => {
+  test('rejects a skipped change, and names it and the following batch', async () => {
     const shown = story()
       .lists(10)
       .puts('a')
@@ -77,7 +77,7 @@ describe('the checker of watches', () => {
     );
   });
 
-  test('rejects a change of unknown outcome that only one of two watchers was told', async () => {
+  test('rejects a change of unknown outcome that only one of two watchers received', async () => {
     const shown = story()
       .lists(10)
       .lists(11)
@@ -87,7 +87,7 @@ describe('the checker of watches', () => {
     expect(await judged(shown)).toContain('watcher 11 did not receive the put of a');
   });
 
-  test('rejects what is told twice, or out of order', async () => {
+  test('rejects events that are repeated or out of order', async () => {
     const twice = story()
       .lists(10)
       .puts('a')
@@ -103,7 +103,7 @@ describe('the checker of watches', () => {
     expect(await judged(reversed)).toContain('twice, or out of order');
   });
 
-  test('rejects what nobody did, and what was done otherwise', async () => {
+  test('rejects an event without a change, and one that differs from its change', async () => {
     const invented = story()
       .lists(10)
       .puts('a')
@@ -121,7 +121,7 @@ describe('the checker of watches', () => {
     expect(await judged(changed)).toContain('two watchers report revision 1 differently');
   });
 
-  test('rejects one unknown change that is told as two', async () => {
+  test('rejects one change of unknown outcome that is reported as two', async () => {
     const shown = story()
       .lists(10)
       .makes('a')
@@ -131,23 +131,23 @@ describe('the checker of watches', () => {
     expect(await judged(shown)).toContain('but never written');
   });
 
-  test('rejects a watcher that hears nothing to the end', async () => {
+  test('rejects a watcher that receives nothing until the end', async () => {
     const shown = story().lists(10).puts('a').hears(10).puts('b');
     expect(await judged(shown)).toContain('received nothing after revision 1');
   });
 
-  test('accepts compaction of what was not told, and rejects it of what is kept', async () => {
+  test('accepts a refusal for compacted revisions, and rejects one for retained revisions', async () => {
     const gap = story().lists(10).puts('a').hears(10).puts('b').isCompacted(10, 2).lists(10);
     expect(await judged(gap.puts('c').hears(10))).toBe('ok');
     const wrong = story().lists(10).puts('a').hears(10).isCompacted(10, 1);
     expect(await judged(wrong)).toContain('refused as compacted');
   });
 
-  test('proves nothing when nobody was told anything', async () => {
+  test('proves nothing if no watcher received an event', async () => {
     expect(await judged(story().puts('a'))).toBe('undecided');
   });
 
-  test('accepts every honest stream, and rejects it when one event is dropped, doubled or moved', async () => {
+  test('accepts every correct stream, and rejects it when one event is dropped, doubled or moved', async () => {
     const steps = fc.array(fc.constantFrom('put', 'unknown', 'hear 10', 'hear 11'), {
       minLength: 1,
       maxLength: 30,

@@ -30,7 +30,7 @@ function report(html: string | undefined) {
   return chaosCommands.report({ folder, html }, console).then((status) => ({ status, printed }));
 }
 
-test('a report is written into the run’s folder, and its place is told', async () => {
+test('a report is written into the run’s folder, and its path is printed', async () => {
   const { status, printed } = await report(undefined);
   const page = join(folder, 'report.html');
   expect(status).toBe(0);
@@ -38,14 +38,14 @@ test('a report is written into the run’s folder, and its place is told', async
   expect(printed.join()).toContain(`Report:  ${page}`);
 });
 
-test('or where it is wanted, and nowhere else', async () => {
+test('a report is written only to the requested path, if there is one', async () => {
   const page = join(folder, 'board.html');
   await report(page);
   expect(existsSync(page)).toBe(true);
   expect(existsSync(join(folder, 'report.html'))).toBe(false);
 });
 
-test('a place that cannot be written is one clear error', async () => {
+test('a report path that cannot be written gives one clear error', async () => {
   const page = join(folder, 'no', 'such', 'folder.html');
   await expect(report(page)).rejects.toMatchObject({
     code: 'cli.file-unwritable',

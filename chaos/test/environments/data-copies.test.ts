@@ -17,7 +17,7 @@ beforeEach(() => {
 
 const log = () => readFileSync(join(folder, 'a', 'log', '1'), 'utf8');
 
-test('a disk that was kept is put back whole, and what came later is gone', async () => {
+test('a saved disk is restored completely, and later writes are gone', async () => {
   await copies.copyDisk('a', '1-flip');
   writeFileSync(join(folder, 'a', 'log', '1'), 'other');
   writeFileSync(join(folder, 'a', 'later'), 'x');
@@ -38,7 +38,7 @@ test('a copy that was never made, or was forgotten, changes nothing', async () =
   expect(log()).toBe('newer');
 });
 
-test('the same seed flips the same bits, as many as asked for', async () => {
+test('the same seed flips the same bits, as many as requested', async () => {
   await copies.copyDisk('a', 'one');
   const flipped = async () => {
     await copies.restoreDisk('a', 'one');
@@ -52,7 +52,7 @@ test('the same seed flips the same bits, as many as asked for', async () => {
   expect(bits.join('').replaceAll('0', '')).toBe('1');
 });
 
-test('damage falls on what the node reads again, never on notes that LevelDB wrote last, and is told', async () => {
+test("damage is reported, and hits files that the node reads again, never LevelDB's own logs", async () => {
   const state = join(folder, 'a', 'state', 'state-1');
   mkdirSync(state, { recursive: true });
   const files = ['000005.ldb', 'LOG.old', 'LOG', 'LOCK'];
@@ -78,6 +78,6 @@ test('a tail is cut, and never more than there is', async () => {
   await expect(copies.cutTail('a', 'log', 1)).rejects.toThrow('has nothing in its log yet');
 });
 
-test('a copy cannot be named out of its folder', async () => {
+test('the name of a copy cannot point outside its folder', async () => {
   await expect(copies.copyDisk('a', '../../etc')).rejects.toThrow('cannot be the name of a copy');
 });

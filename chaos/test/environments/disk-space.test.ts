@@ -8,7 +8,7 @@ import { DiskSpace, missingForFullDisk } from '../../environments/processes/disk
 const missing = missingForFullDisk();
 requirement('full disks', missing === undefined, 'run the tests as root');
 
-describe.skipIf(missing !== undefined)('a disk of its own', () => {
+describe.skipIf(missing !== undefined)("a node's own disk", () => {
   let folder: string;
   const space = new DiskSpace();
   beforeAll(async () => {
@@ -21,7 +21,7 @@ describe.skipIf(missing !== undefined)('a disk of its own', () => {
   });
   const write = (bytes: number) => writeFileSync(join(folder, 'a', 'file'), Buffer.alloc(bytes));
 
-  test('takes no more than it is left, until every layer that limits it is lifted', async () => {
+  test('accepts no more than its limit, until every limiting layer is lifted', async () => {
     write(100_000);
     await space.limit('one', ['a'], 0);
     await space.limit('two', ['a'], 64 * 1024);
@@ -34,7 +34,7 @@ describe.skipIf(missing !== undefined)('a disk of its own', () => {
     write(400_000);
   });
 
-  test('is left alone by a limit that is none, or of another node', async () => {
+  test('is not affected by an empty limit, or by that of another node', async () => {
     for (const free of [-1, Number.NaN, Number.POSITIVE_INFINITY])
       await expect(space.limit('bad', ['a'], free)).rejects.toThrow(RangeError);
     await expect(space.limit('bad', ['b'], 0)).rejects.toThrow('is not one of ours');
@@ -42,7 +42,7 @@ describe.skipIf(missing !== undefined)('a disk of its own', () => {
     write(400_000);
   });
 
-  test('is given back once, and giving it back again does nothing', () => {
+  test('is released once, and releasing it again does nothing', () => {
     expect(space.unmountAll()).toEqual(['a']);
     expect(space.unmountAll()).toEqual([]);
   });

@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
 
   const now = 'console.log(JSON.stringify(Date.now()))';
 
-  test('moves the wall clock, by all layers together, until they are lifted', async () => {
+  test('shifts the wall clock by the sum of all layers, until they are lifted', async () => {
     await faults.clock.addLayer('1', ['a'], { offsetMs: 3_600_000 });
     await faults.clock.addLayer('2', ['a'], { offsetMs: -600_000 });
     expect(Math.abs(Number(under(now)) - Date.now() - 3_000_000)).toBeLessThan(5_000);
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
       codes.push(await call().then(() => 'ok', (error) => error.code));
     console.log(JSON.stringify([codes, performance.now() - began]));`;
 
-  test('lets fsync of data files fail or take longer, and of no others', async () => {
+  test('makes fsync fail or take longer, only for data files', async () => {
     await faults.addSyncLayer('1', ['a'], { fails: true });
     expect(under(sync('data/log'))).toMatchObject([['EIO', 'EIO'], expect.anything()]);
     expect(under(sync('elsewhere'))).toMatchObject([['ok', 'ok'], expect.anything()]);
@@ -94,7 +94,7 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     expect((under(sync('data/log')) as unknown[])[0]).toEqual(['ok', 'ok']);
   });
 
-  test('lets a write that syncs by itself fail or take longer, and no other write', async () => {
+  test('makes synchronous writes fail or take longer, and no others', async () => {
     const write = (flags: string) => `
       import { constants, openSync, writeSync } from 'node:fs';
       const file = openSync('data/log', constants.O_WRONLY | constants.O_APPEND | ${flags});
@@ -117,7 +117,7 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     const code = await appendFile(${JSON.stringify(file)}, 'x').then(() => 'ok', (e) => e.code);
     console.log(JSON.stringify(code));`;
 
-  test('lets the audit log alone be full', async () => {
+  test("makes only the audit log's disk full", async () => {
     await faults.audit.addLayer('1', ['a'], { writes: 'full' });
     expect(under(write('data/audit.log'))).toBe('ENOSPC');
     expect(under(write('data/other.log'))).toBe('ok');
@@ -146,7 +146,7 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     expect(await ended).toEqual([0, null]);
   });
 
-  test('refuses a drift that is no clock', async () => {
+  test('refuses an impossible clock drift', async () => {
     for (const drift of [-1, Number.NaN, 1e9])
       await expect(faults.clock.addLayer('bad', ['a'], { drift })).rejects.toThrow(RangeError);
     await faults.clock.removeLayer('bad');

@@ -18,19 +18,19 @@ const arrivals = (state: Partial<typeof clear> | object, seed: number, count = 5
   );
 };
 
-test('the same seed delays and loses the same', () => {
+test('the same seed gives the same delays and losses', () => {
   const state = { delayMs: 20, jitterMs: 10, lossRatio: 0.3 };
   expect(arrivals(state, 5)).toEqual(arrivals(state, 5));
   expect(arrivals(state, 5)).not.toEqual(arrivals(state, 6));
 });
 
-test('what is lost comes with its retransmission, and what is not at once', () => {
+test('a lost chunk arrives with its retransmission, and others arrive at once', () => {
   const waits = arrivals({ lossRatio: 0.3 }, 1, 300).map((at) => (at ?? 0) - 1_000);
   expect(waits).toEqual(expect.arrayContaining([0, 200, 600, 1_400]));
   expect(waits.filter((wait) => wait === 0).length).toBeGreaterThan(150);
 });
 
-test('what is lost again and again ends the connection', () => {
+test('repeated losses end the connection', () => {
   expect(arrivals({ lossRatio: 1 }, 1, 1)).toEqual([undefined]);
 });
 

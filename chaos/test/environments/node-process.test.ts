@@ -39,7 +39,7 @@ async function nodeOf(program: string) {
   return { node, readyFile };
 }
 
-test('a node that is ending by itself is started again when it has', async () => {
+test('a node that is exiting by itself is restarted once it has exited', async () => {
   const { node, readyFile } = await nodeOf(ENDING);
   await node.ensureStarted();
   const { pid } = node.ready;
@@ -51,7 +51,7 @@ test('a node that is ending by itself is started again when it has', async () =>
   expect(node.running).toBe(true);
 });
 
-test('a node that ends by itself after it was seen to run is started again, and not once it was ended', async () => {
+test('a running node that exits by itself is restarted, but not after it was stopped', async () => {
   const { node } = await nodeOf(ENDING);
   await node.ensureStarted();
   const { pid } = node.ready;
@@ -75,7 +75,7 @@ test('a node that runs is left alone, and one that is starting is waited for', a
   expect(node.pid).toBe(pid);
 });
 
-test('who waits for a node that another fault ends meanwhile waits no longer', async () => {
+test('waiting for a node ends when another fault stops it', async () => {
   const { node } = await nodeOf('setInterval(() => {}, 1_000);');
   const waiting = node.ensureStarted();
   await eventually(() => Promise.resolve(node.running), 'it runs');
@@ -89,7 +89,7 @@ test('a node that refuses to start says so, with the end of its log', async () =
   await expect(node.ensureStarted()).rejects.toThrow('this disk is not mine');
 });
 
-test('a node whose start fails by what was mended meanwhile is started again', async () => {
+test('a node is started again if the cause of its failed start was healed meanwhile', async () => {
   const { node, readyFile } = await nodeOf(`
 const fault = process.env.READY_FILE + '.fault';
 if (require('node:fs').existsSync(fault)) {

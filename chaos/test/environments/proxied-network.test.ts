@@ -40,7 +40,7 @@ async function opened(proxy: TcpProxy): Promise<Socket> {
   return socket;
 }
 
-test('one direction of a link can be cut: what is asked arrives, and the answer does not', async () => {
+test('one direction of a link can be cut, so requests arrive and responses do not', async () => {
   await using nodes = await twoNodes();
   const { network, heard, proxies } = nodes;
   const socket = await opened(proxies['a b']);

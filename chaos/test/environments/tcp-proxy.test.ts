@@ -37,7 +37,7 @@ test('a passing link carries bytes both ways', async () => {
   socket.destroy();
 });
 
-test('a cut link resets what is open and refuses what is new, until it passes again', async () => {
+test('a cut link resets open connections and refuses new ones, until it is restored', async () => {
   await using echo = await startEcho();
   await using proxy = await TcpProxy.listen(echo);
   const open = connect(proxy.port, '127.0.0.1');
@@ -83,7 +83,7 @@ test('a stalled link holds bytes back and loses none', async () => {
   socket.destroy();
 });
 
-test('a process whose link was cut just when an end went through ends by itself', async () => {
+test('a process exits by itself if its link is cut just as a connection closes', async () => {
   // Node cannot reset a socket that is already closing. It leaks the handle and spins when the process exits, so this
   // test needs a separate process.
   const proxy = new URL('../../environments/processes/tcp-proxy.ts', import.meta.url).href;

@@ -114,7 +114,7 @@ test.each(faults.map(({ name }) => name))(
   },
 );
 
-test('a disk that was damaged and refused is what it was after the heal', async () => {
+test('a damaged disk that the node refused is restored by the heal', async () => {
   for (const name of ['flip-bits', 'truncate-tail']) {
     const fake = new FakeControls();
     fake.refusesDamage = true;
@@ -126,7 +126,7 @@ test('a disk that was damaged and refused is what it was after the heal', async 
   }
 });
 
-test('a node that went on with its damaged disk keeps what it has written since', async () => {
+test('a node that continued with its damaged disk keeps its later writes', async () => {
   const fake = new FakeControls();
   const steps = await inject('flip-bits', fake, ['voter-2']);
   expect(fake.isUp('voter-2')).toBe(true);

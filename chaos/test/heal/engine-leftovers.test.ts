@@ -54,7 +54,7 @@ async function engineWith(containers: Thing[], networks: Thing[], keeps?: string
   return { socket, removed };
 }
 
-test('what a run made is removed from the engine, containers first; what others made stays', async () => {
+test("a heal removes the run's objects from the engine, containers first, and leaves others alone", async () => {
   const { socket, removed } = await engineWith(
     [
       { Id: 'a1', run: 'ours' },
@@ -71,7 +71,7 @@ test('what a run made is removed from the engine, containers first; what others 
   expect(await removeRun(socket, 'ours')).toBe(0);
 });
 
-test('a heal tells what the engine does not remove', async () => {
+test('a heal reports objects that the engine does not remove', async () => {
   const ours = [
     { Id: 'a1', run: 'ours' },
     { Id: 'a2', run: 'ours' },
@@ -89,7 +89,7 @@ test('a heal tells what the engine does not remove', async () => {
   expect(await runStep(step('theirs'))).toBeUndefined();
 });
 
-test('where no engine runs, nothing is left of a run', async () => {
+test('a run has no leftovers if no engine is running', async () => {
   expect(await removeRun(join(folder, 'none.sock'), 'ours')).toBe(0);
 });
 
@@ -104,7 +104,7 @@ async function startProgram(name: string) {
   return { child, pidFile, ended: once(child, 'exit') };
 }
 
-test('an engine that was started for a run is ended, but not while another run is in it', async () => {
+test('an engine that was started for a run is stopped, unless another run uses it', async () => {
   const { socket } = await engineWith([{ Id: 'b1', run: 'theirs' }], []);
   const { child, pidFile, ended } = await startProgram('dockerd');
   expect(await endEngine(socket, pidFile)).toBe(false);
@@ -114,7 +114,7 @@ test('an engine that was started for a run is ended, but not while another run i
   await endEngine(join(folder, 'none.sock'), join(folder, 'none'));
 });
 
-test('a program that has the number of an engine by now is left alone', async () => {
+test('a program that has reused the process id of an engine is left alone', async () => {
   const { child, pidFile, ended } = await startProgram('other');
   await endEngine(join(folder, 'none.sock'), pidFile);
   expect(child.exitCode ?? child.signalCode).toBeNull();

@@ -33,7 +33,7 @@ function forgetRunner(run: string): void {
   writeFileSync(path, JSON.stringify({ ...state, runner: { pid: process.pid, started: '1' } }));
 }
 
-test('what a dead runner left is undone from the last step to the first', async () => {
+test('the faults of a dead runner are undone in reverse order', async () => {
   const { run, data, ended } = await leftOver();
   forgetRunner(run);
   expect(await healLeftOver(run)).toEqual(['end the nodes', 'remove the data']);
@@ -52,7 +52,7 @@ test('healing returns only when the processes have exited', async () => {
   expect(isRunning(identity)).toBe(false);
 });
 
-test('a run whose runner lives is left to it', async () => {
+test('a run whose runner is alive is not healed by others', async () => {
   const { run, data, node, ended } = await leftOver();
   await expect(healLeftOver(run)).rejects.toThrow('is still in progress');
   expect(existsSync(data)).toBe(true);
@@ -60,7 +60,7 @@ test('a run whose runner lives is left to it', async () => {
   await ended;
 });
 
-test('the script does the same without strongroom, and may be run twice', async () => {
+test('the heal script works without strongroom, and may be run twice', async () => {
   const { run, data, ended } = await leftOver();
   execFileSync(join(run, healScriptFile));
   expect(await ended).toEqual([null, 'SIGKILL']);
@@ -76,7 +76,7 @@ test('a plan whose every step was undone leaves nothing behind', async () => {
   await ended;
 });
 
-test("an operator's command that fails stays to be done, with the reason; what was done does not", async () => {
+test('a failed hook command stays in the plan with its reason, and successful ones are removed', async () => {
   const run = temporaryFolder();
   const plan = new HealPlan(run, { scenario: 's', ground: 'live', startedAt: 'now' });
   const done = join(run, 'done');
@@ -97,7 +97,7 @@ test("an operator's command that fails stays to be done, with the reason; what w
   expect(existsSync(join(run, healStateFile))).toBe(false);
 });
 
-test('a node is started after what keeps it from its HSM or its peers, whatever came first', async () => {
+test('a node is started only after its HSM and peers are reachable again, whatever the order of the faults', async () => {
   const run = temporaryFolder();
   const plan = new HealPlan(run, { scenario: 's', ground: 'live', startedAt: 'now' });
   const done = join(run, 'done');

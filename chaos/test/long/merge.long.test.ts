@@ -20,7 +20,7 @@ async function folderWith(...runs: readonly Partial<RunResult>[]): Promise<strin
   return folder;
 }
 
-test('results of several folders are one list, and what was copied from one to another counts once', async () => {
+test('results of several folders are merged, and copied ones count once', async () => {
   const one = await folderWith({ seed: 1 }, { seed: 3, scenario: 'storms' });
   const two = await folderWith({ seed: 1 }, { seed: 1, operations: 1_001 }, { seed: 2 });
   const runs = await mergedRuns([one, two]);
@@ -32,7 +32,7 @@ test('results of several folders are one list, and what was copied from one to a
   ]);
 });
 
-test('--table prints them as one, touches no folder and ends as the runs did', async () => {
+test('--table prints the merged results, changes no folder, and exits as the runs did', async () => {
   const one = await folderWith({ seed: 1 });
   const two = await folderWith({ seed: 2, verdict: 'failed', because: ['objective missed'] });
   const main = ['chaos/long/main.ts', '--table', `${one},${two}`];
@@ -42,7 +42,7 @@ test('--table prints them as one, touches no folder and ends as the runs did', a
   expect(readdirSync(one)).toEqual(['results.json']);
 });
 
-test('--table with a folder that has no results, or with what is about running, is refused', async () => {
+test('--table is refused with a folder without results, or with flags for running', async () => {
   const nothing = join(tmpdir(), 'strongroom-merge-test-nothing');
   await expect(mergedRuns([nothing])).rejects.toThrow('has no results.json');
   expect(existsSync(nothing)).toBe(false);

@@ -45,7 +45,7 @@ async function long(
   };
 }
 
-test('each scenario is run with one seed after the other for its time', async () => {
+test('each scenario runs with successive seeds until its time is up', async () => {
   const { ground } = fakeEnvironment();
   const { brief, kept } = await long(
     optionsFor(temporaryFolder(), ['leader-loss', 'lost-quorum'], 2_000),
@@ -59,7 +59,7 @@ test('each scenario is run with one seed after the other for its time', async ()
   expect(Date.parse(kept[0]?.startedAt ?? '')).toBeGreaterThan(0);
 });
 
-test('after a run that failed the next follows; its folder stays, that of one that passed does not', async () => {
+test('runs continue after a failure, and only the folders of failed runs are kept', async () => {
   const folder = temporaryFolder();
   const good = fakeEnvironment();
   const bad = fakeEnvironment({ forgets: true });
@@ -76,7 +76,7 @@ test('after a run that failed the next follows; its folder stays, that of one th
   expect(existsSync(join(folder, 'leader-loss-6'))).toBe(false);
 });
 
-test('a scenario whose cluster never starts is given up, and the others have their turn', async () => {
+test('a scenario whose cluster never starts is abandoned, and the others still run', async () => {
   const { ground } = fakeEnvironment();
   const halting: Environment = {
     ...ground,
@@ -99,7 +99,7 @@ test('a scenario whose cluster never starts is given up, and the others have the
   expect(said).toContain('split-brain, seed 5');
 });
 
-test('a long run that was ended is gone on with where it was', async () => {
+test('an interrupted long run resumes where it stopped', async () => {
   const folder = temporaryFolder();
   const { ground } = fakeEnvironment();
   await long(optionsFor(folder, ['leader-loss'], 1_000), ground);
@@ -109,7 +109,7 @@ test('a long run that was ended is gone on with where it was', async () => {
   expect(longer.brief).toEqual(['leader-loss 5', 'lost-quorum 5', 'leader-loss 6']);
 });
 
-test('what a long run that was killed left of a run is undone before that run is made again', async () => {
+test('the leftovers of a killed long run are undone before its last run is repeated', async () => {
   const folder = temporaryFolder();
   const run = join(folder, 'leader-loss-5');
   const healed = join(folder, 'healed');

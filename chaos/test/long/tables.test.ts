@@ -43,7 +43,7 @@ test('the loss of a leader is measured by kills of leaders alone', () => {
   });
 });
 
-test('a client that never wrote again breaks the objective, and nothing measured is no success', () => {
+test('a client that never wrote again misses the objective, and so does a missing measurement', () => {
   expect(rowOf([run({ faults: [kill(null)] })], 'leader loss: writes again, worst')).toMatchObject({
     measured: 'never',
     holds: false,
@@ -65,7 +65,7 @@ test('an undecided check counts against the objective as a violation does', () =
   });
 });
 
-test('the tables tell each scenario, each objective and each run that did not pass', () => {
+test('the tables show each scenario, each objective and each run that did not pass', () => {
   const missed: FaultResult = { fault: 'hsm-wrong-pin', tookLeader: false, felt: false };
   const runs = [
     run({ faults: [kill(900), missed] }),
@@ -97,7 +97,7 @@ const leaderLoss = (scenario: string): readonly Assertion[] =>
     .map((text) => parseAssertion(text, ['kill']))
     .flatMap((parsed) => (parsed.ok && scenario === 'leader-loss' ? [parsed.value] : []));
 
-test('recovery is put beside the bounds of the scenario, over all its runs together', () => {
+test('recovery over all runs of a scenario is shown beside its bounds', () => {
   const runs = [
     run({ faults: [kill(900), kill(5_000)] }),
     run({ seed: 2, faults: [kill(1_000)] }),
@@ -119,7 +119,7 @@ test('recovery is put beside the bounds of the scenario, over all its runs toget
   );
 });
 
-test('a note gets Markdown: what was run, on which builds, and what is measured otherwise', () => {
+test('the Markdown table says what was run, on which builds, and what is measured elsewhere', () => {
   const about = { startedAt: '2026-11-25T22:00:00.000Z', builds: ['0.1.0+aa'] };
   const own = { text: 'write-rate > 5/s', holds: true };
   const runs = [
@@ -136,6 +136,6 @@ test('a note gets Markdown: what was run, on which builds, and what is measured 
   expect(text).toContain('1 run measured recovery when any operation over 0.4 s counted');
 });
 
-test('seeds that follow one another are told as a range', () => {
+test('consecutive seeds are printed as a range', () => {
   expect(formatSeeds([31, 101, 102, 103, 105])).toBe('31, 101-103, 105');
 });

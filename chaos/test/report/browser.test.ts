@@ -33,7 +33,7 @@ async function opened(page: string) {
 }
 
 test.skipIf(chromiumPath === undefined)(
-  'a browser shows the page without a complaint, by its own policy (skipped without Chromium)',
+  'a browser shows the page under its content policy without errors (skipped without Chromium)',
   async () => {
     const because = ['linearizable is violation: no order explains it'];
     const record = sampleRecord(

@@ -76,7 +76,7 @@ test('every fault, objective, hypothesis and check has its row, with figures and
   expect(textOf(page)).toContain('strongroom chaos replay chaos-runs/sample');
 });
 
-test('the course shows who led, who was away, and which seals were closed', () => {
+test('the timeline shows the leaders, the unreachable nodes and the sealed ones', () => {
   const page = pageOf(sampleRecord());
   const states = (panel: string, node: string) =>
     [...panel.matchAll(/data-node="([^"]*)" data-state="([^"]*)"/g)]
@@ -99,7 +99,7 @@ test('read replicas, which take part in no term, are shown as replicas and not a
   expect(roles).not.toContain('data-state="does not say"');
 });
 
-test('lag has a curve for each region with replicas, and a word when there are none', () => {
+test('lag has a curve for each region with replicas, and a note if there are none', () => {
   const withReplicas = panelOf(pageOf(sampleRecord({ replicas: true })), 'Replication lag');
   expect(textOf(withReplicas)).toMatch(/of the slowest replica of each region west south/);
   expect(withReplicas.match(/<path class="curve/g)).toHaveLength(2);
@@ -133,7 +133,7 @@ test('a violation is drawn with a lane for each client, and the impossible answe
   expect(textOf(page)).toContain('✗ FAILED linearizable: broken');
 });
 
-test('of a long history the picture has what the impossible answer speaks of, the list has all', () => {
+test('for a long history, the diagram has only the operations related to the violation, and the list has all', () => {
   const checks = sectionOf(pageOf(sampleRecord({ checks: [staleRead(80)] })), 'checks');
   const drawn = checks.match(/<g class="operation.*?<\/g>/gs) ?? [];
   expect(drawn.length).toBeLessThan(20);
@@ -190,7 +190,7 @@ const storedWords = new Set(
   ),
 );
 
-test('names and errors of a run are text, never markup, nor do they hide other text', () => {
+test('names and errors of a run are escaped, and cannot hide other text', () => {
   const evil = `"><script>alert(1)</script><img src=x onerror='alert(2)'>\u202eolleh\u0007`;
   const record = JSON.parse(
     JSON.stringify(
@@ -213,7 +213,7 @@ test('names and errors of a run are text, never markup, nor do they hide other t
   // The folder is quoted as a single word for the shell.
   expect(textOf(page)).toContain(`strongroom chaos replay 'runs/"><script>alert(1)`);
 });
-test('the page needs nothing from elsewhere, and its policy names its one sheet and script', () => {
+test('the page loads nothing external, and its policy names its one style sheet and script', () => {
   const page = pageOf(sampleRecord({ replicas: true, checks: [staleRead()] }));
   expect(page).not.toMatch(/https?:|\/\/[a-z]|@import|url\((?!#)/i);
   expect(page).not.toMatch(/ style="| on[a-z]+="/);
@@ -244,7 +244,7 @@ test('a long run with many faults makes a page of bounded size', () => {
   expect(textOf(page)).toContain('1,600 later faults are in run.json');
 });
 
-test('the page tells the one build of all nodes, or which node ran which and from when', () => {
+test("the page shows the common build of all nodes, or each node's builds with their times", () => {
   const build = (node: string, name: string, from: number) => ({ node, build: name, from });
   const all = ['voter-1', 'voter-2', 'voter-3'];
   const same = all.map((node) => build(node, '0.1.0+aa', 0));
@@ -260,7 +260,7 @@ test('the page tells the one build of all nodes, or which node ran which and fro
   expect(textOf(pageOf(sampleRecord()))).not.toContain('Build of all nodes');
 });
 
-test('the page says from when on a write of this run was held up, and of an old record the fixed bound', () => {
+test("the page shows the run's threshold for delayed writes, or the fixed one for an old record", () => {
   const record = sampleRecord();
   const [first, ...others] = record.workloads;
   if (first === undefined) throw new Error('The sample has no workload');
@@ -271,7 +271,7 @@ test('the page says from when on a write of this run was held up, and of an old 
   expect(before).toContain('An operation counts as held up after 0.4 s');
 });
 
-test('a column that would be empty is left out, and parameters are told as a scenario writes them', () => {
+test('empty columns are left out, and parameters are shown as in the scenario file', () => {
   const record = sampleRecord();
   const [first, second] = record.faults;
   if (first === undefined || second === undefined) throw new Error('The sample has two faults');
@@ -289,7 +289,7 @@ test('a column that would be empty is left out, and parameters are told as a sce
   expect(shown).toContain('after 365 days');
 });
 
-test('what a measure means stands under its sentence', () => {
+test('each measure is explained below its sentence', () => {
   expect(textOf(sectionOf(pageOf(sampleRecord()), 'objectives'))).toContain(
     'write-recovery after kill max < 4s from a fault (or its heal) until every client writes again',
   );
@@ -320,7 +320,7 @@ test('while all nodes are sealed, the term and the commit index are unknown and 
   expect(least(panelOf(page, 'Commit index'))).toBe(least(panelOf(pageOf(record), 'Commit index')));
 });
 
-test('a run whose first samples found no node up yet has its page, too', () => {
+test('a page is written for a run whose first samples found no running node', () => {
   const record = sampleRecord();
   const [first, ...others] = record.samples;
   if (first === undefined) throw new Error('The sample run has no samples');

@@ -23,7 +23,7 @@ function twoNodes() {
 const fault = { felt: /the disk is full/ } as Fault;
 const { signal } = new AbortController();
 
-test('a fault is felt when one of its nodes says so after it was done', async () => {
+test('a fault had an effect if one of its nodes logs so after the injection', async () => {
   const { cluster, logs } = twoNodes();
   const trace = new FaultTrace(cluster, fault);
   await trace.begin(['one']);
@@ -31,7 +31,7 @@ test('a fault is felt when one of its nodes says so after it was done', async ()
   expect(await trace.wasFelt(3_000, signal)).toBe(true);
 });
 
-test('a fault is not felt by what was said before it, or by a node that it was not for', async () => {
+test('log lines before a fault, or of other nodes, do not count as its effect', async () => {
   const { cluster, logs } = twoNodes();
   logs['one'] = 'the disk is full\n';
   const trace = new FaultTrace(cluster, fault);
@@ -40,7 +40,7 @@ test('a fault is not felt by what was said before it, or by a node that it was n
   expect(await trace.wasFelt(3_000, signal)).toBe(false);
 });
 
-test('a fault without nodes of its own may be felt by any, also a moment after its heal', async () => {
+test('a fault without target nodes may affect any node, even shortly after its heal', async () => {
   const { cluster, logs } = twoNodes();
   const trace = new FaultTrace(cluster, fault);
   await trace.begin([]);
@@ -50,7 +50,7 @@ test('a fault without nodes of its own may be felt by any, also a moment after i
   expect(await trace.wasFelt(3_000, signal)).toBe(true);
 });
 
-test('of a fault that leaves no trace, or on a ground without logs, nothing is said', async () => {
+test("a fault's effect is not judged if it leaves no trace, or the environment has no logs", async () => {
   const { cluster } = twoNodes();
   const silent = new FaultTrace(cluster, {} as Fault);
   await silent.begin(['one']);
@@ -61,7 +61,7 @@ test('of a fault that leaves no trace, or on a ground without logs, nothing is s
   expect(await unseen.wasFelt(3_000, signal)).toBeUndefined();
 });
 
-test('a run with a fault that nobody felt has proved nothing', async () => {
+test('a run with a fault that had no effect proves nothing', async () => {
   const judged = async (felt: readonly (boolean | undefined)[]) => {
     const faults = felt.map((one, at) => {
       const fault = { id: `${at + 1}-disk-full`, nodes: ['one'] };

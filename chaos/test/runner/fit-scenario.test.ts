@@ -22,13 +22,13 @@ test('an allowed scenario runs on the nodes of the target', async () => {
   expect(fitted.cluster.nodes.map((node) => node.name)).toEqual(['a1', 'a2', 'a3', 'r1']);
 });
 
-test('what the scenario calls voter-1 is the node that its operator says it is', async () => {
+test("the operator decides which node the scenario's voter-1 is", async () => {
   const step = '  - { at: 1s, for: 2s, fault: kill, on: voter-1 }';
   const fitted = await fit(step, '  - { fault: kill, nodes: [a1] }');
   expect(fitted.timeline[0]?.on).toEqual({ kind: 'node', name: 'a1' });
 });
 
-test('the API alone needs no hooks', async () => {
+test('faults that only use the API need no hooks', async () => {
   const step = '  - { at: 1s, fault: transfer-leadership }';
   await expect(fit(step, '  - transfer-leadership', '')).resolves.toBeDefined();
 });
@@ -101,13 +101,13 @@ test.each([
     'may-harm-majority',
   ],
 ])(
-  '%s is refused with its place, and nothing is asked',
+  '%s is refused with its position in the file, before any request',
   async (_what, timeline, allow, expected) => {
     await expect(fit(timeline, allow)).rejects.toThrow(expected);
   },
 );
 
-test('steps that do not overlap harm no majority, and with its leave a majority may be harmed', async () => {
+test('steps that do not overlap harm no majority, and a majority may be harmed if the target allows it', async () => {
   const later = '  - { at: 4s, for: 2s, fault: kill, on: follower }';
   await expect(fit(`${killLeader}\n${later}`, '  - kill')).resolves.toBeDefined();
   const all = '  - { at: 1s, for: 2s, fault: kill, on: all }';

@@ -51,28 +51,28 @@ test('recovery lasts until the last write that was held up', () => {
   });
 });
 
-test('a client whose every write takes long from far away was not interrupted', () => {
+test('a distant client whose writes are always slow does not count as interrupted', () => {
   // Each write takes half a second, both before and after the fault.
   expect(recovery([usual(10, 20_000), usual(500, 20_000)])).toEqual({ injection: 0, heal: 0 });
 });
 
-test('what is usual far away is an outage near by', () => {
+test('a latency that is normal for a distant client is an outage for a nearby one', () => {
   const near = [...usual(10, STEADY_MS), did('write', 3_010, 500), ...usual(10, 20_000, 3_530)];
   expect(recovery([near, usual(500, 20_000)])).toEqual({ injection: 510, heal: 0 });
 });
 
-test('no steady state is so slow that an operation of more than a second is usual', () => {
+test('an operation of more than a second is never normal, however slow the steady state', () => {
   const slow = [...usual(900, STEADY_MS), did('write', 3_050, 1_050), ...usual(900, 20_000, 4_200)];
   expect(recovery([slow])).toMatchObject({ injection: 1_100 });
 });
 
-test('one slow operation that opens the connections makes no outage look usual', () => {
+test('one slow operation that opens the connections does not hide an outage', () => {
   const client = [did('write', 0, 900), ...usual(10, STEADY_MS, 950)];
   const outage = [did('write', 3_010, 600), ...usual(10, 20_000, 3_630)];
   expect(recovery([[...client, ...outage]])).toMatchObject({ injection: 610 });
 });
 
-test('a read that waits tells of writes only where reads need the leader', () => {
+test('a delayed read indicates a write outage only if reads need the leader', () => {
   const client = [
     ...usual(10, HEALED),
     did('read', HEALED + 10, 5_000, { outcome: 'no', error: 'request.deadline-exceeded' }),
@@ -102,7 +102,7 @@ test('a client without a steady state is judged as the others of its workload ar
   expect(recovery([usual(10, 20_000), late])?.injection).toBeGreaterThan(5_000);
 });
 
-test('a slow read that ends the run is no outage that never ended, and a failed write is', () => {
+test('a slow read at the end of a run is not an endless outage, but a failed write is', () => {
   const client = [...usual(10, 18_000), did('read', 18_010, 1_500)];
   expect(recovery([client])?.heal).toBe(7_510);
   const failed = did('write', 18_010, 1_500, { outcome: 'maybe' });
@@ -128,7 +128,7 @@ describe('a fault after which some client never wrote again', () => {
     expect(neverRecovered([never, longer, later(HEALED + 11_000)])).toEqual([]);
   });
 
-  it('counts if it does not last, but not while it lasts', () => {
+  it('counts once it is healed, but not while it lasts', () => {
     const { healedAt: _, ...short } = { ...cut, recovery: { injection: null } };
     expect(neverRecovered([short])).toEqual([short]);
     expect(neverRecovered([{ ...cut, recovery: { injection: null, heal: 0 } }])).toEqual([]);

@@ -100,7 +100,7 @@ const twoKills = text.replace(
   '  - { at: 1s, for: 1s, fault: kill, on: voter-1 }\n  - { at: 4s, HOW for: 1s, fault: kill, on: voter-2 }\n',
 );
 
-test('a fault that waits for those before it begins when they are healed, and the end comes later', async () => {
+test('a fault that waits for earlier ones begins when they are healed, and extends the run', async () => {
   const at = ({ done }: { readonly done: readonly string[] }) => done.slice(0, 4);
   const startMs = 7_000;
   const waiting = await run({ startMs }, { text: twoKills.replace('HOW', 'after: healed,') });
@@ -115,7 +115,7 @@ test('a fault that waits for those before it begins when they are healed, and th
   expect(at(overlapping).slice(0, 2)).toEqual(['kill voter-1', 'kill voter-2']);
 });
 
-test('a fault whose turn never comes is left out, and the run says why', async () => {
+test('a fault that can never begin is skipped, and the run says why', async () => {
   const { record, done } = await run(
     { startFails: true },
     { text: twoKills.replace('HOW', 'after: healed,') },
@@ -144,7 +144,7 @@ test('a write that was acknowledged and forgotten is a violation with the operat
   expect(done).toContain('collect');
 });
 
-test('without a steady state no fault is done', async () => {
+test('no fault is injected without a steady state', async () => {
   const { record, done } = await run({ neverLeads: true });
   expect(done).toEqual(['collect', 'dispose']);
   expect(record.verdict).toMatchObject({ kind: 'failed' });
@@ -157,7 +157,7 @@ test('a cluster that comes to its steady state a little later is waited for', as
   expect(record.verdict).toEqual({ kind: 'passed' });
 });
 
-test('a healed cluster that answers nobody any more is given up, and the record says so', async () => {
+test('a run gives up on a healed cluster that no longer answers, and records that', async () => {
   const { record } = await run({ staysAwayMs: 100_000 });
   expect(record.checks[0]).toMatchObject({ name: 'last-reads', kind: 'undecided' });
   expect(JSON.stringify(record.verdict)).toContain('no answer within 120000 ms to register');
@@ -183,7 +183,7 @@ test('an interrupted run heals at once and says that it proves nothing', async (
   expect(record.checks).toEqual([]);
 });
 
-test('a fault that cannot be undone fails the run, which heals the rest all the same', async () => {
+test('a fault that cannot be undone fails the run, which still heals the others', async () => {
   const { record, done } = await run({ startFails: true });
   expect(record.verdict).toMatchObject({
     kind: 'failed',
@@ -192,14 +192,14 @@ test('a fault that cannot be undone fails the run, which heals the rest all the 
   expect(done).toContain('heal all');
 });
 
-test('the same seed plans and draws the same', async () => {
+test('the same seed gives the same plan and the same random choices', async () => {
   const random = text.replace('on: leader', 'on: random voter');
   const one = await run({}, { text: random });
   const two = await run({}, { text: random });
   expect(two.record.faults).toEqual(one.record.faults);
 });
 
-test('what this cluster gives no way to check is told with the verdict, and alone proves nothing', async () => {
+test('checks that the cluster does not support are listed with the verdict, and prove nothing', async () => {
   const both = text.replace('checks: [linearizable]', 'checks: [linearizable, audit-complete]');
   const { record } = await run({ isClosed: true }, { text: both });
   expect(record.verdict).toMatchObject({
@@ -214,7 +214,7 @@ test('what this cluster gives no way to check is told with the verdict, and alon
   });
 });
 
-test('a run that cannot undo something has failed, and leaves how it is undone', async () => {
+test('a run that cannot undo something fails, and leaves instructions for undoing it', async () => {
   const { record, folder } = await run({ leaves: 'join voter-2' });
   expect(record.verdict).toMatchObject({
     kind: 'failed',
@@ -246,7 +246,7 @@ const mixed = (node: string) => (node === 'voter-3' ? '0.1.0+bb' : '0.1.0+aa');
 const unlike =
   'nodes ran differing builds, which this scenario does not ask for: 0.1.0+aa on voter-1, voter-2; 0.1.0+bb on voter-3';
 
-test('no fault is done to nodes that run differing builds, and the run says which', async () => {
+test('no fault is injected if nodes run different builds, and the run names them', async () => {
   const { record, done } = await run({ versionOf: mixed });
   expect(record.verdict).toEqual({ kind: 'failed', because: [unlike] });
   expect(done).not.toContain('kill voter-1');
@@ -268,7 +268,7 @@ test('a node that comes back with another build in the midst of a run fails it',
   });
 });
 
-test('differing builds are told and no failure where the operator or the scenario asks for them', async () => {
+test('different builds are reported but accepted if the operator or the scenario wants them', async () => {
   const versionOf = mixed;
   const allowed = await run({ versionOf }, { mayMixBuilds: true });
   expect(allowed.record.verdict).toEqual({ kind: 'passed' });

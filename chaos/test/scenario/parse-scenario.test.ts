@@ -74,7 +74,7 @@ test('a step waits for others that are healed, and not for one that lasts to the
   ]);
 });
 
-test('a node that the cluster does not have is refused with those that it has', () => {
+test('an unknown node is refused with a list of the existing ones', () => {
   expect(changed('on: leader', 'on: voter-4')).toEqual([
     'sample.yaml:15:9: no node "voter-4": did you mean voter-1? this cluster has voter-1, voter-2, voter-3, west-1',
   ]);
@@ -83,7 +83,7 @@ test('a node that the cluster does not have is refused with those that it has', 
   ]);
 });
 
-test('a fault that a named ground cannot do is refused before anything runs', () => {
+test('a fault that a named environment does not support is refused before anything runs', () => {
   const withoutCut = {
     ...vocabulary,
     impossible: (fault: string, _: unknown, environment: string) =>
@@ -102,7 +102,7 @@ test.each([
   ['a parameter of no fault', 'on: leader', 'on: leader\n    with: { hard: 1 }', ':16:13:'],
   ['YAML that is none', 'purpose: To be read.', 'purpose: [', 'sample.yaml:'],
   ['no target', '    on: leader\n', '', ':12:5: kill needs "on"'],
-])('%s is found at its place', (_, from, to, expected) => {
+])('%s is reported with its position in the file', (_, from, to, expected) => {
   expect(changed(from, to).join('\n')).toContain(expected);
 });
 
@@ -118,7 +118,7 @@ test('sentences about measures are read word for word', () => {
   expect(withObjective('leaders after kill == 1')[0]).toContain('cannot be followed by "after"');
 });
 
-test('every problem of a file is told at once, in the order of its lines', () => {
+test('all problems of a file are reported at once, in line order', () => {
   const text = sound.replace('fault: kill', 'fault: kil').replace('use: register', 'use: nothing');
   expect(problemsOf(text).map((line) => line.slice(0, 16))).toEqual([
     'sample.yaml:9:10',
@@ -135,7 +135,7 @@ test('every scenario of the library is sound', () => {
   }
 });
 
-test('every game day names a scenario that is there, or says that it is done by hand', () => {
+test('every game day names an existing scenario, or says that it is done by hand', () => {
   const folder = new URL('../../../docs/game-days/', import.meta.url);
   const pages = readdirSync(folder).filter((name) => name !== 'README.md');
   expect(pages.length).toBeGreaterThan(10);

@@ -50,7 +50,7 @@ test('there are at least twenty seeded faults, each with a name of its own', () 
   expect(names.size).toBeGreaterThanOrEqual(20);
 });
 
-test.each(seededFaults)('$name finds its places in the source, each exactly once', (fault) => {
+test.each(seededFaults)('$name matches each of its source locations exactly once', (fault) => {
   const sources = afterAll(fault.patches);
   expect(sources.size).toBeGreaterThan(0);
   for (const [file, source] of sources)
@@ -67,14 +67,14 @@ test.runIf(triesAll)('all seeded faults compile', () => {
   }
 });
 
-test('a place that is gone, or is there twice, is an error that names it', () => {
+test('a source location that is missing or ambiguous gives an error that names it', () => {
   const patch = { file: 'vault/request/authorise', search: 'a < b', replacement: 'a > b' };
   expect(() => patched('a = b', patch)).toThrow('src/vault/request/authorise.ts holds 0 times');
   expect(() => patched('a < b; a < b', patch)).toThrow('holds 2 times, not once: "a < b"');
 });
 
 test.each(seededFaults)(
-  '$name has a scenario that can run there, with the check that must catch it',
+  '$name has a scenario that runs in its environment, with the check that must catch it',
   async ({ trials }) => {
     expect(trials.length).toBeGreaterThan(0);
     for (const { scenario: file, ground, by } of trials) {
@@ -95,7 +95,7 @@ test('every checker of the product has a seeded fault that it must catch', () =>
   expect(checkers.map((checker) => checker.name).filter((name) => !caught.has(name))).toEqual([]);
 });
 
-test('what is built for operators and nodes holds no seeded fault', () => {
+test('the release contains no seeded fault', () => {
   expect(existsSync(`${project}/dist-chaos/chaos.js`)).toBe(true);
   const built = readdirSync(`${project}/dist-chaos`, { recursive: true }).map(String);
   expect(built.filter((file) => file.includes('seeded'))).toEqual([]);

@@ -65,7 +65,7 @@ test('folders of living processes, without an owner or of another kind stay', as
   expect(stored.filter((folder) => existsSync(folder))).toEqual(stored);
 });
 
-test('the nodes of a run that was killed are ended before its folder goes', async () => {
+test('the nodes of a killed run are stopped before its folder is removed', async () => {
   const folder = makeOwnedFolder('run');
   const data = join(temporary, 'data');
   mkdirSync(data);

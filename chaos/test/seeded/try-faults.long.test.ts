@@ -41,7 +41,7 @@ test('seeded faults of consensus are caught in the simulation, which passes with
   );
 });
 
-test('a fault that changes nothing that clients see is missed, and the run is not good', async () => {
+test('a fault that clients cannot observe counts as missed, and fails the run', async () => {
   const harmless: SeededFault = {
     name: 'harmless',
     what: 'nothing',
@@ -61,7 +61,7 @@ test('a fault that changes nothing that clients see is missed, and the run is no
   expect(resultTable(report)).toMatch(/harmless +crashes-in-elections +simulation .* MISSED/);
 });
 
-test('only a violation of what must catch it catches a fault', () => {
+test('a fault counts as caught only by a violation of its own check', () => {
   const verdict = {
     kind: 'failed',
     because: ['a promise was broken: two leaders', 'objective missed: write-rate'],
@@ -77,7 +77,7 @@ test('only a violation of what must catch it catches a fault', () => {
   expect(caughtBy({ checks, verdict }, { ...simulated, by: ['linearizable'] })).toEqual([]);
 });
 
-test('faults are chosen by their names, by those of scenarios, and by grounds', () => {
+test('faults are selected by name, by scenario and by environment', () => {
   const names = (wanted: Parameters<typeof chosenFrom>[1]) =>
     chosenFrom(seededFaults, wanted).map(({ fault }) => fault.name);
   expect(names({})).toEqual(seededFaults.map((fault) => fault.name));

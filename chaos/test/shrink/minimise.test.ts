@@ -4,7 +4,7 @@ import { minimise } from '../../shrink/minimise.ts';
 
 const upTo = (count: number) => Array.from({ length: count }, (_, at) => at);
 
-test('what is needed together is found among many, in order, and nothing else is kept', async () => {
+test('minimising keeps exactly the items that a failure needs, in order', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.integer({ min: 1, max: 40 }),
@@ -36,7 +36,7 @@ test('a failure that needs nothing is found at once', async () => {
   expect(tries).toBe(1);
 });
 
-test('it stops at its bound of tries with something that fails', async () => {
+test('minimising stops at its limit of attempts, with an input that still fails', async () => {
   let tries = 0;
   const fails = (some: readonly number[]) => {
     tries += 1;

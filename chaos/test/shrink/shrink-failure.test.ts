@@ -37,7 +37,7 @@ const violated: Outcome = {
   checks: [{ name: 'linearizable', summary: '', kind: 'violation', because: 'no', history: [] }],
 };
 
-test('only the faults that a failure needs are left, with what they draw their chance from', async () => {
+test('shrinking keeps only the faults that a failure needs, with their random seeds', async () => {
   const seen: Scenario[] = [];
   const run = (some: Scenario) => {
     seen.push(some);
@@ -57,7 +57,7 @@ test('only the faults that a failure needs are left, with what they draw their c
   expect(first?.draw).toBeDefined();
 });
 
-test('another failure is not taken for the one that is looked for', async () => {
+test('shrinking does not mistake another failure for the original one', async () => {
   const run = (some: Scenario): Promise<Outcome> => {
     const faults = some.timeline.map((step) => step.fault);
     if (faults.includes('kill')) return Promise.resolve(violated);
@@ -70,7 +70,7 @@ test('another failure is not taken for the one that is looked for', async () => 
   expect(shrunk?.scenario.timeline.map((step) => step.fault)).toEqual(['kill']);
 });
 
-test('a failure that does not come again is not made small', async () => {
+test('a failure that cannot be reproduced is not shrunk', async () => {
   const run = () => Promise.resolve(passed);
   expect(await shrinkFailure(scenario, violated, { seed: 9, words, run, say })).toBeUndefined();
 });

@@ -24,7 +24,7 @@ test('the loss of a leader is survived by real processes, and the command says s
   expect(Math.max(...terms)).toBeGreaterThanOrEqual(4);
 });
 
-test('what clients saw of real processes under kills, pauses, partitions and delays is linearizable', async () => {
+test('real processes are linearizable under kills, pauses, partitions and delays', async () => {
   const folder = temporaryFolder();
   const run = chaos('run', 'mixed-faults', '--seed', '20261124', '--out', folder);
   expect((await run.ended()).out).toContain('Verdict: ');

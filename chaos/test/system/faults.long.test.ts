@@ -51,7 +51,7 @@ test.skipIf(disks !== undefined)(
 );
 
 test.skipIf(disks !== undefined)(
-  'a leader whose audit log is full hands over, so that writes go on before anything is mended',
+  'a leader whose audit log is full hands over, so writes continue before the heal',
   async () => {
     await using cluster = await processEnvironment.start(shape, {
       healPlan: new HealPlan(temporaryFolder(), {

@@ -14,7 +14,7 @@ const shape: ClusterShape = {
   betweenRegions: undefined,
 };
 
-test('after an update, a node of the former build does not stay leader, and no write is lost', async () => {
+test('after an update, a node with the previous build does not stay leader, and no write is lost', async () => {
   await using cluster = await processEnvironment.start(shape, {
     healPlan: new HealPlan(temporaryFolder(), {
       scenario: 'test',

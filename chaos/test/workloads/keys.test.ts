@@ -85,7 +85,7 @@ async function entriesOf(
 }
 
 test.each([1, 2, 3])(
-  'through lost answers, fail-overs and rotations everything opens and verifies (seed %i)',
+  'everything decrypts and verifies despite lost answers, fail-overs and rotations (seed %i)',
   async (seed) => {
     const { entries, parameters } = await entriesOf(transit, seed);
     expect(await verdict(messagesOpen, entries, parameters)).toBe('ok');
@@ -93,7 +93,7 @@ test.each([1, 2, 3])(
 );
 
 test.each([1, 2, 3])(
-  'through the same no serial number comes twice, and every node tells of revocations (seed %i)',
+  'serial numbers stay unique and every node reports revocations despite faults (seed %i)',
   async (seed) => {
     const { entries, parameters } = await entriesOf(certificates, seed);
     expect(await verdict(serialsUnique, entries, parameters)).toBe('ok');
@@ -101,7 +101,7 @@ test.each([1, 2, 3])(
   },
 );
 
-test('a vault that forgets old versions of its keys, or revocations, is found out', async () => {
+test('a vault that forgets old key versions or revocations is detected', async () => {
   const forgetful: Falsify = (operation, answer) => {
     if (operation !== 'transit.decrypt') return answer;
     throw new StrongroomError('request.invalid', 'There is no such version');

@@ -27,7 +27,7 @@ function clusterOf(clock: JumpingClock, onRevoke: () => void): Cluster {
   return { clock, nodes, client: async () => client } as unknown as Cluster;
 }
 
-test('a token that its last use has ended is gone when it is revoked: no write has failed', async () => {
+test('revoking a token that its last use has ended does not count as a failed write', async () => {
   const clock = new JumpingClock();
   const over = new AbortController();
   const history = new History(clock, 0);

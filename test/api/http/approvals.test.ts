@@ -99,8 +99,8 @@ async function approved(...asking: Parameters<typeof asked>): Promise<Wrapped> {
   return wrapped;
 }
 
-describe('a read that a policy has others approve', () => {
-  it('is answered as it would have been at once, when so many have, and once', async () => {
+describe('a read that needs approval', () => {
+  it('returns its normal answer once, after enough approvals', async () => {
     const reason = { 'x-strongroom-reason': encodeURIComponent('Störung 4711') };
     const { token, accessor, ttl, creation_path } = await asked(undefined, undefined, reason);
     expect([ttl, creation_path]).toEqual([4 * 3600, 'secret/data/orders/1']);
@@ -128,13 +128,13 @@ describe('a read that a policy has others approve', () => {
     expect((await unwrap(token)).status).toBe(400);
   });
 
-  it('is for one who opens it, of many who try at once', async () => {
+  it('is opened by exactly one of many concurrent callers', async () => {
     const { token } = await approved();
     const tries = await Promise.all(Array.from({ length: 20 }, () => unwrap(token)));
     expect(tries.filter(({ status }) => status === 200)).toHaveLength(1);
   });
 
-  it('is told again to the very request that opened it, should it not have heard', async () => {
+  it('is returned again to a retry of the request that opened it', async () => {
     const { token } = await approved();
     const open = (id: number) =>
       http.vault.call(
@@ -147,7 +147,7 @@ describe('a read that a policy has others approve', () => {
     expect(await open(1)).toMatchObject({ body: first.body, form: first.form });
   });
 
-  it('waits no longer than the operators of the cluster allow', async () => {
+  it("waits no longer than the cluster's configured maximum", async () => {
     const config = 'v1/sys/config/control-group';
     expect((await http.ask(`GET /${config}`)).status).toBe(404);
     expect((await http.ask(`POST /${config}`, { max_ttl: '33d' })).status).toBe(400);
@@ -158,14 +158,14 @@ describe('a read that a policy has others approve', () => {
     expect((await asked()).ttl).toBe(4 * 3600);
   });
 
-  it('lists all of a folder, in the form of a list', async () => {
+  it('returns a whole folder as a list', async () => {
     const { token } = await approved('LIST /v1/secret/metadata/orders/');
     expect((await unwrap(token)).json.data).toEqual({ keys: ['1'] });
   });
 });
 
 describe('an approval', () => {
-  it('never comes from who asked, from outside the groups, or twice from one person', async () => {
+  it('is refused from the requester, from outside the groups, and twice from one person', async () => {
     const { accessor, token } = await asked();
     for (const who of ['ana', 'dora', http.vault.rootToken])
       expect((await step(who, 'authorize', accessor)).status).toBe(400);
@@ -173,7 +173,7 @@ describe('an approval', () => {
     expect((await unwrap(token)).status).toBe(400);
   });
 
-  it('is for the very request: with another byte it is another one', async () => {
+  it('applies only to the identical request', async () => {
     const body = (card: string) => ({ data: { card }, options: { cas: 1 } });
     const line = 'POST /v1/secret/data/orders/1';
     const { token, accessor } = await approved(line, body('canary two'));
@@ -190,7 +190,7 @@ describe('an approval', () => {
     expect(json.data.data).toEqual({ card: 'canary two' });
   });
 
-  it('shows all that is no secret: where something goes, and what a policy says', async () => {
+  it('shows everything that is not secret, such as destinations and policy texts', async () => {
     const rule =
       'capabilities = ["update"] control_group = { factor "f" { identity { group_names = ["managers"] } } }';
     await put('mover', `path "secret/copy/*" { ${rule} } path "sys/*" { ${rule} }`);
@@ -213,7 +213,7 @@ describe('an approval', () => {
     expect(JSON.stringify(http.vault.audit)).not.toContain('public/1');
   });
 
-  it('runs nothing else, whatever form was left with it, and whoever opens it', async () => {
+  it('runs only the approved request, regardless of its stored form and of who opens it', async () => {
     const request = JSON.stringify({ mount: 'secret', path: 'orders/1' });
     const left = (method: string, target: string, body = '') =>
       JSON.stringify({ method, target, body, namespace: '', operation: 'kv.getMetadata' });
@@ -245,7 +245,7 @@ describe('an approval', () => {
     expect((await http.ask('GET /v1/sys/policies/acl/reader')).json.data.policy).toBe(reader);
   });
 
-  it('is for one operation, also where a client would have had several from one request', async () => {
+  it('covers one operation, even if an HTTP request would run several', async () => {
     await http.ask('POST /v1/secret/data/orders/hidden', { data: { card: 'canary' } });
     const wrapped = await approved('LIST /v1/secret/detailed-metadata/orders');
     const opened = await as(http.vault.rootToken, 'POST /v1/sys/wrapping/unwrap', {
@@ -255,7 +255,7 @@ describe('an approval', () => {
     await http.ask('DELETE /v1/secret/metadata/orders/hidden');
   });
 
-  it('ends with its time, with a refusal, with the rights of who asked, and with those of who approved', async () => {
+  it('ends when it expires, is refused, or the requester or an approver loses their rights', async () => {
     const refused = await approved();
     expect((await step('dora', 'refuse', refused.accessor)).json.data.state).toBe('refused');
     expect((await unwrap(refused.token)).status).toBe(400);
@@ -280,7 +280,7 @@ describe('an approval', () => {
   });
 });
 
-it('stays open until somebody else has looked at it', async () => {
+it('a used approval stays open until somebody else has reviewed it', async () => {
   const { token, accessor } = await approved();
   expect((await step('dora', 'review', accessor)).text).toContain('it was not used yet');
   await unwrap(token);
@@ -299,7 +299,7 @@ it('stays open until somebody else has looked at it', async () => {
   expect(await states()).toBe('reviewed');
 });
 
-it('is asked for, approved and opened over gRPC as well', async () => {
+it('an approval can be requested, granted and opened over gRPC', async () => {
   const by = (who: string) => ({ authorization: `Bearer ${tokens[who]}` });
   const place = { mount: 'secret', path: 'orders/1' };
   const get = methods['kv.get'];
@@ -322,7 +322,7 @@ it('is asked for, approved and opened over gRPC as well', async () => {
   expect(Buffer.from(data.data, 'base64').toString()).toContain('canary');
 });
 
-it('is told of step by step, without where or what the secret is', async () => {
+it("each step of an approval is reported without the secret's path or value", async () => {
   const { token, accessor } = await approved(undefined, undefined, {
     'x-strongroom-reason': 'Why',
   });
@@ -340,7 +340,7 @@ it('is told of step by step, without where or what the secret is', async () => {
   expect(JSON.stringify(heard)).not.toMatch(/orders|canary/);
 });
 
-it('leaves no secret and no token in the audit log', () => {
+it('an approval leaves no secret and no token in the audit log', () => {
   const shown = JSON.stringify(http.vault.audit);
   expect(shown).toContain('approval.ask');
   for (const secret of ['canary', ...Object.values(tokens)]) expect(shown).not.toContain(secret);

@@ -18,7 +18,7 @@ async function shown(headers: Readonly<Record<string, string>>): Promise<readonl
   return http.vault.audit.slice(before).map(({ fields }) => fields['headers']);
 }
 
-it('has the headers that are named stand in audit records, and no others', async () => {
+it('audit records contain the configured headers and no others', async () => {
   const sent = { 'x-team': 'shop', 'x-ticket': 'T-1', 'x-other': 'canary' };
   expect(await shown(sent)).toEqual([undefined, undefined]);
   expect((await http.ask(`POST ${PATH}/X-Team`, {})).status).toBe(204);
@@ -42,7 +42,7 @@ it('has the headers that are named stand in audit records, and no others', async
   expect([gone.status, gone.json.errors]).toEqual([400, ['Could not find header in config']]);
 });
 
-it('tells no header in clear that lets somebody in, whatever is asked for', async () => {
+it('headers with credentials are always hashed in audit records', async () => {
   await http.ask(`POST ${PATH}/X-Vault-Token`, { hmac: false });
   expect((await http.ask(`GET ${PATH}`)).json.headers).toEqual({ 'x-vault-token': { hmac: true } });
   const [first] = await shown({});
@@ -50,7 +50,7 @@ it('tells no header in clear that lets somebody in, whatever is asked for', asyn
   await http.ask(`DELETE ${PATH}/X-Vault-Token`);
 });
 
-it('refuses what is not a valid header name, and more than each request can be searched for', async () => {
+it('invalid names and too many audited headers are refused', async () => {
   expect((await http.ask(`POST ${PATH}/a%20b`, {})).status).toBe(400);
   const statuses = [];
   for (let at = 0; at <= 32; at++)
@@ -58,7 +58,7 @@ it('refuses what is not a valid header name, and more than each request can be s
   expect(statuses).toEqual([...Array(32).fill(204), 400]);
 });
 
-it('goes with a request to the node that answers it', () => {
+it('audited headers are forwarded with a request to the node that answers it', () => {
   const request = {
     operation: 'token.lookupSelf',
     namespace: '',

@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('logs in and reads secrets with one request, which is recorded like a login followed by reads', async () => {
+it('a batch read logs in and reads secrets, and is audited as a login followed by reads', async () => {
   http.vault.audit.length = 0;
   const paths = ['secret/data/shop/db', 'secret/data/bank/db', 'secret/data/shop/none'];
   const { status, json } = await batch({ login: entry, paths });
@@ -54,13 +54,13 @@ it('logs in and reads secrets with one request, which is recorded like a login f
   expect(again.json.data.answers['secret/data/shop/db?version=1'].status).toBe(200);
 });
 
-it('inserts answers unchanged, so that large numbers keep their digits', async () => {
+it('a batch read embeds answers unchanged, so large numbers keep their digits', async () => {
   const { text } = await batch({ login: entry, paths: ['secret/data/shop/big'] });
   expect(text).toContain('12345678901234567890');
   expect(text).toContain('1.10');
 });
 
-it('answers a wrong login exactly as the login itself does', async () => {
+it('a batch read answers a wrong login exactly as the login itself does', async () => {
   const wrong = { name: 'sphinx', answer: 'a stone' };
   const alone = await http.ask('POST /v1/auth/gate/login', wrong, nobody);
   const { status, json, headers } = await batch({
@@ -72,7 +72,7 @@ it('answers a wrong login exactly as the login itself does', async () => {
   expect(headers['x-strongroom-error']).toBe('auth.wrong-credentials');
 });
 
-it('revokes the token if the client does not want it', async () => {
+it('a batch read revokes the token if the client does not want it', async () => {
   http.vault.audit.length = 0;
   const { json } = await batch({ login: entry, paths: ['secret/data/shop/db'], token: false });
   expect(json.auth).toBeNull();
@@ -80,7 +80,7 @@ it('revokes the token if the client does not want it', async () => {
   expect(recorded('response', 'token.revokeSelf')).toHaveLength(1);
 });
 
-it('reads nothing without a token, and takes no other request for a login', async () => {
+it('a batch read needs a token, and accepts no other request as its login', async () => {
   const paths = ['secret/data/shop/db', 'sys/mounts'];
   expect((await batch({ paths })).status).toBe(403);
   const { json } = await batch({ paths }, { 'x-vault-token': 'none' });
@@ -98,7 +98,7 @@ it('reads nothing without a token, and takes no other request for a login', asyn
   expect((await batch({ login: entry }, wrapped)).status).toBe(400);
 });
 
-it('works in a namespace, whether the header or the path names it', async () => {
+it('a batch read works in a namespace, whether the header or the path names it', async () => {
   await http.ask('POST /v1/sys/namespaces/team');
   const team = { 'x-vault-namespace': 'team' };
   await http.ask('POST /v1/sys/mounts/kv', { type: 'kv-v2' }, team);

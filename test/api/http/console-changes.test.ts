@@ -66,7 +66,7 @@ async function follow(token: string, path = 'team/db', afterRevision = 0) {
   };
 }
 
-it('a page hears of each change of its secret, from the state that it shows, and of no other', async () => {
+it('a page is notified of each later change of its own secret, and of no others', async () => {
   const { revision } = await put('team/db');
   await put('team/other');
   using page = await follow(reader, 'team/db', Number(revision) - 1);
@@ -81,7 +81,7 @@ it('a page hears of each change of its secret, from the state that it shows, and
   expect(events).toEqual([expect.objectContaining({ kind: 'put', version: 3 })]);
 });
 
-it('a page that has an answer is given the next one when others have changed it', async () => {
+it('a page gets a new answer when others have changed the data', async () => {
   const about = { mount: 'secret', path: 'team/db' };
   type Shown = { readonly revision: number; readonly currentVersion: number };
   const shown = async (answer: Promise<Response>) => (await (await answer).json()) as Shown;
@@ -95,7 +95,7 @@ it('a page that has an answer is given the next one when others have changed it'
   expect((await post('next/kv.put', v.rootToken, about, after)).status).toBe(400);
 });
 
-it('a node follows for so many pages at once, and the next has room when one is left', async () => {
+it('a node limits the number of watching pages, and frees a slot when one closes', async () => {
   const one = await follow(reader);
   const other = await follow(reader);
   expect([one.answer.status, other.answer.status]).toEqual([200, 503]);
@@ -109,7 +109,7 @@ it('a node follows for so many pages at once, and the next has room when one is 
     .toBe(200);
 });
 
-it('who may not read a secret does not hear of it, and hears no more when his session ends', async () => {
+it('a page gets no events without read access, or after its session ends', async () => {
   await expect
     .poll(async () => {
       using page = await follow(reader, 'hr/salaries');

@@ -37,7 +37,7 @@ async function logIn(): Promise<{ readonly cookie: string }> {
   return { cookie: cookieOf(shown) };
 }
 
-it('keeps the token of a login in a cookie that no script can read, and tells it to nobody', async () => {
+it("the console stores a login's token in an HttpOnly cookie, and never returns it", async () => {
   const shown = await post('login/userpass.login', {
     mount: 'people',
     user: 'ana',
@@ -54,14 +54,14 @@ it('keeps the token of a login in a cookie that no script can read, and tells it
     expect(text).not.toContain(token);
 });
 
-it('hides the token itself, and not what is called as it is', async () => {
+it('the console hides the token itself, but not other fields of the same name', async () => {
   await http.ask('POST /v1/auth/token/create', { id: 'team', policies: ['team'] });
   const session = { cookie: cookieOf(await post('login/token', { token: 'team' })) };
   const own = await post('call/token.lookupSelf', {}, session);
   expect(own.json).toMatchObject({ token: '', policies: ['default', 'team'] });
 });
 
-it('runs an operation as whoever is logged in, with all fields of its answer', async () => {
+it('the console runs an operation as the logged-in user, and returns all its fields', async () => {
   const session = await logIn();
   const shown = await post('call/kv.get', { mount: 'secret', path: 'db' }, session);
   expect(Buffer.from(shown.json.data, 'base64').toString()).toBe('{"password":"canary"}');
@@ -77,7 +77,7 @@ it('runs an operation as whoever is logged in, with all fields of its answer', a
   expect(unknown.json).toMatchObject({ code: 'request.unknown-operation' });
 });
 
-it('shows its page at whatever address people type, and tells programs which is none', async () => {
+it('the console serves its page at any address that people type, while files and the API return errors', async () => {
   for (const address of ['/ui/nowhere', '/ui/discount-100%', '/ui/secret/secret/%zz', '/ui/%ff']) {
     const { status, headers } = await http.ask(`GET ${address}`);
     expect([status, headers['content-type']]).toEqual([200, 'text/html; charset=utf-8']);
@@ -87,7 +87,7 @@ it('shows its page at whatever address people type, and tells programs which is 
   expect(api).toMatchObject({ status: 400, text: expect.stringContaining('not well encoded') });
 });
 
-it('takes the session from pages of the console alone', async () => {
+it('the console accepts a session only from its own pages', async () => {
   const { cookie } = await logIn();
   const message = { mount: 'secret', path: 'db' };
   const asked = async (headers: Readonly<Record<string, string>>) =>
@@ -106,7 +106,7 @@ it('takes the session from pages of the console alone', async () => {
   expect(other).toMatchObject({ status: 401, json: { isEnded: true } });
 });
 
-it('gives a page no token by another way than a session', async () => {
+it('the console gives a page no token except through a session', async () => {
   const shown = await post('call/userpass.login', {
     mount: 'people',
     user: 'ana',
@@ -121,7 +121,7 @@ it('gives a page no token by another way than a session', async () => {
   expect(odd.headers['set-cookie']).toBeUndefined();
 });
 
-it('takes no cookie amiss that is not its own', async () => {
+it('the console ignores malformed cookies', async () => {
   for (const value of ['told=%7B', 'token=a%20b', '%', '='])
     for (const name of ['session', 'visit']) {
       const shown = await post(
@@ -133,7 +133,7 @@ it('takes no cookie amiss that is not its own', async () => {
     }
 });
 
-it('logging out ends the token of a login, and one that somebody has brought only if he wants', async () => {
+it("logging out revokes a login's token, and a user's own token only on request", async () => {
   const session = await logIn();
   const out = await post('logout', {}, session);
   expect(out.headers['set-cookie']).toMatch(/^__Host-strongroom-session=;.*Max-Age=0/);
@@ -174,7 +174,7 @@ it('a second factor comes before the session', async () => {
   await http.ask('DELETE /v1/identity/mfa/login-enforcement/people');
 });
 
-it('says which operations somebody may use, and of a refusal which rule it takes', async () => {
+it('the console reports the operations that a user may call, and the rule that a refused one needs', async () => {
   const session = await logIn();
   const operations = [
     'cluster.status',

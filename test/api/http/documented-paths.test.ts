@@ -69,7 +69,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('knows every path that programs find in the documentation', async () => {
+it('every path in the documentation is a known route', async () => {
   const unknown: string[] = [];
   for (const line of DOCUMENTED.trim().split('\n')) {
     const methods = line.split(' ');
@@ -83,7 +83,7 @@ it('knows every path that programs find in the documentation', async () => {
   expect(unknown).toEqual([]);
 });
 
-it('lists secrets with what is known of those that their reader may read', async () => {
+it('a list includes the details of the secrets that the caller may read', async () => {
   for (const name of ['a', 'b', 'c/d'])
     await http.ask(`POST /v1/secret/data/list/${name}`, { data: { a: '1' } });
   const token = await http.vault.tokenWith(`

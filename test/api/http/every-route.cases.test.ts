@@ -73,7 +73,7 @@ function line({ method, path }: Route): string {
   return `${method} /v1${path.replace(/\{\w+\}/g, 'a')}`;
 }
 
-it('each engine and auth method that a node has is among them', () => {
+it('the route test covers every engine and auth method of a node', () => {
   const mountable = plugins().filter(({ kind }) => kind !== 'system');
   const bare = mountable.flatMap(({ type, operations }) => (operations.length > 0 ? [type] : []));
   const tried = (type: string) =>
@@ -86,8 +86,8 @@ it('each engine and auth method that a node has is among them', () => {
 /** Each test sends hundreds of requests, which takes this long on a busy machine. */
 const MINUTES = { timeout: 180_000 };
 
-describe('whatever somebody sends in any field of any route', () => {
-  it('is taken or refused, and no fault of the vault', MINUTES, async () => {
+describe('any value in any field of any route', () => {
+  it('is accepted or refused without an internal error', MINUTES, async () => {
     const faults: string[] = [];
     const apart = cases(ODD.length, 4);
     let turn = 0;
@@ -113,8 +113,8 @@ describe('whatever somebody sends in any field of any route', () => {
   });
 });
 
-describe('a field that nobody knows', () => {
-  it('is named in the answer wherever something was done without it', MINUTES, async () => {
+describe('an unknown field', () => {
+  it('is named in the answer whenever it was ignored', MINUTES, async () => {
     const silent: string[] = [];
     let done = 0;
     const writing = routes.filter(({ method }) => ['POST', 'PATCH'].includes(method));
@@ -137,37 +137,31 @@ describe('a field that nobody knows', () => {
   });
 });
 
-describe('what is secret in a setting', () => {
-  it(
-    'is shown by no route once it was written, and stands in no record of the audit',
-    MINUTES,
-    async () => {
-      const secret = (place: number) => `canary-${place}-${'k'.repeat(20)}`;
-      const before = http.vault.audit.length;
-      const shown: string[] = [];
-      const shows = ({ path }: (typeof routes)[number], text: string) =>
-        text.includes('canary') && !SHOWS_OWN.test(path);
-      let written = 0;
-      const settings = routes.filter(({ path }) => !KEEPS_ALL.test(path) && !GIVEN_BACK.test(path));
-      for (const route of settings.filter(({ method }) => method === 'POST')) {
-        const secrets = route.fields.filter(
-          ([, field]) => field['x-vault-displayAttrs']?.sensitive,
-        );
-        for (const [name, { type }] of secrets) {
-          const value = secret(written++);
-          const answer = await http.ask(line(route), {
-            [name]: type === 'array' ? [value] : value,
-          });
-          if (shows(route, answer.text)) shown.push(`${line(route)} ${name}: ${answer.text}`);
-        }
+describe('a secret setting', () => {
+  it('is not returned by any route, and does not appear in the audit log', MINUTES, async () => {
+    const secret = (place: number) => `canary-${place}-${'k'.repeat(20)}`;
+    const before = http.vault.audit.length;
+    const shown: string[] = [];
+    const shows = ({ path }: (typeof routes)[number], text: string) =>
+      text.includes('canary') && !SHOWS_OWN.test(path);
+    let written = 0;
+    const settings = routes.filter(({ path }) => !KEEPS_ALL.test(path) && !GIVEN_BACK.test(path));
+    for (const route of settings.filter(({ method }) => method === 'POST')) {
+      const secrets = route.fields.filter(([, field]) => field['x-vault-displayAttrs']?.sensitive);
+      for (const [name, { type }] of secrets) {
+        const value = secret(written++);
+        const answer = await http.ask(line(route), {
+          [name]: type === 'array' ? [value] : value,
+        });
+        if (shows(route, answer.text)) shown.push(`${line(route)} ${name}: ${answer.text}`);
       }
-      expect(written).toBeGreaterThan(10);
-      for (const route of settings.filter(({ method }) => method === 'GET')) {
-        const { text } = await http.ask(line(route));
-        if (shows(route, text)) shown.push(`${line(route)}: ${text}`);
-      }
-      expect(shown).toEqual([]);
-      expect(JSON.stringify(http.vault.audit.slice(before))).not.toContain('canary');
-    },
-  );
+    }
+    expect(written).toBeGreaterThan(10);
+    for (const route of settings.filter(({ method }) => method === 'GET')) {
+      const { text } = await http.ask(line(route));
+      if (shows(route, text)) shown.push(`${line(route)}: ${text}`);
+    }
+    expect(shown).toEqual([]);
+    expect(JSON.stringify(http.vault.audit.slice(before))).not.toContain('canary');
+  });
 });

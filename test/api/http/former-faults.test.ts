@@ -47,7 +47,7 @@ const as = (token: string, more = {}) => ({ 'x-vault-token': token, ...more });
 const made = async (body: object, headers = {}) =>
   (await http.ask('POST /v1/auth/token/create', body, headers)).json.auth;
 
-it('no answer is kept by a browser or a proxy, whatever it says', async () => {
+it('no answer may be cached by a browser or a proxy', async () => {
   await http.ask('POST /v1/secret/data/a', { data: { a: '1' } });
   for (const [line, headers] of [
     ['GET /v1/secret/data/a', {}],
@@ -61,7 +61,7 @@ it('no answer is kept by a browser or a proxy, whatever it says', async () => {
   }
 });
 
-it('an engine is handed neither the token nor any header of who asks', async () => {
+it("an engine receives neither the caller's token nor any header", async () => {
   await http.ask('POST /v1/sys/mounts/spy', {
     type: 'spy',
     config: { passthrough_request_headers: ['authorization', 'cookie', 'x-vault-token'] },
@@ -74,7 +74,7 @@ it('an engine is handed neither the token nor any header of who asks', async () 
 });
 
 describe('a token that wraps an answer', () => {
-  it('is for nothing but that, and the answer is still there afterwards', async () => {
+  it('can be used for nothing else, and a misuse leaves the answer intact', async () => {
     const wrap = { 'x-vault-wrap-ttl': '60' };
     const { wrap_info } = (await http.ask('GET /v1/secret/data/a', undefined, wrap)).json;
     const own = as(wrap_info.token);
@@ -105,7 +105,7 @@ describe('a token that wraps an answer', () => {
   });
 });
 
-it('an answer may be wrapped for ten years, and the limit beyond is told', async () => {
+it('an answer may be wrapped for ten years, and a longer time is refused with the limit', async () => {
   const wrapped = (ttl: string) =>
     http.ask('GET /v1/secret/data/a', undefined, { 'x-vault-wrap-ttl': ttl });
   expect((await wrapped('87600h')).json.wrap_info.ttl).toBe(315_360_000);
@@ -156,7 +156,7 @@ describe('a namespace', () => {
     for (const name of ['first', 'second']) await http.ask(`POST /v1/sys/namespaces/${name}`);
   });
 
-  it('is no way to the tokens and leases of another, by any route', async () => {
+  it('gives no access to the tokens and leases of another, by any route', async () => {
     const all =
       'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
     await http.ask('POST /v1/sys/policy/all', { policy: all }, b);
@@ -214,7 +214,7 @@ describe('a namespace', () => {
   });
 });
 
-it('nobody has the node write an audit file where he likes, unless its configuration lets him', async () => {
+it("an audit file can be enabled only where the node's configuration allows it", async () => {
   const device = { type: 'file', options: { file_path: '/etc/profile.d/audit.sh', mode: '0755' } };
   const answer = await http.ask('POST /v1/sys/audit/mine', device);
   expect(answer.status).toBe(400);
@@ -225,17 +225,12 @@ it.each([
   ['lists', '['.repeat(500_000)],
   ['objects', '{"a":'.repeat(100_000)],
   ['lists that end', `${'['.repeat(200_000)}${']'.repeat(200_000)}`],
-])(
-  'a body of %s in one another is refused, and costs the next request nothing',
-  async (_, deep) => {
-    expect((await http.ask('POST /v1/secret/data/deep', `{"data":{"a":${deep}}}`)).status).toBe(
-      400,
-    );
-    expect((await http.ask('GET /v1/secret/data/deep')).status).toBe(404);
-  },
-);
+])('a body of deeply nested %s is refused, and does not slow the next request', async (_, deep) => {
+  expect((await http.ask('POST /v1/secret/data/deep', `{"data":{"a":${deep}}}`)).status).toBe(400);
+  expect((await http.ask('GET /v1/secret/data/deep')).status).toBe(404);
+});
 
-it('believes no address that a request says of itself', async () => {
+it('an address that a request claims for itself is not trusted', async () => {
   const role = { allowed_policies: ['default'], token_bound_cidrs: ['10.1.2.3/32'] };
   await http.ask('POST /v1/auth/token/roles/elsewhere', role);
   const made = await http.ask('POST /v1/auth/token/create/elsewhere');

@@ -10,7 +10,7 @@ afterAll(() => http[Symbol.asyncDispose]());
 
 const NOTHING = { errors: [] };
 
-it('a policy for what is not there yet is written like any other', async () => {
+it('a policy for a path that does not exist yet is written like any other', async () => {
   const policy = '{"path":{"test-path":{"capabilities":["read"]}}}';
   const written = await http.ask('PUT /v1/sys/policies/acl/early', { policy });
   expect([written.status, written.text]).toEqual([204, '']);
@@ -18,7 +18,7 @@ it('a policy for what is not there yet is written like any other', async () => {
   expect(data).toEqual({ name: 'early', policy });
 });
 
-it('a policy that forgets the "data/" of its secrets is written with a word about that', async () => {
+it('a policy that lacks the "data/" of its secrets is written with a warning', async () => {
   const policy = 'path "secret/app/*" { capabilities = ["read"] }';
   const shown = await http.ask('PUT /v1/sys/policies/acl/forgetful', { policy });
   // Vault sends no warning there, and clients check its status.
@@ -26,7 +26,7 @@ it('a policy that forgets the "data/" of its secrets is written with a word abou
   expect(warningOf(shown)).toContain('"secret/data/app/*"');
 });
 
-it('a token that gets less time than was wished is told so in the words of Vault', async () => {
+it("a token with a shorter lifetime than requested gets Vault's warning", async () => {
   const { json } = await http.ask('POST /v1/auth/token/create', {
     ttl: '30m',
     explicit_max_ttl: 300,
@@ -45,7 +45,7 @@ describe('secrets over HTTP', () => {
     ['SCAN /v1/secret', "use 'vault kv scan'"],
     ['GET /v1/secret/data', 'Non-listing operations on the root'],
   ])(
-    'asked for at the path of the other version are told where they are: %s',
+    'point to the right path if the path of the other KV version is used: %s',
     async (line, why) => {
       const { status, json } = await http.ask(
         line,
@@ -86,7 +86,7 @@ describe('secrets over HTTP', () => {
     });
   });
 
-  it('that are deleted are told with when that was, as 404 with a whole answer', async () => {
+  it('that are deleted return 404 with a full body and the time of deletion', async () => {
     await http.ask('POST /v1/secret/data/gone', { data: { a: '1' } });
     await http.ask('DELETE /v1/secret/data/gone');
     const read = await http.ask('GET /v1/secret/data/gone');
@@ -99,7 +99,7 @@ describe('secrets over HTTP', () => {
     expect((await http.ask('GET /v1/secret/data/gone')).json.data.metadata.destroyed).toBe(true);
   });
 
-  it('show the names of their fields to who may not see what is in them', async () => {
+  it('show their field names to callers who may not read the values', async () => {
     await http.ask('POST /v1/secret/data/form', { data: { a: { b: '1', c: [1] }, d: {} } });
     const shown = async (query: string) =>
       (await http.ask(`GET /v1/secret/subkeys/form${query}`)).json.data;
@@ -110,7 +110,7 @@ describe('secrets over HTTP', () => {
     expect((await shown('?depth=1')).subkeys).toEqual({ a: null, d: null });
   });
 
-  it('come back to the last digit, in the order that they were written in', async () => {
+  it('keep every digit and the order of their fields', async () => {
     const data = '{"z": 12345678901234567890, "a": 1.10, "é": "\\u00e9"}';
     await http.ask('POST /v1/secret/data/exact', `{"options": {}, "data": ${data}}`);
     expect((await http.ask('GET /v1/secret/data/exact')).text).toContain(data);
@@ -151,7 +151,7 @@ describe('secrets over HTTP', () => {
     });
   });
 
-  it('say how long copies may be used, where that was set', async () => {
+  it('report how long copies may be used, if that was set', async () => {
     await http.ask('POST /v1/secret/data/copied', { data: { a: '1' } });
     const shown = async () => (await http.ask('GET /v1/secret/data/copied')).json.data.metadata;
     expect(await shown()).not.toHaveProperty('offline_ttl');
@@ -163,7 +163,7 @@ describe('secrets over HTTP', () => {
 });
 
 describe('tokens over HTTP', () => {
-  it('are made, looked up, renewed and revoked', async () => {
+  it('are created, looked up, renewed and revoked', async () => {
     const { json } = await http.ask('POST /v1/auth/token/create', {
       policies: 'default',
       ttl: '30m',
@@ -197,7 +197,7 @@ describe('tokens over HTTP', () => {
     ]);
   });
 
-  it('may stand in the header that other programs use', async () => {
+  it('are accepted in the header that other programs use', async () => {
     const bearer = { 'x-vault-token': '', authorization: `Bearer ${http.vault.rootToken}` };
     expect((await http.ask('GET /v1/sys/mounts', undefined, bearer)).status).toBe(403);
     const { vault, face } = http;
@@ -216,7 +216,7 @@ describe('tokens over HTTP', () => {
 });
 
 describe('the vault itself over HTTP', () => {
-  it('tells mounts and policies inside the data and beside it', async () => {
+  it('returns mounts and policies both inside and beside the data', async () => {
     const { json } = await http.ask('GET /v1/sys/mounts');
     expect(json['secret/']).toMatchObject({ type: 'kv', options: { version: '2' } });
     expect(json.data['secret/']).toEqual(json['secret/']);
@@ -236,7 +236,7 @@ describe('the vault itself over HTTP', () => {
     expect((await http.ask('GET /v1/sys/policy')).json.keys).toContain('mine');
   });
 
-  it('reaches operations that have no form of their own by their declaration', async () => {
+  it('serves operations without a route of their own from their declarations', async () => {
     expect((await http.ask('GET /v1/sys/cluster/status')).json.data.cluster_id).toBe('c');
   });
 });
@@ -265,7 +265,7 @@ describe('a refusal over HTTP', () => {
     expect(await http.ask(line)).toMatchObject({ status, json: { errors } });
   });
 
-  it('tells a stranger the same of what is there and what is not', async () => {
+  it('is the same for existing and missing paths if the client has no token', async () => {
     const token = await http.vault.tokenWith('path "secret/data/mine" { capabilities = ["read"] }');
     const own = { 'x-vault-token': token };
     for (const path of ['secret/data/other', 'nowhere/data/a', 'sys/nothing', 'sys/mounts']) {
@@ -287,7 +287,7 @@ describe('a refusal over HTTP', () => {
     expect(json.data.found).toEqual([{ path: 'secret/searched/mail', in_metadata: false }]);
   });
 
-  it('tells of a body what is wrong, and nothing that it holds', async () => {
+  it('says what is wrong with a body without quoting it', async () => {
     const shown = await http.ask('POST /v1/secret/data/a', '{"data": hunter2}');
     expect(shown.status).toBe(400);
     expect(shown.text).toContain('failed to parse JSON input');
@@ -321,7 +321,7 @@ describe('an answer that is wrapped', () => {
     json: { errors: ['wrapping token is not valid or does not exist'] },
   };
 
-  it('is opened once, by one of all who try at the same time, and comes as it would have', async () => {
+  it('is opened by exactly one of many concurrent callers, and is unchanged', async () => {
     await http.ask('POST /v1/secret/data/wrapped', { data: { pin: 1234567890123 } });
     const { json, text } = await wrapped('GET /v1/secret/data/wrapped');
     expect(text).not.toContain('1234567890123');
@@ -337,14 +337,14 @@ describe('an answer that is wrapped', () => {
     expect(tries.filter(({ status }) => status === 400)).toHaveLength(9);
   });
 
-  it('is wrapped though its request names itself, as one that is sent again does', async () => {
+  it('is wrapped even if its request has a request id, as retries do', async () => {
     const headers = { 'x-vault-wrap-ttl': '60', 'x-strongroom-request-id': 'ab'.repeat(16) };
     const made = await http.ask('POST /v1/auth/token/create', { ttl: '1h' }, headers);
     const { json } = await open(made.json.wrap_info.token);
     expect(json.auth.lease_duration).toBe(3600);
   });
 
-  it('opens no more after its time, nor by a token that was given back for another', async () => {
+  it('cannot be opened after its expiry, or with a token that was rewrapped', async () => {
     const late = (await wrapped('GET /v1/sys/mounts', undefined, '60')).json.wrap_info.token;
     const first = (await wrapped('POST /v1/sys/wrapping/wrap', { a: '1' })).json.wrap_info.token;
     const stranger = { 'x-vault-token': '' };
@@ -356,7 +356,7 @@ describe('an answer that is wrapped', () => {
     expect(await open('srt.none')).toMatchObject(GONE);
   });
 
-  it('is what a policy may insist on, for as long as that says', async () => {
+  it("can be required by a policy, within the policy's time limits", async () => {
     await http.ask('POST /v1/secret/data/only/wrapped', { data: { pin: 1 } });
     const token = await http.vault.tokenWith(`path "secret/data/only/*" {
       capabilities = ["read"]
@@ -371,7 +371,7 @@ describe('an answer that is wrapped', () => {
     expect(found).toEqual([403, 403, 403, 200, 200, 403]);
   });
 
-  it('never goes out plain because it cannot be wrapped', async () => {
+  it('is never sent unwrapped if wrapping fails', async () => {
     const policy = 'path "secret/data/wrapped" { capabilities = ["read"] }';
     const token = await http.vault.tokenWith(policy, { noDefaultPolicy: true });
     const headers = { 'x-vault-token': token, 'x-vault-wrap-ttl': '60' };
@@ -382,7 +382,7 @@ describe('an answer that is wrapped', () => {
   });
 });
 
-it('only what begins with /v1/ asks for anything of the API', async () => {
+it('only paths that begin with /v1/ reach the API', async () => {
   for (const target of ['sys/mounts', '/sys/mounts', 'secret/data/a', '*', ''])
     expect([target, (await http.ask(`GET ${target}`)).json.errors]).toEqual([
       target,
@@ -390,19 +390,19 @@ it('only what begins with /v1/ asks for anything of the API', async () => {
     ]);
 });
 
-it('a path with empty segments is sent on to the one without them, where it is asked for anew', async () => {
+it('a path with empty segments is redirected to the path without them', async () => {
   const { status, headers, text } = await http.ask('GET /v1//secret///data/a?version=1//2');
   expect([status, headers['location'], text]).toEqual([307, '/v1/secret/data/a?version=1//2', '']);
 });
 
-it('each of several errors has a line of its own on the screen of a client, which adds none', async () => {
+it('several errors are separated by line breaks, because clients add none', async () => {
   await http.ask('POST /v1/sys/mounts/twice', { type: 'kv-v2' });
   const { errors } = (await http.ask('POST /v1/sys/mounts/twice', { type: 'kv-v2' })).json;
   expect(errors).toEqual(['path is already in use at twice/\n', expect.stringMatching(/[^\n]$/)]);
 });
 
 it.each([true, false])(
-  'who asks for the leader hears whether others can take over: %s',
+  "the leader's status says whether other nodes can take over: %s",
   async (isAlone) => {
     await using one = await startHttpVault([], () => ({ ...aLeader, isAlone }));
     const { json } = await one.ask('GET /v1/sys/leader');

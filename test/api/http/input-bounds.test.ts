@@ -13,8 +13,8 @@ const STRANGER = { 'x-vault-token': '' };
 const FORM = { ...STRANGER, 'content-type': 'application/x-www-form-urlencoded' };
 const names = (count: number) => Array.from({ length: count }, (_, at) => `n${at}`);
 
-describe('what somebody sends who has no token', () => {
-  it('is not read where he may have nothing', async () => {
+describe('a request without a token', () => {
+  it('is not read at paths that need a token', async () => {
     for (const token of ['', 'unknown'])
       for (const body of ['{"data":{"a":1}}', '{"data":', '[]', '\\'])
         for (const line of ['POST /v1/secret/data/a', 'PUT /v1/sys/policies/acl/a']) {
@@ -28,7 +28,7 @@ describe('what somebody sends who has no token', () => {
         }
   });
 
-  it('is refused for having more fields than anybody brings, in whatever form', async () => {
+  it('is refused if it has too many fields, in any format', async () => {
     const many = names(20_000);
     const login = '/v1/auth/userpass/login/ana';
     const object = Object.fromEntries(many.map((name) => [name, 0]));
@@ -43,7 +43,7 @@ describe('what somebody sends who has no token', () => {
       expect([status, json]).toEqual([400, { errors: ['the request has more than 16384 fields'] }]);
   });
 
-  it('is refused for being longer than any login', async () => {
+  it('is refused if it is longer than any login', async () => {
     const long = 'a'.repeat(300_000);
     for (const body of [`{"password":"${long}"}`, long]) {
       const shown = await http.ask('POST /v1/auth/userpass/login/ana', body, FORM);
@@ -54,13 +54,13 @@ describe('what somebody sends who has no token', () => {
     expect((await http.ask('POST /v1/secret/data/long', data)).status).toBe(200);
   });
 
-  it('is refused for a path that nothing can have', async () => {
+  it('is refused if its path cannot be valid', async () => {
     const { status, json } = await http.ask(`GET /v1/${'a/'.repeat(5_000)}a`, undefined, STRANGER);
     expect([status, json.errors]).toEqual([414, ['the path has more than 8192 characters']]);
   });
 });
 
-it('a secret may have thousands of names, and a form the same name often', async () => {
+it('a secret may have thousands of fields, and a form may repeat a name', async () => {
   const data = Object.fromEntries(names(10_000).map((name) => [name, 'a']));
   expect((await http.ask('POST /v1/secret/data/many', { data })).status).toBe(200);
   expect((await http.ask('GET /v1/secret/data/many')).json.data.data).toEqual(data);
@@ -71,7 +71,7 @@ it('a secret may have thousands of names, and a form the same name often', async
   expect(json.auth.policies).toEqual(['a', 'b', 'default']);
 });
 
-it('a token for one request is good for a write at a node that has not heard of it yet', async () => {
+it('a single-use token can write through a node that does not know it yet', async () => {
   const { backend, proposals, set } = http.vault;
   const policy = 'path "secret/*" { capabilities = ["create", "update"] }';
   const token = await http.vault.tokenWith(policy, { numUses: 1 });
@@ -90,7 +90,7 @@ it('a token for one request is good for a write at a node that has not heard of 
   expect([(await write()).status, (await write()).status]).toEqual([200, 403]);
 });
 
-it('a write that is made is answered so, whatever was sent for a name', async () => {
+it('a successful write is reported as successful, whatever name was sent', async () => {
   for (const name of ['\ud800', 'a'.repeat(100_000)]) {
     const answer = await http.ask('POST /v1/sys/auth/userpass/tune', { [name]: 1 });
     expect([answer.status, answer.headers['x-strongroom-warning']]).toEqual([

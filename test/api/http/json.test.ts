@@ -10,7 +10,7 @@ describe('the JSON of a body', () => {
     expect(members?.get('x')?.trim()).toBe('"},"');
   });
 
-  it('is cut as a whole parser would cut it, whatever it holds', () => {
+  it('is split exactly as a full parser would split it', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.nat(3), (value, gap) => {
         const members = jsonMembers(JSON.stringify(value, undefined, gap)) ?? new Map();
@@ -35,7 +35,7 @@ describe('the JSON of a body', () => {
     expect(encodeJson([texts, [undefined, 3]])).toBe('[[{"a":1.10},null,[2.0]],[null,3]]');
   });
 
-  it('is refused with a reason that tells nothing of what it holds', () => {
+  it('is refused with a reason that does not quote it', () => {
     expect(() => jsonMembers('{"password": hunter2}')).toThrow(/a value is expected at line 1/);
     expect(() => jsonMembers('{"password": hunter2}')).not.toThrow(/hunter2/);
     expect(() => jsonMembers('["a"]')).toThrow(/not an object/);
@@ -45,7 +45,7 @@ describe('the JSON of a body', () => {
     expect(jsonMembers('null')).toBeUndefined();
   });
 
-  it('is refused at once however long it is, with a text in it that never ends', () => {
+  it('is refused at once if it has an unterminated string, however long it is', () => {
     const quotes = '\\"'.repeat(200_000);
     expect(() => jsonMembers(`{"a": "${quotes}`)).toThrow(/a value is expected/);
     expect(jsonMembers(`{"a": "${quotes}"}`)?.get('a')).toHaveLength(quotes.length + 3);
@@ -55,7 +55,7 @@ describe('the JSON of a body', () => {
 describe('fields', () => {
   const of = (value: object) => new Fields(jsonMembers(JSON.stringify(value)) ?? new Map());
 
-  it('are taken in every form that clients write them in', () => {
+  it('are accepted in every form that clients use', () => {
     const fields = of({
       ttl: '1h30m',
       seconds: 90,
@@ -83,7 +83,7 @@ describe('fields', () => {
     expect(fields.map('pairs')).toEqual({ a: 'b=c' });
   });
 
-  it('that do not fit are named, and their value is not told', () => {
+  it('that are invalid are named without their values', () => {
     const fields = of({ ttl: 'secret', count: -1, list: [{}], flag: 'maybe' });
     expect(() => fields.duration('ttl')).toThrow(/^field "ttl" is not a duration(?!.*secret)/);
     expect(() => fields.count('count')).toThrow('field "count" is not a whole number');

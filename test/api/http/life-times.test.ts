@@ -9,7 +9,7 @@ import { type HttpVault, startHttpVault } from './http-vault.ts';
 
 const HOUR_MS = 3_600_000;
 
-describe('tokens and leases of a cluster whose configuration says how long they live', () => {
+describe('tokens and leases of a cluster with configured lifetimes', () => {
   let http: HttpVault;
   beforeAll(async () => {
     http = await startHttpVault([kv1Engine(), approle()]);
@@ -24,7 +24,7 @@ describe('tokens and leases of a cluster whose configuration says how long they 
   const token = async (asked: object) =>
     (await http.ask('POST /v1/auth/token/create', { policies: ['default'], ...asked })).json;
 
-  it('live for so long when nobody says, and never longer than the most', async () => {
+  it('get the configured default, and never exceed the maximum', async () => {
     expect((await token({})).auth.lease_duration).toBe(3_600);
     const long = await token({ ttl: '48h' });
     expect(long.auth.lease_duration).toBe(24 * 3_600);
@@ -39,7 +39,7 @@ describe('tokens and leases of a cluster whose configuration says how long they 
     expect(renewed.json.auth.lease_duration).toBe(3_600);
   });
 
-  it('live as their mount says, where that says anything', async () => {
+  it('get the lifetime of their mount, if it has one', async () => {
     const tuned = async (path: string) => (await http.ask(`GET /v1/sys/${path}/tune`)).json;
     const all = { default_lease_ttl: 3_600, max_lease_ttl: 24 * 3_600 };
     await http.ask('POST /v1/sys/mounts/plain', { type: 'kv' });
@@ -57,7 +57,7 @@ describe('tokens and leases of a cluster whose configuration says how long they 
     expect((await http.ask('GET /v1/plain/a')).json.lease_duration).toBe(0);
   });
 
-  it('live as the auth method says that gave them', async () => {
+  it('get the lifetime of the auth method that issued them', async () => {
     await http.ask('POST /v1/sys/auth/approle', { type: 'approle' });
     const app = { bind_secret_id: false, secret_id_bound_cidrs: '127.0.0.0/8', token_ttl: '48h' };
     expect((await http.ask('POST /v1/auth/approle/role/app', app)).text).toBe('');
@@ -70,14 +70,14 @@ describe('tokens and leases of a cluster whose configuration says how long they 
   });
 });
 
-describe('what is mounted always', () => {
+describe('a built-in mount', () => {
   let http: HttpVault;
   beforeAll(async () => {
     http = await startHttpVault([kv1Engine()]);
   });
   afterAll(() => http[Symbol.asyncDispose]());
 
-  it('is set and read back as other mounts are, and tokens obey it', async () => {
+  it('is tuned and read back like other mounts, and tokens obey it', async () => {
     const set = { default_lease_ttl: '2h', max_lease_ttl: '4h', description: 'ours' };
     expect((await http.ask('POST /v1/sys/auth/token/tune', set)).status).toBe(204);
     const { json } = await http.ask('GET /v1/sys/auth/token/tune');
@@ -108,7 +108,7 @@ describe('what is mounted always', () => {
     expect(json.data).toMatchObject({ path: 'cubbyhole/', type: 'cubbyhole', options: null });
   });
 
-  it('lets a default be set that only counts once the maximum is set too', async () => {
+  it('accepts a default that only takes effect once the maximum is raised too', async () => {
     await http.ask('POST /v1/sys/mounts/foo', { type: 'kv' });
     const tune = async (set: object) =>
       (await http.ask('POST /v1/sys/mounts/foo/tune', set)).status;

@@ -17,7 +17,7 @@ it('items of a list have the fields of their message, under the names of the API
   expect(read(sent)).toEqual([{ data: Buffer.from('hi'), keyVersion: 3, isNew: true }, {}]);
 });
 
-it('one item that cannot be read fails the list, unless each is worked off alone', () => {
+it('one invalid item fails the list, unless items are processed separately', () => {
   const sent = [{ data: 'not base64' }, { key_version: -1 }, { data: 'aGk=' }];
   expect(() => itemsReader('items', fields)(sent)).toThrow('"data" in "items" is not in base 64');
   expect(itemsReader('items', eachAlone)(sent)).toEqual([
@@ -27,6 +27,6 @@ it('one item that cannot be read fails the list, unless each is worked off alone
   ]);
 });
 
-it.each([['text'], [{}], [['text']], [[null]]])('%j is no list of objects', (sent) => {
+it.each([['text'], [{}], [['text']], [[null]]])('%j is not a list of objects', (sent) => {
   expect(() => itemsReader('items', eachAlone)(sent)).toThrow('is not a list of objects');
 });

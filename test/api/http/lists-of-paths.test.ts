@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { startHttpVault } from './http-vault.ts';
 
-it('a list of what lies anywhere names each by its whole path', async () => {
+it('a recursive list names each item by its whole path', async () => {
   await using http = await startHttpVault();
   const paths = ['secret/billing/db', 'secret/shop/db'];
   for (const path of paths) {

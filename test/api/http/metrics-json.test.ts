@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { metricsAsJson } from '../../../src/api/http/vault-api/metrics-json.ts';
 import { promMetrics } from '../../../src/telemetry/index.ts';
 
-it('tells gauges, counters and histograms as collectors of Vault read them', async () => {
+it("gauges, counters and histograms have the JSON format that Vault's collectors read", async () => {
   const metrics = promMetrics(new Registry());
   metrics.gauge({ name: 'own_depth', help: '-' }).set(1.5);
   const count = metrics.counter({ name: 'own_total', help: '-', labels: ['at'] });

@@ -18,7 +18,7 @@ const rule = (more = '') => `path "sys/monitor" { capabilities = ["read"${more}]
 const watch = (token: string, query = '') =>
   fetch(`http://${api.address}/v1/sys/monitor${query}`, { headers: { 'x-vault-token': token } });
 
-it('the log of a node is read along for as long as the reader has the right to', async () => {
+it("a node's log is streamed as long as the reader has the right to it", async () => {
   const token = await v.tokenWith(rule(', "sudo"'));
   const answer = await watch(token, '?log_level=debug');
   expect([answer.status, answer.headers.get('content-type')]).toEqual([
@@ -38,14 +38,14 @@ it('the log of a node is read along for as long as the reader has the right to',
   while ((await lines?.read())?.done === false);
 });
 
-it('the log is shown to nobody without sudo, and only from a level that there is', async () => {
+it('the log stream needs sudo and a valid level', async () => {
   expect((await watch(await v.tokenWith(rule()))).status).toBe(403);
   expect((await watch('nobody')).status).toBe(403);
   for (const query of ['?log_level=loud', '?log_format=xml'])
     expect((await watch(v.rootToken, query)).status).toBe(400);
 });
 
-it('a node that does not lead shows its own log, also to who wants nothing forwarded', async () => {
+it('a follower streams its own log, even if forwarding is switched off', async () => {
   const vault = v.vault as unknown as FakeVault;
   const facts = () => ({ ...aLeader, isLeader: false });
   await using follower = await ApiFixture.start({}, { vault, plaintext: true, facts });

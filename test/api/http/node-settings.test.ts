@@ -7,7 +7,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('tells how it is configured, in the words of other servers', async () => {
+it('a node reports its configuration with the field names of Vault', async () => {
   const { json } = await http.ask('GET /v1/sys/config/state/sanitized');
   expect(json.data).toMatchObject({
     api_addr: 'https://n1:8200',
@@ -20,7 +20,7 @@ it('tells how it is configured, in the words of other servers', async () => {
 describe('the log of a node', () => {
   const levels = async (at = '') => (await http.ask(`GET /v1/sys/loggers${at}`)).json.data;
 
-  it('is written from another level on, as a whole or of one part, until that is taken back', async () => {
+  it('changes its level, as a whole or for one part, until it is reset', async () => {
     expect(await levels()).toEqual({ node: 'info' });
     expect((await http.ask('POST /v1/sys/loggers', { level: 'trace' })).status).toBe(204);
     expect(await levels()).toEqual({ node: 'debug' });
@@ -44,7 +44,7 @@ describe('the log of a node', () => {
     expect([status, json.errors.join()]).toEqual([400, expect.stringContaining(why)]);
   });
 
-  it('is changed by nobody without sudo', async () => {
+  it('can only be changed with sudo', async () => {
     const rule = (more: string) =>
       `path "sys/loggers*" { capabilities = ["read", "update"${more}] }`;
     const status = async (policy: string) => {

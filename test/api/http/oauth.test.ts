@@ -86,7 +86,7 @@ describe('the profile of an OAuth issuer', () => {
     expect(refused.text).not.toContain(secret.slice(40, 80));
   });
 
-  it('is one for each issuer, however it is spelled', async () => {
+  it('is unique for each issuer, however the issuer is spelled', async () => {
     await put(profile());
     const other = { ...profile(), issuer_id: 'https://IDP.example' };
     const path = '/v1/sys/config/oauth-resource-server/second';
@@ -98,7 +98,7 @@ describe('the profile of an OAuth issuer', () => {
   });
 });
 
-it('signed tokens need no activation, which clients ask for all the same', async () => {
+it('signed tokens need no activation, but clients can still request it', async () => {
   const flags = { activated: ['oauth-resource-server'], unactivated: [] };
   const path = '/v1/sys/activation-flags';
   const activated = await http.ask(`PUT ${path}/oauth-resource-server/activate`, {});

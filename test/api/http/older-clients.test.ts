@@ -7,7 +7,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('a client whose token has ended is told that and nothing else, and the refusal can be looked up', async () => {
+it('a client with an expired token gets only that error, and the refusal can be looked up', async () => {
   const { client_token: token } = (await http.ask('POST /v1/auth/token/create', {})).json.auth;
   const end = () =>
     http.ask('POST /v1/auth/token/revoke-self', undefined, { 'x-vault-token': token });
@@ -18,7 +18,7 @@ it('a client whose token has ended is told that and nothing else, and the refusa
   expect((await http.ask(`GET /v1/sys/why/${id}`)).status).toBe(200);
 });
 
-it('the engine that a new vault has is described as programs know it', async () => {
+it('the engine of a new vault is described as programs expect', async () => {
   const { json } = await http.ask('GET /v1/sys/mounts');
   expect(json['secret/'].description).toBe('key/value secret storage');
 });

@@ -7,7 +7,7 @@ function origins(own: string, others: readonly string[], host: string): readonly
   return otherOrigins({ scheme: 'https', own, others }, request);
 }
 
-test('nodes with one host name keep the name by which the browser came, where its cookie is valid', () => {
+test("links to nodes with the same host name keep the browser's name, where its cookie is valid", () => {
   const others = ['127.0.0.1:8210', 'b.example:8200'];
   expect(origins('127.0.0.1:8200', others, 'localhost:8200')).toEqual([
     'https://localhost:8210',

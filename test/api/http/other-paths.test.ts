@@ -39,7 +39,7 @@ it.each([
     { 'transit/*': may, 'transit/random': `${may} required_parameters = ["format"]` },
     403,
   ],
-])('%s decides', async (_, rules, status) => {
+])('access is decided by %s', async (_, rules, status) => {
   expect(await statusWith(rules)).toBe(status);
 });
 
@@ -53,7 +53,7 @@ it.each([
   ['POST', 'sys/policy/mine', 'update'],
   ['LIST', 'sys/policy', 'list'],
   ['LIST', 'identity/alias/id', 'list'],
-])('%s %s is for who has a rule for that path alone', async (method, path, capability) => {
+])('%s %s is allowed by a rule for that path alone', async (method, path, capability) => {
   const body = method === 'POST' ? { lease_id: 'x', policy: 'path "a" {}' } : undefined;
   const statusFor = async (one: string) => {
     const policy = `path "${path}" { capabilities = ["${one}"] }`;

@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('sends headers with what a browser is shown, and not with answers of the API', async () => {
+it('page headers are sent with web pages, and not with answers of the API', async () => {
   expect((await http.ask(`LIST ${PATH}`)).status).toBe(404);
   const values = ["default-src 'none'", 'sandbox'];
   expect((await http.ask(`POST ${PATH}/Content-Security-Policy`, { values })).status).toBe(204);
@@ -32,7 +32,7 @@ it.each([
   ['X-Team', []],
   ['X-Team', ['a\r\nSet-Cookie: b']],
   ['X-Team', ['\u00e9']],
-])('refuses %s: %j', async (name, values) => {
+])('a page header is refused with %s: %j', async (name, values) => {
   expect((await http.ask(`POST ${PATH}/${name}`, { values })).status).toBe(400);
   expect((await http.ask(`LIST ${PATH}`)).status).toBe(404);
 });

@@ -93,7 +93,7 @@ describe('an operation of an engine that needs no token', () => {
     expect(await v.codeOf('board.look', { mount: 'cellar', name: 'cat' })).toBe('mount.not-found');
   });
 
-  it('tells a stranger what is wrong with his request, and reads no more of him than of who logs in', async () => {
+  it('explains errors to unauthenticated clients, and has the size limit of a login', async () => {
     const long = await send('GET', `hall/notice/${'x'.repeat(65)}`);
     expect([long.status, Buffer.from(long.body ?? []).toString()]).toEqual([
       413,

@@ -72,7 +72,7 @@ const rows: readonly Row[] = [
   { path: 'kv/metadata/a', body: { max_versions: 3, cas_required: true, delete_version_after: '1h0m0s', offline_ttl: '0s', custom_metadata: { a: 'b' } } },
 ];
 
-describe('what was written is read back as it was written', () => {
+describe('settings are read back as they were written', () => {
   it.each(rows)('$path', async ({ path, body, secret }) => {
     const written = await http.ask(`POST /v1/${path}`, { ...body, ...secret });
     expect([200, 204]).toContain(written.status);
@@ -81,7 +81,7 @@ describe('what was written is read back as it was written', () => {
     for (const name of Object.keys(secret ?? {})) expect(text).not.toContain(`"${name}"`);
   });
 
-  it('a database without idle connections too', async () => {
+  it('for a database without idle connections', async () => {
     await http.ask('POST /v1/sys/mounts/db', { type: 'database' });
     await http.ask('POST /v1/db/config/a', {
       plugin_name: 'mysql-database-plugin',
@@ -95,7 +95,7 @@ describe('what was written is read back as it was written', () => {
     expect(json.data.connection_details.max_idle_connections).toBe(-1);
   });
 
-  it('a role whose logins cannot last so long is written with a warning', async () => {
+  it("with a warning if a role's logins cannot last so long", async () => {
     await http.ask('POST /v1/sys/mounts/logins', { type: 'database' });
     const write = async (default_ttl: string) =>
       warningOf(await http.ask('POST /v1/logins/roles/a', { db_name: 'a', default_ttl }));
@@ -103,7 +103,7 @@ describe('what was written is read back as it was written', () => {
     expect(await write('72000h')).toContain('logins end before 259200000 s');
   });
 
-  it('certificates too, whatever they are for', async () => {
+  it('for certificates of any purpose', async () => {
     const certificate = own.certificate;
     const settings: readonly (readonly [string, object])[] = [
       ['auth/cert/certs/a', { ...tokens, certificate, allowed_names: ['a.b'], display_name: 'd' }],
@@ -124,7 +124,7 @@ describe('what was written is read back as it was written', () => {
     }
   });
 
-  it('and a role whose settings are all empty texts is one without any', async () => {
+  it('except for a role whose settings are all empty texts, which has none', async () => {
     const empty = { ttl: '', max_ttl: '', explicit_max_ttl: '', period: '', path_suffix: '' };
     expect((await http.ask('POST /v1/auth/token/roles/c', empty)).status).toBe(204);
     const { data } = (await http.ask('GET /v1/auth/token/roles/c')).json;
@@ -132,7 +132,7 @@ describe('what was written is read back as it was written', () => {
   });
 });
 
-describe('what cannot be had is refused, and not taken and forgotten', () => {
+describe('an unsupported setting is refused instead of ignored', () => {
   it.each([
     ['auth/ldap/config', { max_page_size: 100 }, 'max_page_size can only be -1'],
     ['auth/jwt/role/a', { verbose_oidc_logging: true }, 'verbose_oidc_logging can only be false'],
@@ -158,7 +158,7 @@ describe('what cannot be had is refused, and not taken and forgotten', () => {
   });
 });
 
-it('settings that have one value are asked for by no read', async () => {
+it('no read needs the settings that have only one value', async () => {
   const { json } = await http.ask('GET /v1/sys/internal/specs/openapi');
   for (const path of ['jwt/config', 'jwt/role/{name}', 'kubernetes/role/{name}', 'ldap/config']) {
     const { parameters } = json.paths[`/auth/${path}`].get;
@@ -166,7 +166,7 @@ it('settings that have one value are asked for by no read', async () => {
   }
 });
 
-it('names that people gave are told as they were given', async () => {
+it('user-defined names are returned unchanged', async () => {
   const role = 'POST /v1/auth/approle/role/named';
   await http.ask(role, {});
   const made = await http.ask(`${role}/secret-id`, { metadata: '{"teamName":"a"}' });
@@ -175,7 +175,7 @@ it('names that people gave are told as they were given', async () => {
   expect(json.data.metadata).toEqual({ teamName: 'a' });
 });
 
-it('a secret id that is gone is told so in the words that tools look for', async () => {
+it('a missing secret id gets the error text that tools look for', async () => {
   for (const what of ['lookup', 'destroy']) {
     const path = `auth/approle/role/a/secret-id-accessor/${what}`;
     const { status, json } = await http.ask(`POST /v1/${path}`, { secret_id_accessor: 'x' });

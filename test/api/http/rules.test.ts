@@ -27,7 +27,7 @@ it('the OpenAPI document is written once, because strangers may request it', asy
 const stranger = { 'x-vault-token': 'srt.nobody' };
 const DENIED = expect.stringContaining('permission denied');
 
-describe('who may not do a thing is told only that, whatever is wrong with it', () => {
+describe('a caller without permission gets only a denial, whatever else is wrong', () => {
   it.each([
     ['POST /v1/auth/token/create', { ttl: 'soon' }],
     ['POST /v1/secret/data/a', { data: { a: '1' }, options: { cas: -1 } }],
@@ -42,7 +42,7 @@ describe('who may not do a thing is told only that, whatever is wrong with it', 
     expect((await http.ask(line, body)).status).not.toBe(403);
   });
 
-  it('and a login is refused alike where there is such an auth method and where there is none', async () => {
+  it('and a login is refused in the same way whether or not its auth method exists', async () => {
     await http.ask('POST /v1/sys/auth/userpass', { type: 'userpass' });
     const shown = async (line: string) => {
       const { status, text } = await http.ask(line, { password: 'guessed' }, stranger);
@@ -61,7 +61,7 @@ describe('who may not do a thing is told only that, whatever is wrong with it', 
   });
 });
 
-describe('what a request names and nobody has', () => {
+describe('a request for something that does not exist', () => {
   it.each([
     ['auth/token/lookup', { token: 'x' }, 403, ['bad token']],
     ['auth/token/lookup-accessor', { accessor: 'x' }, 400, ['invalid accessor']],
@@ -76,20 +76,20 @@ describe('what a request names and nobody has', () => {
     ['sys/capabilities-self', {}, 400, ['paths must be supplied']],
     ['sys/leases/lookup', { lease_id: 'x' }, 400, ['invalid lease']],
     ['sys/leases/renew', {}, 400, ['lease_id must be specified']],
-  ])('is told as clients know it: %s %j', async (path, body, status, errors) => {
+  ])('gets the error that clients expect: %s %j', async (path, body, status, errors) => {
     const answer = await http.ask(`POST /v1/${path}`, body);
     expect([answer.status, answer.json.errors]).toEqual([status, errors]);
   });
 
   it.each(['auth/token/roles/x', 'sys/quotas/rate-limit/x', 'secret/data/x'])(
-    'is a 404 without a word: %s',
+    'gets a 404 without a message: %s',
     async (path) => {
       const answer = await http.ask(`GET /v1/${path}`);
       expect([answer.status, answer.json]).toEqual([404, { errors: [] }]);
     },
   );
 
-  it('is his own token, where he asks what a token is and names none', async () => {
+  it("looks up the caller's own token if it names none", async () => {
     for (const verb of ['GET', 'POST'])
       expect((await http.ask(`${verb} /v1/auth/token/lookup`)).json.data).toMatchObject({
         id: http.vault.rootToken,
@@ -98,8 +98,8 @@ describe('what a request names and nobody has', () => {
   });
 });
 
-describe('scripts that look at all that there is', () => {
-  it('read each policy that is listed, root too, which has no text', async () => {
+describe('scripts that read everything', () => {
+  it('can read each listed policy, including root, which has no text', async () => {
     const { keys } = (await http.ask('LIST /v1/sys/policies/acl')).json.data;
     expect(keys).toContain('root');
     for (const name of keys) {
@@ -112,12 +112,12 @@ describe('scripts that look at all that there is', () => {
     }
   });
 
-  it('find nobody by an alias of an auth method that is gone, which is no mistake', async () => {
+  it('find no entity for an alias of a removed auth method, and get no error', async () => {
     const asked = { alias_name: 'ann', alias_mount_accessor: 'auth_userpass_0' };
     expect((await http.ask('POST /v1/identity/lookup/entity', asked)).status).toBe(204);
   });
 
-  it('tell a mount that is not there from a path that is not', async () => {
+  it('can distinguish a missing mount from a missing path', async () => {
     const { status, json } = await http.ask('POST /v1/sys/mounts/none/tune', { description: 'd' });
     expect([status, json.errors]).toEqual([
       400,
@@ -125,7 +125,7 @@ describe('scripts that look at all that there is', () => {
     ]);
   });
 
-  it('know a token by a name of letters, digits and dashes', async () => {
+  it("get a token's display name in letters, digits and dashes", async () => {
     const body = { display_name: 'ci runner/7!', policies: ['default'] };
     const { client_token: token } = (await http.ask('POST /v1/auth/token/create', body)).json.auth;
     const shown = await http.ask('GET /v1/auth/token/lookup-self', undefined, {
@@ -136,7 +136,7 @@ describe('scripts that look at all that there is', () => {
 });
 
 describe('a refusal says what is missing, in the words of the request', () => {
-  it('where somebody writes to what is not there, or names a namespace that is not', async () => {
+  it('for a write to a missing path, and for a missing namespace', async () => {
     await http.ask('POST /v1/sys/auth/approle', { type: 'approle' });
     const written = await http.ask('POST /v1/auth/approle/role/none/secret-id');
     expect([written.status, written.json.errors[0]]).toEqual([404, expect.stringMatching(/role/)]);
@@ -146,7 +146,7 @@ describe('a refusal says what is missing, in the words of the request', () => {
     expect((await http.ask('GET /v1/sys/namespaces/none')).json.errors).toEqual([]);
   });
 
-  it('by the names that fields have over HTTP', async () => {
+  it('with the HTTP names of the fields', async () => {
     const policy = 'path "auth/token/create" { capabilities = ["update"] }';
     await http.ask('POST /v1/sys/policy/maker', { policy });
     const own = await http.ask('POST /v1/auth/token/create', { policies: ['maker'] });
@@ -163,7 +163,7 @@ describe('a refusal says what is missing, in the words of the request', () => {
 });
 
 describe('a request', () => {
-  it('of a form counts as one of texts, and JSON counts whatever it is called', async () => {
+  it('with a form is read as text fields, and JSON is recognised under any content type', async () => {
     const form = { 'content-type': 'application/x-www-form-urlencoded' };
     expect(
       (await http.ask('POST /v1/auth/token/create', 'ttl=5m&policies=default', form)).json,
@@ -174,13 +174,13 @@ describe('a request', () => {
   });
 
   it.each(['', 'null', '{}', '{"ttl":null,"policies":null}'])(
-    'without anything in its body is one without a body: %j',
+    'with an empty body counts as one without a body: %j',
     async (body) => {
       expect((await http.ask('POST /v1/auth/token/create', body)).status).toBe(200);
     },
   );
 
-  it('that is no UTF-8 is refused, for a secret would come back changed', async () => {
+  it('that is not UTF-8 is refused, because a secret would come back changed', async () => {
     const { face, vault } = http;
     const answer = await face.answer(
       {
@@ -195,13 +195,13 @@ describe('a request', () => {
     expect(answer.status).toBe(400);
   });
 
-  it('to change a part of something has to say so in its type', async () => {
+  it('that patches something needs the content type for patches', async () => {
     const plain = { 'content-type': 'application/json' };
     const patch = await http.ask('PATCH /v1/secret/data/a', { data: { a: '1' } }, plain);
     expect(patch.status).toBe(415);
   });
 
-  it('is told which of its parameters had no effect', async () => {
+  it('gets a warning about parameters that had no effect', async () => {
     const body = { data: { a: '1' }, dta: 1, path: 'b', options: null };
     expect((await http.ask('POST /v1/secret/data/a', body)).json.warnings).toEqual([
       'Endpoint ignored these unrecognized parameters: [dta]',
@@ -211,7 +211,7 @@ describe('a request', () => {
     expect((await http.ask('GET /v1/secret/data/a?version=1')).json.warnings).toBeNull();
   });
 
-  it('may ask which methods there are, and for a thing without its body', async () => {
+  it('may use OPTIONS and HEAD', async () => {
     const options = await http.ask('OPTIONS /v1/secret/data/a', undefined, stranger);
     expect([options.status, options.headers['allow']]).toEqual([
       204,
@@ -221,7 +221,7 @@ describe('a request', () => {
     expect((await http.ask('HEAD /v1/secret/data/none')).status).toBe(404);
   });
 
-  it('hears its namespace as it wrote it, and that the cluster has none', async () => {
+  it('gets its namespace back as it was sent, and cluster paths are refused in a namespace', async () => {
     await http.ask('POST /v1/sys/namespaces/team');
     for (const namespace of ['team', 'team/']) {
       const headers = { 'x-vault-namespace': namespace };
@@ -235,7 +235,7 @@ describe('a request', () => {
 });
 
 describe('a namespace', () => {
-  it('may stand before the path, within the one that the header names, and leads to no other', async () => {
+  it('may precede the path, within the namespace of the header, and leads to no other', async () => {
     for (const path of ['team', 'team/db']) await http.ask(`POST /v1/sys/namespaces/${path}`);
     const [mount, own] = [{ type: 'kv-v2' }, { 'x-vault-namespace': 'team' }];
     expect((await http.ask('POST /v1/team/db/sys/mounts/kv', mount)).status).toBe(204);
@@ -256,7 +256,7 @@ describe('pages of other sites', () => {
   const ask = (line: string, origin: string, headers = {}) =>
     http.ask(line, undefined, { origin, ...headers });
 
-  it('may ask once an admin has allowed it, and no others', async () => {
+  it('may send requests only after an admin has allowed their origin', async () => {
     expect((await ask('GET /v1/sys/leader', 'https://ops.example')).headers).not.toHaveProperty(
       'access-control-allow-origin',
     );
@@ -291,7 +291,7 @@ describe('pages of other sites', () => {
   });
 });
 
-it('a state that this cluster never told of is not waited for', async () => {
+it('a node does not wait for a state that this cluster never returned', async () => {
   const { headers } = await http.ask('POST /v1/secret/data/seen', { data: { a: '1' } });
   const [version = '', cluster = '', ...rest] = Buffer.from(
     headers['x-vault-index'] ?? '',
@@ -308,7 +308,7 @@ it('a state that this cluster never told of is not waited for', async () => {
   expect(await read('v1:nonsense')).toBe(400);
 });
 
-it('a client that wants nothing forwarded is sent to the node that leads', async () => {
+it('a client that disables forwarding is redirected to the leader', async () => {
   leads = false;
   try {
     const headers = { 'x-vault-no-request-forwarding': 'true' };
@@ -323,7 +323,7 @@ it('a client that wants nothing forwarded is sent to the node that leads', async
   }
 });
 
-describe('the API tells of itself', () => {
+describe('the API describes itself', () => {
   it('with the version of Vault that tools can expect, and its own name', async () => {
     for (const path of ['seal-status', 'health'])
       expect((await http.ask(`GET /v1/sys/${path}`)).json.version).toMatch(
@@ -331,7 +331,7 @@ describe('the API tells of itself', () => {
       );
   });
 
-  it('at each path, and at an engine of all that it has', async () => {
+  it('at each path, and with all paths of an engine at its mount', async () => {
     const one = await http.ask('GET /v1/secret/data/a?help=1');
     expect(one.json.help).toContain('Reads a secret');
     // Each verb is listed once, with its fields.
@@ -343,7 +343,7 @@ describe('the API tells of itself', () => {
     expect((await http.ask('GET /v1/no/engine?help=1')).json.errors[0]).toMatch(/^no handler/);
   });
 
-  it('in a document that others can read', async () => {
+  it('in a document that other tools can read', async () => {
     const { json } = await http.ask('GET /v1/sys/internal/specs/openapi');
     expect(await new Validator().validate(json)).toEqual({ valid: true });
     const { post } = json.paths['/secret/data/{path}'];
@@ -353,7 +353,7 @@ describe('the API tells of itself', () => {
     ]);
   });
 
-  it('to a stranger without where engines are mounted', async () => {
+  it('without mount paths for unauthenticated clients', async () => {
     const paths = async (headers: Readonly<Record<string, string>> = {}) =>
       Object.keys(
         (await http.ask('GET /v1/sys/internal/specs/openapi', undefined, headers)).json.paths,

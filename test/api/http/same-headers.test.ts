@@ -60,7 +60,7 @@ describe('a read with the same headers as the request before', () => {
     await http.ask('POST /v1/sys/namespaces/ns');
   });
 
-  it('is answered and put on record as one with others, however it is spelled', async () => {
+  it('is answered and audited like any other read, however it is spelled', async () => {
     const someone = await http.vault.tokenWith(
       'path "secret/data/db" { capabilities = ["read"] }\npath "secret/data/late" { capabilities = ["deny"] }',
     );
@@ -96,7 +96,7 @@ describe('a read with the same headers as the request before', () => {
     );
   });
 
-  it('tells the id that it is on record by', async () => {
+  it('returns its correlation id', async () => {
     for (const name of ['db', 'gone']) {
       const given = { host: 'a', 'x-vault-token': http.vault.rootToken };
       const request = requestOf(`/v1/secret/data/${name}`, given);
@@ -106,7 +106,7 @@ describe('a read with the same headers as the request before', () => {
     }
   });
 
-  it('takes one use of a token, also where it is refused', async () => {
+  it('consumes one use of a token, even if it is refused', async () => {
     const rule = 'path "secret/data/db" { capabilities = ["read"] }';
     const token = await http.vault.tokenWith(rule, { numUses: 3 });
     const targets = ['db', 'late', 'db', 'db'];
@@ -115,7 +115,7 @@ describe('a read with the same headers as the request before', () => {
     expect(statuses).toEqual([200, 403, 200, 403]);
   });
 
-  it('is refused from the next one on, once the token is revoked or its policy says otherwise', async () => {
+  it('is refused as soon as the token is revoked or its policy changes', async () => {
     const policy = (capability: string) => ({
       policy: `path "secret/data/db" { capabilities = ["${capability}"] }`,
     });

@@ -21,13 +21,13 @@ describe.each([
   const keys = async (line: string, headers = {}) =>
     (await http.ask(line, undefined, headers)).json.data?.keys;
 
-  it('tells all below a folder, however deep, and no folders', async () => {
+  it('returns all secrets below a folder at any depth, and no folders', async () => {
     expect(await keys(`SCAN /v1/${folder}`)).toEqual([...names].sort());
     expect(await keys(`GET /v1/${folder}m?scan=true`)).toEqual(['1', '2', 'deep/er/x']);
     expect((await http.ask(`SCAN /v1/${folder}none`)).status).toBe(404);
   });
 
-  it('goes on where a page ended, until all were told once', async () => {
+  it('continues page by page, and returns each secret once', async () => {
     for (const limit of [1, 3, 7]) {
       const found: string[] = [];
       for (let after = ''; ; after = encodeURIComponent(found.at(-1) ?? '')) {
@@ -40,7 +40,7 @@ describe.each([
     }
   });
 
-  it('passes over folders that its caller may not scan, also when a page is said to end in one', async () => {
+  it('skips folders that the caller may not scan, even if the page starts in one', async () => {
     const own = await http.vault.tokenWith(
       `path "${folder}*" { capabilities = ["scan"] }\npath "${folder}m/deep/*" { capabilities = ["deny"] }\npath "${folder}a/*" { capabilities = ["list", "read"] }`,
     );
@@ -59,7 +59,7 @@ describe.each([
 });
 
 describe('a list with a limit', () => {
-  it('has so many names as were asked for, also where the vault tells fewer at once', async () => {
+  it("returns as many names as requested, even if the vault's pages are smaller", async () => {
     const { vault } = http;
     const many = Array.from({ length: 1_100 }, (_, at) => `n${String(at).padStart(4, '0')}`);
     await Promise.all(

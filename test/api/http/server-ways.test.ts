@@ -11,8 +11,8 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-describe('a look at a token', () => {
-  it('tells when it was given and whether it can be renewed, also of one that never ends', async () => {
+describe('a token lookup', () => {
+  it('shows the issue time and whether the token is renewable, even if it never expires', async () => {
     const { data } = (await http.ask('GET /v1/auth/token/lookup-self')).json;
     expect(data).toMatchObject({
       expire_time: null,
@@ -24,7 +24,7 @@ describe('a look at a token', () => {
 });
 
 describe('a role for tokens', () => {
-  it('tells by both names how long its tokens live, also where nobody has said it', async () => {
+  it('shows the lifetime of its tokens under both names, even if it was not set', async () => {
     await http.ask('POST /v1/auth/token/roles/plain', {});
     expect((await http.ask('GET /v1/auth/token/roles/plain')).json.data).toMatchObject({
       token_period: 0,
@@ -36,7 +36,7 @@ describe('a role for tokens', () => {
 });
 
 describe('a wrapped answer', () => {
-  it('is looked up by nobody who names neither it nor himself', async () => {
+  it('cannot be looked up by a request that names no token at all', async () => {
     const stranger = { 'x-vault-token': '' };
     const found = await http.ask('GET /v1/sys/wrapping/lookup', undefined, stranger);
     expect(found.status).toBe(403);
@@ -45,7 +45,7 @@ describe('a wrapped answer', () => {
 
 describe('help', () => {
   it.each(['sys', 'auth/token', 'identity', 'cubbyhole'])(
-    'at %s tells of all that is below it',
+    'at %s describes all paths below it',
     async (path) => {
       const { status, json } = await http.ask(`GET /v1/${path}?help=1`);
       expect(status).toBe(200);
@@ -55,7 +55,7 @@ describe('help', () => {
 });
 
 describe('a policy', () => {
-  it('whose name cannot be one is no error to take away, and is not found', async () => {
+  it('with an invalid name is not found, and deleting it succeeds', async () => {
     for (const base of ['sys/policy', 'sys/policies/acl']) {
       expect((await http.ask(`DELETE /v1/${base}/of%2Cnobody`)).status).toBe(204);
       expect((await http.ask(`GET /v1/${base}/of%2Cnobody`)).status).toBe(404);
@@ -65,8 +65,8 @@ describe('a policy', () => {
   });
 });
 
-describe('a group whose members come by their logins', () => {
-  it('has none of its own, as clients compare it', async () => {
+describe('an external group', () => {
+  it('reports no members of its own, as clients expect', async () => {
     await http.ask('POST /v1/identity/group', { name: 'outer', type: 'external' });
     await http.ask('POST /v1/identity/group', { name: 'inner' });
     const members = async (name: string) =>
@@ -78,7 +78,7 @@ describe('a group whose members come by their logins', () => {
 describe('a namespace', () => {
   const within = { 'x-vault-namespace': 'team' };
 
-  it('that is written again keeps what is in it, and notes what is told then', async () => {
+  it('that is written again keeps its contents, and stores the new metadata', async () => {
     const write = async (custom_metadata?: object) =>
       (await http.ask('PUT /v1/sys/namespaces/team', { custom_metadata })).json.data;
     const made = await write({ owner: 'a', cost: '7' });
@@ -88,14 +88,14 @@ describe('a namespace', () => {
     expect((await http.ask('PUT /v1/sys/namespaces/taken')).status).toBe(400);
   });
 
-  it('is listed by the name that it has where it is', async () => {
+  it('is listed by its name relative to its parent', async () => {
     await http.ask('PUT /v1/sys/namespaces/inner', {}, within);
     const { data } = (await http.ask('LIST /v1/sys/namespaces', undefined, within)).json;
     expect(data.keys).toEqual(['inner/']);
     expect(data.key_info['inner/'].path).toBe('team/inner/');
   });
 
-  it('tells what becomes of its deletion, and is no error to take away once it is gone', async () => {
+  it('reports the progress of its deletion, and deleting it again succeeds', async () => {
     await http.ask('PUT /v1/sys/namespaces/brief');
     const deleted = await http.ask('DELETE /v1/sys/namespaces/brief');
     expect([deleted.status, deleted.json.data]).toEqual([200, { status: 'in-progress' }]);
@@ -104,15 +104,15 @@ describe('a namespace', () => {
   });
 });
 
-describe('an attempt to open a node', () => {
-  it('is refused for a key that is none, also where the node is open', async () => {
+describe('an attempt to unseal a node', () => {
+  it('is refused for an invalid key, even if the node is unsealed', async () => {
     const unseal = (body: object) => http.ask('POST /v1/sys/unseal', body);
     for (const key of ['nonsense', 'bm9uc2Vuc2U=', '0a0b'])
       expect([key, (await unseal({ key })).status]).toEqual([key, 400]);
     expect((await unseal({ reset: true })).status).toBe(200);
   });
 
-  it('has one name from its first share to its last, and the next one has another', async () => {
+  it('keeps its nonce from the first share to the last, and the next attempt gets a new one', async () => {
     let sharesGiven = 0;
     const routes = sealRoutes(
       () => aLeader,

@@ -189,7 +189,7 @@ describe('an application with an ordinary OpenID client', () => {
     ).rejects.toMatchObject({ error: 'invalid_grant' });
   });
 
-  it('is told nothing for the code of a login that another one began', async () => {
+  it('gets nothing for the code of a login that another application began', async () => {
     const shop = await application('shop', {}, openid.ClientSecretPost);
     const [mine, other] = [await begin(shop), await begin(shop)];
     const back = sentTo(await logIn(mine.address, 'ana'));
@@ -206,7 +206,7 @@ describe('an application with an ordinary OpenID client', () => {
     ).rejects.toMatchObject({ error: 'invalid_grant' });
   });
 
-  it('lets in none but whom it is for, and tells no more of who is let in no more', async () => {
+  it('admits only assigned users, and gets no more data about users who lose access', async () => {
     const shop = await application('few', {}, openid.ClientSecretPost);
     const { address, checks } = await begin(shop);
     expect(sentTo(await logIn(address, 'ben')).searchParams.get('error')).toBe('access_denied');
@@ -236,8 +236,8 @@ describe('an application with an ordinary OpenID client', () => {
   });
 });
 
-describe('the page that people log in by', () => {
-  it('sends nobody away for a wrong password, and says so', async () => {
+describe('the login page', () => {
+  it('reports a wrong password without redirecting', async () => {
     const { address } = await begin(await application('page', {}, openid.ClientSecretPost));
     const page = await logIn(address, 'ana', 'wrong');
     expect([page.status, page.headers.get('location')]).toEqual([403, null]);
@@ -247,14 +247,14 @@ describe('the page that people log in by', () => {
   it.each([
     ['another address', { redirect_uri: 'https://evil.example/' }],
     ['an application that is not known', { client_id: '"><script>' }],
-  ])('sends nobody to %s', async (_what, more) => {
+  ])('never redirects to %s', async (_what, more) => {
     const { address } = await begin(await application('page', {}, openid.ClientSecretPost), more);
     const page = await ask(address.href);
     expect([page.status, page.headers.get('location')]).toEqual([400, null]);
     expect(await page.text()).not.toContain('<script>');
   });
 
-  it('shows what it was sent as text, and leads nowhere but to the application', async () => {
+  it('escapes its input, and redirects only to the application', async () => {
     const shop = await application('page', {}, openid.ClientSecretPost);
     const { address } = await begin(shop, { state: '"><script>alert(1)</script>' });
     const page = await ask(address.href);
@@ -269,14 +269,14 @@ describe('the page that people log in by', () => {
     );
   });
 
-  it('says on a page that an address leads nowhere, though it is not well encoded', async () => {
+  it('shows an error page for an unknown address, even if it is badly encoded', async () => {
     const page = `https://${tls.address}/ui/vault/%zz/identity/oidc/provider/shops/authorize`;
     const answer = await ask(page);
     expect(answer.status).toBe(404);
     expect(await answer.text()).toContain('there is no such provider');
   });
 
-  it('wants the one-time code of who has one', async () => {
+  it('requires the one-time code from users who have one', async () => {
     await tls.ask('POST auth/people/users/cleo', { password: PASSWORD });
     const login = await tls.ask('POST auth/people/login/cleo', { password: PASSWORD });
     const cleo = login.json.auth.entity_id as string;
@@ -295,7 +295,7 @@ describe('the page that people log in by', () => {
     expect((await logIn(address, 'cleo', PASSWORD, code)).status).toBe(303);
   });
 
-  it('takes nothing that the page of another site sends', async () => {
+  it('accepts no form from another site', async () => {
     const { address } = await begin(await application('page', {}, openid.ClientSecretPost));
     const body = new URLSearchParams(address.search);
     for (const [name, value] of Object.entries({
@@ -308,7 +308,7 @@ describe('the page that people log in by', () => {
     expect((await ask(address.href, { method: 'POST', headers, body })).status).toBe(403);
   });
 
-  it('takes its own form by HTTP/2, as browsers send it', async () => {
+  it('accepts its own form over HTTP/2, as browsers send it', async () => {
     const { address } = await begin(await application('page', {}, openid.ClientSecretPost));
     const body = new URLSearchParams(address.search);
     const typed = { user: 'ana', password: PASSWORD, method: 'userpass/people' };
@@ -339,7 +339,7 @@ describe('the page that people log in by', () => {
   });
 });
 
-describe('somebody who is known elsewhere', () => {
+describe('a user of an external identity provider', () => {
   const everybody = { assignments: ['allow_all'] };
   const headers = () => ({ origin: `https://${tls.address}` });
   const choose = (address: URL, more: Readonly<Record<string, string>>) => {
@@ -361,7 +361,7 @@ describe('somebody who is known elsewhere', () => {
     return { back: String(answer.headers.location), cookie: set.split(';')[0] ?? '' };
   };
 
-  it('is sent back with what the application keeps in its state, however much that is', async () => {
+  it("returns with the application's state, however long it is", async () => {
     company.person = { sub: 'dora' };
     const shop = await application('long', everybody, openid.ClientSecretPost);
     const state = randomBytes(2000).toString('base64url');
@@ -370,7 +370,7 @@ describe('somebody who is known elsewhere', () => {
     expect(sentTo(returned).searchParams.get('state')).toBe(state);
   });
 
-  it('logs in there, and goes on to the application', async () => {
+  it('logs in there, and continues to the application', async () => {
     company.person = { sub: 'dora' };
     const shop = await application('elsewhere', everybody, openid.ClientSecretPost);
     const { address, checks } = await begin(shop);
@@ -385,7 +385,7 @@ describe('somebody who is known elsewhere', () => {
     expect((await ask(back, { headers: { cookie } })).status).toBe(403);
   });
 
-  it('ends no login that another browser began', async () => {
+  it('cannot complete a login that another browser began', async () => {
     const shop = await application('elsewhere', everybody, openid.ClientSecretPost);
     const [mine, other] = [
       await goThere((await begin(shop)).address),
@@ -398,7 +398,7 @@ describe('somebody who is known elsewhere', () => {
     expect((await ask(mine.back, { headers: { cookie: mine.cookie } })).status).toBe(303);
   });
 
-  it('gives the one-time code that he has here', async () => {
+  it('enters the one-time code that they have in the vault', async () => {
     company.person = { sub: 'emil' };
     const shop = await application('elsewhere', everybody, openid.ClientSecretPost);
     const first = await goThere((await begin(shop)).address);
@@ -431,7 +431,7 @@ describe('somebody who is known elsewhere', () => {
     expect((await choose(address, { ...form, code })).status).toBe(303);
   });
 
-  it('may show a token that he has, and keeps it', async () => {
+  it('may present an existing token, which stays valid', async () => {
     const shop = await application('elsewhere', everybody, openid.ClientSecretPost);
     const { json } = await tls.ask('POST auth/people/login/ana', { password: PASSWORD });
     const token = json.auth.client_token as string;
@@ -451,7 +451,7 @@ describe('somebody who is known elsewhere', () => {
     expect((await logIn(recent.address, 'ana')).status).toBe(303);
   });
 
-  it('is told what is missing where no role lets him come back', async () => {
+  it('learns what is missing if no role allows the redirect', async () => {
     const shop = await application('elsewhere', everybody, openid.ClientSecretPost);
     await tls.ask('POST auth/company/role/staff', { allowed_redirect_uris: 'https://a.example/' });
     const page = await choose((await begin(shop)).address, { by: 'oidc/company' });

@@ -20,7 +20,7 @@ const at = (path: string) => `http://${api.address}${path}`;
 const restored = () => Buffer.concat(api.snapshots.restored);
 const pieces = Array.from({ length: 24 }, (_, index) => new Uint8Array(MEGABYTE / 4).fill(index));
 
-it('sends a snapshot as it is made, by both versions of HTTP', async () => {
+it('a snapshot is streamed over both versions of HTTP', async () => {
   api = await start();
   api.snapshots.toSave = pieces;
   const answer = await fetch(at(PATH));
@@ -34,7 +34,7 @@ it('sends a snapshot as it is made, by both versions of HTTP', async () => {
   session.close();
 });
 
-it('takes one back that is larger than any other body may be, and then the next request', async () => {
+it('a restored snapshot may exceed the body limit, and the next request still works', async () => {
   api = await start();
   // Undici doesn't send the length of a stream, and uses chunks.
   const chunked = { method: 'POST', body: Readable.from(pieces), duplex: 'half' } as never;
@@ -55,7 +55,7 @@ it('takes one back that is larger than any other body may be, and then the next 
   expect((await fetch(at('/v1/sys/leader'))).status).toBe(200);
 });
 
-it('cuts one off that fails on its way, so that nobody takes it for whole', async () => {
+it('a snapshot that fails midway is cut off, so nobody mistakes it for a whole one', async () => {
   api = await start();
   api.snapshots.save = async function* save() {
     yield new Uint8Array(10);
@@ -66,7 +66,7 @@ it('cuts one off that fails on its way, so that nobody takes it for whole', asyn
   await expect(answer.arrayBuffer()).rejects.toThrow('terminated');
 });
 
-it('sends clients on to the node that leads, and refuses a namespace', async () => {
+it('snapshot requests are redirected to the leader, and refused in a namespace', async () => {
   api = await start({ ...aLeader, isLeader: false });
   for (const method of ['GET', 'POST']) {
     const answer = await fetch(at(`${PATH}?a=b`), { method, redirect: 'manual' });
@@ -77,7 +77,7 @@ it('sends clients on to the node that leads, and refuses a namespace', async () 
   expect((await fetch(at(PATH), { headers })).status).toBe(400);
 });
 
-it('takes one back however its path is spelled', async () => {
+it('a snapshot is restored however its path is spelled', async () => {
   api = await start();
   const spelled = at(PATH.replace('shot', 'sho%74'));
   const headers = { 'x-vault-token': 'known' };
@@ -86,7 +86,7 @@ it('takes one back however its path is spelled', async () => {
   expect(restored().toString()).toBe('a snapshot');
 });
 
-it('sends none to who asks for the headers alone, and then answers the next request', async () => {
+it('a HEAD request gets no snapshot, and the next request still works', async () => {
   api = await start();
   api.snapshots.toSave = pieces;
   const { host, port } = new URL(at('/'));
@@ -97,7 +97,7 @@ it('sends none to who asks for the headers alone, and then answers the next requ
   expect(shown).toMatch(/^HTTP\/1\.1 405 [^{]*HTTP\/1\.1 200 OK/);
 });
 
-it('takes it for no fault of its own when a client goes away in the middle', async () => {
+it('a client that disconnects during a snapshot causes no internal error', async () => {
   api = await start();
   const begun = deferred<void>();
   const ended = deferred<void>();
@@ -128,7 +128,7 @@ it('takes it for no fault of its own when a client goes away in the middle', asy
   expect(api.log.errors).toEqual([]);
 });
 
-it('keeps nothing open for a client that went away before the first piece', async () => {
+it('nothing stays open if a client disconnects before the first piece of a snapshot', async () => {
   api = await ApiFixture.start({ openStreamsMax: 1 }, { plaintext: true });
   const [begun, gone, closed] = [deferred<void>(), deferred<void>(), deferred<void>()];
   api.snapshots.save = async function* slow(caller?: { readonly signal: Cancellation }) {

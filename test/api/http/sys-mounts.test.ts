@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => http[Symbol.asyncDispose]());
 
 describe('a mount over HTTP', () => {
-  it('is told with what clients know it by, inside the data and beside it', async () => {
+  it('is returned with the fields that clients expect, inside and beside the data', async () => {
     const { json } = await http.ask('GET /v1/sys/mounts');
     expect(Object.keys(json.data)).toEqual(['cubbyhole/', 'identity/', 'sys/', 'secret/']);
     expect(json['secret/']).toEqual(json.data['secret/']);
@@ -27,7 +27,7 @@ describe('a mount over HTTP', () => {
   });
 
   it.each([['github', 'GitHub']])(
-    'may be of the auth method %s, which lets nobody in and says so',
+    'may have the auth method %s, which accepts no logins and says so',
     async (type, owner) => {
       expect((await http.ask(`POST /v1/sys/auth/${type}`, { type })).status).toBe(204);
       const { json } = await http.ask(`GET /v1/sys/auth/${type}`);
@@ -48,7 +48,7 @@ describe('a mount over HTTP', () => {
     },
   );
 
-  it('is set as asked, and tells what counts where nobody said', async () => {
+  it('is tuned as requested, and shows the effective defaults', async () => {
     await http.ask('POST /v1/sys/mounts/team/kv', {
       type: 'kv-v2',
       config: { max_lease_ttl: '1h' },
@@ -82,7 +82,7 @@ describe('a mount over HTTP', () => {
     ['sys/mounts/auth/github', { type: 'github' }],
     ['sys/mounts/auth/token', { type: 'token' }],
   ])(
-    '%s keeps what a client of Go leaves out of a change, and sends empty',
+    '%s keeps the settings that a Go client sends empty because they were omitted',
     async (path, shown) => {
       await http.ask('POST /v1/sys/auth/github', { type: 'github' });
       const tune = async (body: object) => (await http.ask(`POST /v1/${path}/tune`, body)).status;
@@ -105,7 +105,7 @@ describe('a mount over HTTP', () => {
     },
   );
 
-  it('of an auth method is read and set below sys/mounts too, by whoever may set auth methods', async () => {
+  it('of an auth method is also read and tuned below sys/mounts, with the rights for auth methods', async () => {
     await http.ask('POST /v1/sys/auth/people', { type: 'github' });
     const policy = 'path "sys/mounts/auth/people*" { capabilities = ["read", "update", "sudo"] }';
     await http.ask('POST /v1/sys/policies/acl/tuner', { policy });
@@ -139,7 +139,7 @@ describe('a mount over HTTP', () => {
     expect((await http.ask('GET /v1/sys/mounts/auth/nobody')).status).toBe(400);
   });
 
-  it('tells how names are locked out where clients look for it', async () => {
+  it('shows its lockout settings where clients look for them', async () => {
     await http.ask('POST /v1/sys/auth/locked', { type: 'github' });
     const sent = { lockout_threshold: '3', lockout_counter_reset_duration: '10m' };
     await http.ask('POST /v1/sys/auth/locked/tune', { user_lockout_config: sent });
@@ -160,14 +160,14 @@ describe('a mount over HTTP', () => {
     [{ listing_visibility: 'all' }, 'its listing visibility is'],
     [{ token_type: 'batch' }, 'only auth methods have a type of tokens'],
     [{ options: { color: 'red' } }, 'it knows no option'],
-  ])('refuses what makes no sense, and stays as it was: %j', async (asked, why) => {
+  ])('refuses invalid settings, and stays unchanged: %j', async (asked, why) => {
     const before = (await http.ask('GET /v1/sys/mounts/secret')).json.data;
     const { status, json } = await http.ask('POST /v1/sys/mounts/secret/tune', asked);
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining(why)]);
     expect((await http.ask('GET /v1/sys/mounts/secret')).json.data).toEqual(before);
   });
 
-  it('of type "kv" has versions only where somebody asks for them, as with Vault', async () => {
+  it('of type "kv" has versions only on request, as in Vault', async () => {
     const made = async (path: string, body: object) => {
       await http.ask(`POST /v1/sys/mounts/${path}`, body);
       return (await http.ask(`GET /v1/sys/mounts/${path}`)).json.data.options;
@@ -190,7 +190,7 @@ describe('a mount over HTTP', () => {
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining(why)]);
   });
 
-  it('that is not there is no error to take away, and one to read', async () => {
+  it('that does not exist can be deleted without an error, but not read', async () => {
     expect((await http.ask('DELETE /v1/sys/mounts/none')).status).toBe(204);
     for (const path of ['none', 'none/tune'])
       expect(await http.ask(`GET /v1/sys/mounts/${path}`)).toMatchObject({
@@ -199,7 +199,7 @@ describe('a mount over HTTP', () => {
       });
   });
 
-  it('moves with all that it keeps, at once, and without a secret being read', async () => {
+  it('moves with all its data at once, without reading any secret', async () => {
     await http.ask('POST /v1/sys/mounts/old', { type: 'kv', options: { version: '1' } });
     await http.ask('POST /v1/old/a/b', { pin: '1' });
     const { accessor } = (await http.ask('GET /v1/sys/mounts/old')).json.data;
@@ -226,7 +226,7 @@ describe('a mount over HTTP', () => {
     [{ from: 'secret', to: 'sys/x' }, 'paths with this prefix are reserved'],
     [{ from: 'secret', to: 'team/kv/x' }, 'another is mounted at this path or above it'],
     [{ from: 'secret', to: '../x' }, '"path" has a "." or ".." segment'],
-  ])('does not move where it cannot be: %j', async (asked, why) => {
+  ])('is not moved to an invalid path: %j', async (asked, why) => {
     const { json } = await http.ask('POST /v1/sys/remount', asked);
     expect(json.errors.join()).toContain(why);
     expect((await http.ask('GET /v1/sys/mounts/secret')).status).toBe(200);

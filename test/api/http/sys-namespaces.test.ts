@@ -14,7 +14,7 @@ const within = (namespace: string, token?: string) => ({
 });
 
 describe('a namespace', () => {
-  it('keeps what its owners note of it, and a part of that can be changed', async () => {
+  it('stores custom metadata, which can be patched', async () => {
     const noted = { custom_metadata: { owner: 'a', cost: '7' } };
     const made = await http.ask('POST /v1/sys/namespaces/noted', noted);
     expect(made.json.data).toMatchObject({ path: 'noted/', locked: false, ...noted });
@@ -28,7 +28,7 @@ describe('a namespace', () => {
     expect((await http.ask('PATCH /v1/sys/namespaces/noted', long)).status).toBe(400);
   });
 
-  it('serves nobody while it is locked, nor does any inside it, and strangers learn nothing', async () => {
+  it('serves nobody while it is locked, nor do its children, and unauthenticated clients learn nothing', async () => {
     await http.ask('POST /v1/sys/namespaces/shut');
     await http.ask('POST /v1/sys/namespaces/shut/inner');
     await http.ask('POST /v1/sys/auth/riddle', { type: 'riddle' }, within('shut'));
@@ -66,8 +66,8 @@ describe('a namespace', () => {
   });
 });
 
-describe('a token that is made for somebody else', () => {
-  it('stands for whom its role allows, and for nobody else', async () => {
+describe('a token that is created for somebody else', () => {
+  it('can only have an entity alias that its role allows', async () => {
     const role = { allowed_entity_aliases: ['Bob', 'ci-*'], allowed_policies: ['default'] };
     await http.ask('POST /v1/auth/token/roles/for', role);
     const make = (entity_alias: string, path = 'create/for') =>

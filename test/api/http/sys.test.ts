@@ -7,12 +7,12 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-describe('what a client may reach', () => {
+describe('the resources that a client may reach', () => {
   const asking = async (policy: string) => ({
     'x-vault-token': await http.vault.tokenWith(policy),
   });
 
-  it('is told before its first command: the engine behind a path, to who may do something there', async () => {
+  it('include the engine behind a path, if the client has a right there', async () => {
     const own = await asking('path "secret/data/team/*" { capabilities = ["read"] }');
     const found = await http.ask('GET /v1/sys/internal/ui/mounts/secret/team/db', undefined, own);
     expect(found.json.data).toMatchObject({
@@ -40,7 +40,7 @@ describe('what a client may reach', () => {
     expect([await all(own), await all(other)]).toEqual([['secret/'], []]);
   });
 
-  it('is told of an engine in a namespace that stands before the path, by the path that leads there', async () => {
+  it('include an engine in a namespace that precedes the path, under the full path', async () => {
     await http.ask('POST /v1/sys/namespaces/inner');
     const inside = { 'x-vault-namespace': 'inner' };
     await http.ask('POST /v1/sys/mounts/team/kv', { type: 'kv-v2' }, inside);
@@ -59,7 +59,7 @@ describe('what a client may reach', () => {
     expect((await http.ask('DELETE /v1/sys/namespaces/inner')).status).toBe(200);
   });
 
-  it('is, for who has no token yet, what somebody has decided to show, and nothing more', async () => {
+  it('include only listed mounts for a client without a token', async () => {
     const stranger = { 'x-vault-token': '' };
     const at = 'GET /v1/sys/internal/ui/mounts';
     const all = async (headers: Record<string, string> = stranger) =>
@@ -104,13 +104,13 @@ describe('what a client may reach', () => {
     ['+', true],
     ['+/+', true],
     ['a/+', false],
-  ])('by a rule for %s: %s', async (path, isReached) => {
+  ])('follow from a rule for %s: %s', async (path, isReached) => {
     const own = await asking(`path "${path}" { capabilities = ["read"] }`);
     const { status } = await http.ask('GET /v1/sys/internal/ui/mounts/secret', undefined, own);
     expect(status).toBe(isReached ? 200 : 403);
   });
 
-  it('is told as the namespaces that he knows, one of which he can choose to work in', async () => {
+  it('include the namespaces in which the client can work', async () => {
     for (const path of ['bank', 'clinic', 'clinic/ward'])
       await http.ask(`POST /v1/sys/namespaces/${path}`);
     const own = await asking('path "clinic/secret/*" { capabilities = ["read"] }');
@@ -121,7 +121,7 @@ describe('what a client may reach', () => {
     expect((await http.ask(at, undefined, other)).json.data.keys).toEqual([]);
   });
 
-  it('is told as rules, exact ones and globs', async () => {
+  it('are returned as exact rules and globs', async () => {
     const own = await asking(
       'path "a/b" { capabilities = ["read"] }\npath "c/*" { capabilities = ["list", "deny"] }\npath "sys/internal/ui/resultant-acl" { capabilities = ["read"] }',
     );
@@ -197,12 +197,12 @@ describe('a quota', () => {
     [{ rate: 1, role: 'ci', path: 'secret' }, 'only an auth method has roles'],
     [{ rate: 1, address: '10.0.0.0/99' }, "'address' is a network"],
     [{ rate: 1, group_by: 'name' }, "'group_by' is one of"],
-  ])('that makes no sense is refused: %j', async (asked, why) => {
+  ])('that is invalid is refused: %j', async (asked, why) => {
     const { status, json } = await put('odd', asked);
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining(why)]);
   });
 
-  it('is told as clients know it, with how long to wait', async () => {
+  it('refuses requests as clients expect, with the time to wait', async () => {
     await put('own', { path: 'secret', rate: 1, interval: 60 });
     await http.ask('GET /v1/secret/data/a');
     const { status, headers, json } = await http.ask('GET /v1/secret/data/a');
@@ -227,7 +227,7 @@ describe('a quota', () => {
     expect(await from('192.0.2.66')).toBe('ok');
   });
 
-  it('of one identity counts for all of its addresses, and never for who watches the node', async () => {
+  it('of one identity applies to all its addresses, and never to monitoring requests', async () => {
     const { data } = (await http.ask('GET /v1/auth/token/lookup-self')).json;
     await put('me', { rate: 1, interval: 60, identity: data.accessor });
     expect([await from('192.0.2.1'), await from('192.0.2.2')]).toEqual([
@@ -276,7 +276,7 @@ describe('a node over HTTP', () => {
     expect((await http.ask('GET /v1/sys/plugins/catalog/secret/aws')).status).toBe(404);
   });
 
-  it('uncovers a token that was told covered, for who has both parts', async () => {
+  it('decodes an encoded token for a caller who has both parts', async () => {
     const ask = (body: object) =>
       http.ask('POST /v1/sys/decode-token', body, { 'x-vault-token': '' });
     const otp = 'abcdefgh';
@@ -288,7 +288,7 @@ describe('a node over HTTP', () => {
     expect((await http.ask('POST /v1/sys/storage/raft/bootstrap')).status).toBe(204);
   });
 
-  it('tells of itself and its cluster', async () => {
+  it('describes itself and its cluster', async () => {
     const { json } = await http.ask('LIST /v1/sys/version-history');
     expect(json.data).toMatchObject({ keys: ['1'], key_info: { 1: { previous_version: null } } });
     expect((await http.ask('GET /v1/sys/host-info')).json.data.host.hostname).toBe('host');
@@ -299,7 +299,7 @@ describe('a node over HTTP', () => {
     expect(Object.values(inFlight)[0]).toMatchObject({ request_path: 'cluster.inFlight' });
   });
 
-  it('counts tokens and people, those of all namespaces together', async () => {
+  it('counts the tokens and entities of all namespaces together', async () => {
     const totals = async () => {
       const [tokens, entities] = [
         (await http.ask('GET /v1/sys/internal/counters/tokens')).json.data.counters,
@@ -318,7 +318,7 @@ describe('a node over HTTP', () => {
     await http.ask('DELETE /v1/sys/namespaces/counted');
   });
 
-  it('gives its metrics as JSON, and to Prometheus as that reads them', async () => {
+  it("returns its metrics as JSON and in Prometheus' format", async () => {
     const textOf = async (query: string, accept = '') =>
       (await http.ask(`GET /v1/sys/metrics${query}`, undefined, { accept })).text;
     expect(await textOf('?format=prometheus')).toBe('# TYPE up gauge\nup 1\n');
@@ -339,7 +339,7 @@ describe('a node over HTTP', () => {
     ['?activecode=42', 400],
     ['?activecode=x', 400],
     ['?nothing=1', 200],
-  ])('answers a load balancer as it wishes: %s', async (query, status) => {
+  ])('answers a load balancer with the requested status: %s', async (query, status) => {
     expect((await http.ask(`GET /v1/sys/health${query}`)).status).toBe(status);
   });
 });

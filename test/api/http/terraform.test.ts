@@ -28,7 +28,7 @@ const noLists = {
   allowed_response_headers: [''],
 };
 
-describe('a mount as Terraform has it', () => {
+describe('a mount that Terraform manages', () => {
   it.each([
     [
       { type: 'kv', options: { version: '1' } },
@@ -42,7 +42,7 @@ describe('a mount as Terraform has it', () => {
       { type: 'kv', options: {} },
       { type: 'kv', options: {} },
     ],
-  ])('%j is told as it was made', async (asked, expected) => {
+  ])('%j is read back as it was created', async (asked, expected) => {
     const config = { ...limits, default_lease_ttl: '600s', max_lease_ttl: '7200s' };
     await put('sys/mounts/tf', { ...asked, ...fixed, description: 'one', config });
     expect(await shown('sys/mounts/tf')).toMatchObject({
@@ -61,7 +61,7 @@ describe('a mount as Terraform has it', () => {
     expect((await shown('sys/mounts/free')).options).toEqual(options);
   });
 
-  it('says its type among its options, too, also after it has got versions', async () => {
+  it('also shows its type among its options, even after an upgrade to versions', async () => {
     await put('sys/mounts/grows', { type: 'kv', options: { type: 'kv-v1', version: '1' } });
     for (const description of ['first', 'second'])
       await put('sys/mounts/grows/tune', { options: { version: '2' }, description });
@@ -105,10 +105,10 @@ describe('a mount as Terraform has it', () => {
   });
 });
 
-describe('what Terraform takes out of a configuration', () => {
+describe('a setting that Terraform removes', () => {
   const nobody = { token_policies: null, token_bound_cidrs: null };
 
-  it('is gone: it sends null for a list without items', async () => {
+  it('is cleared when it sends null for an empty list', async () => {
     await put('sys/auth/people', { type: 'userpass' });
     const rights = { token_policies: ['a'], token_bound_cidrs: ['10.0.0.0/8'], token_num_uses: 3 };
     await put('auth/people/users/ann', { password: 'correct horse', ...rights });
@@ -133,7 +133,7 @@ describe('what Terraform takes out of a configuration', () => {
       { bound_service_account_names: 'a', bound_service_account_namespaces: 'b' },
     ],
     ['auth/aws/role/a', { bound_iam_principal_arn: ['arn:aws:iam::123456789012:role/*'] }],
-  ])('is gone from every kind of role: %s', async (path, needed) => {
+  ])('is cleared in every kind of role: %s', async (path, needed) => {
     const [, type = ''] = path.split('/');
     await put(`sys/auth/${type}`, { type });
     await put(path, { ...needed, token_policies: ['a'], token_bound_cidrs: ['10.0.0.0/8'] });
@@ -141,7 +141,7 @@ describe('what Terraform takes out of a configuration', () => {
     expect(await shown(path)).toMatchObject({ token_policies: [], token_bound_cidrs: [] });
   });
 
-  it('is gone from entities, groups and what a mount keeps out of the audit log', async () => {
+  it('is cleared in entities, groups and the audit settings of a mount', async () => {
     const set = { policies: ['a'], metadata: { a: 'b' } };
     for (const path of ['identity/entity/name/tf', 'identity/group/name/tf']) {
       await put(path, set);
@@ -153,7 +153,7 @@ describe('what Terraform takes out of a configuration', () => {
     expect(await shown('sys/mounts/secret/tune')).not.toHaveProperty('audit_non_hmac_request_keys');
   });
 
-  it('never takes a secret with it, nor what keeps strangers out', async () => {
+  it('never clears a secret, or a restriction of access', async () => {
     await put('auth/approle/role/kept', { secret_id_ttl: '10m' });
     await put('auth/approle/role/kept', { bind_secret_id: null, secret_id_ttl: null });
     expect(await shown('auth/approle/role/kept')).toMatchObject({
@@ -170,7 +170,7 @@ it('a role for devices has its name, which the provider reads back', async () =>
   expect(await shown('auth/scep/role/web')).toMatchObject({ ...role, name: 'web' });
 });
 
-it('a secret id that has gone with its role is gone, which the provider knows by status and text', async () => {
+it('a secret id of a deleted role gets the status and text that the provider expects', async () => {
   const role = 'auth/approle/role/gone/secret-id-accessor/lookup';
   const { status, json } = await http.ask(`POST /v1/${role}`, { secret_id_accessor: 'a' });
   expect([status, json.errors[0]]).toEqual([
@@ -179,7 +179,7 @@ it('a secret id that has gone with its role is gone, which the provider knows by
   ]);
 });
 
-it('groups of somebody in a directory are one text, which the provider takes apart', async () => {
+it('the groups of a directory user are one text, which the provider splits', async () => {
   await put('sys/auth/ldap', { type: 'ldap' });
   await put('auth/ldap/users/ann', { policies: ['a'], groups: 'g,h' });
   expect(await shown('auth/ldap/users/ann')).toMatchObject({ policies: ['a'], groups: 'g,h' });
@@ -187,8 +187,8 @@ it('groups of somebody in a directory are one text, which the provider takes apa
   expect(await shown('auth/ldap/users/ann')).toMatchObject({ policies: [], groups: '' });
 });
 
-describe('settings of the cluster as Terraform has them', () => {
-  it('may be what it writes where nobody says anything', async () => {
+describe('cluster settings that Terraform manages', () => {
+  it("accept the provider's defaults", async () => {
     const autopilot = {
       cleanup_dead_servers: false,
       dead_server_last_contact_threshold: '24h0m0s',

@@ -28,7 +28,7 @@ it('an item of a batch that cannot be verified is not valid', async () => {
   ]);
 });
 
-it('a secret that need not name its version hears that its mount demands it', async () => {
+it('a secret without its own check-and-set setting gets a warning that its mount requires it', async () => {
   const path = 'POST /v1/secret/metadata/a';
   expect((await http.ask(path, { cas_required: false })).status).toBe(204);
   await http.ask('POST /v1/secret/config', { cas_required: true });

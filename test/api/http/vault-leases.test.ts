@@ -20,7 +20,7 @@ const token = async (asked: object = {}, path = 'create') =>
   (await http.ask(`POST /v1/auth/token/${path}`, asked)).json.auth;
 
 describe('a lease over HTTP', () => {
-  it('stands around the data, and is looked up by its id', async () => {
+  it('is returned beside the data, and is looked up by its id', async () => {
     const { json } = await http.ask('GET /v1/db/creds/app');
     expect(json).toMatchObject({
       lease_id: expect.stringMatching(/^db\/creds\/app\/\w{24}$/),
@@ -70,7 +70,7 @@ describe('a lease over HTTP', () => {
 });
 
 describe('tokens over HTTP', () => {
-  it('are of two types, and made by roles', async () => {
+  it('have two types, and can be created with roles', async () => {
     const role = { allowed_policies: 'testpolicy', period: '1h', orphan: true, renewable: true };
     const made = await http.ask('POST /v1/auth/token/roles/knight', role);
     // Programs check this status. The header is for those that can read it.
@@ -99,14 +99,14 @@ describe('tokens over HTTP', () => {
     expect((await http.ask('LIST /v1/auth/token/roles')).status).toBe(404);
   });
 
-  it('are tidied away when somebody asks', async () => {
+  it('are tidied on request', async () => {
     const { status, json } = await http.ask('POST /v1/auth/token/tidy');
     expect([status, json.warnings.length]).toEqual([202, 1]);
   });
 });
 
 describe('a cubbyhole', () => {
-  it('is read by its token alone, and goes with it', async () => {
+  it('can only be read by its token, and is deleted with it', async () => {
     const [mine, other] = [await token(), await token()];
     const as = (one: { client_token: string }) => ({ 'x-vault-token': one.client_token });
     const path = '/v1/cubbyhole/app/key';
@@ -120,7 +120,7 @@ describe('a cubbyhole', () => {
     expect((await http.ask(`GET ${path}`, undefined, as(mine))).status).toBe(404);
   });
 
-  it('is not for batch tokens, which nothing can go with', async () => {
+  it('is refused for batch tokens, which cannot own data', async () => {
     const batch = await token({ type: 'batch', policies: ['default'] });
     const { status, json } = await http.ask('GET /v1/cubbyhole/a', undefined, {
       'x-vault-token': batch.client_token,
@@ -147,7 +147,7 @@ describe('tools', () => {
     expect((await hash('', { input: 'a' })).errors).toEqual(['unable to decode input as base64']);
   });
 
-  it('give as much chance as is asked for, within bounds', async () => {
+  it('return the requested number of random bytes, within limits', async () => {
     const random = async (path: string, more = {}) =>
       (await http.ask(`POST /v1/sys/tools/random${path}`, more)).json;
     expect(Buffer.from((await random('')).data.random_bytes, 'base64')).toHaveLength(32);

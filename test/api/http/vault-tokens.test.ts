@@ -16,8 +16,8 @@ const shown = async (line: string, body: object) => {
   return [status, json?.warnings ?? json?.errors];
 };
 
-describe('a token that is not there', () => {
-  it('is told of as Vault does, by each way to revoke it', async () => {
+describe('a missing token', () => {
+  it('is reported as in Vault, by every way to revoke it', async () => {
     expect(await shown('revoke-accessor', { accessor: 'none' })).toEqual([
       200,
       ['No token found with this accessor'],
@@ -29,7 +29,7 @@ describe('a token that is not there', () => {
     expect(await shown('revoke', { token: 'none' })).toEqual([204, undefined]);
   });
 
-  it('is no warning where there was one', async () => {
+  it('causes no warning if the token existed', async () => {
     const made = async () => (await http.ask('POST /v1/auth/token/create', {})).json.auth;
     expect(await shown('revoke-accessor', { accessor: (await made()).accessor })).toEqual([
       204,
@@ -42,7 +42,7 @@ describe('a token that is not there', () => {
   });
 });
 
-it('anybody asks what he may himself, though his client names his token, as that of Go does', async () => {
+it("any caller can query their own capabilities, even if the client names its token, as Go's does", async () => {
   const { json } = await http.ask('POST /v1/auth/token/create', { policies: ['default'] });
   const token = json.auth.client_token;
   const ask = (named: string) =>
@@ -56,8 +56,8 @@ it('anybody asks what he may himself, though his client names his token, as that
   expect((await ask(http.vault.rootToken)).status).toBe(403);
 });
 
-describe('what opens a wrapped answer', () => {
-  it('comes signed where the client wants that, and opens the answer as it is', async () => {
+describe('a wrapping token', () => {
+  it('is signed on request, and opens the answer in that form', async () => {
     await http.ask('POST /v1/secret/data/pin', { data: { pin: 4711 } });
     const headers = { 'x-vault-wrap-ttl': '5m', 'x-vault-wrap-format': 'jwt' };
     const asked = await http.ask('GET /v1/secret/data/pin', undefined, headers);
@@ -80,7 +80,7 @@ describe('what opens a wrapped answer', () => {
     expect(made.json.wrap_info.token).toMatch(/^srt\./);
   });
 
-  it('gives a request that comes again what its first try got, and nobody else', async () => {
+  it('returns the first result to a retry of the same request, and to nobody else', async () => {
     const ids = [randomBytes(16), randomBytes(16)] as const;
     const open = (operation: string, token: string, requestId: Uint8Array | undefined) =>
       http.vault.call(operation, { token }, { requestId, token: undefined });
@@ -114,7 +114,7 @@ describe('what opens a wrapped answer', () => {
   const unwrap = async (token: string) =>
     (await http.ask('POST /v1/sys/wrapping/unwrap', { token })).status;
 
-  it('has an accessor, by which it is looked up and listed, and does not open', async () => {
+  it('has an accessor that looks it up and lists it, but does not open it', async () => {
     const { token, accessor } = await wrap();
     const { data } = (await http.ask('POST /v1/auth/token/lookup-accessor', { accessor })).json;
     expect(data).toMatchObject({
@@ -133,7 +133,7 @@ describe('what opens a wrapped answer', () => {
     expect((await http.ask('POST /v1/auth/token/lookup-accessor', { accessor })).status).toBe(400);
   });
 
-  it('can be taken back before anybody has opened it', async () => {
+  it('can be revoked before it is opened', async () => {
     const [first, second] = [await wrap(), await wrap()];
     expect(await shown('revoke-accessor', { accessor: first.accessor })).toEqual([204, undefined]);
     expect(await shown('revoke', { token: second.token })).toEqual([204, undefined]);

@@ -83,7 +83,7 @@ const forwardedFor = {
 };
 
 it.skipIf(!hasNginx)(
-  'nginx reaches a node as the manual sets it up, and is believed about clients where it is named',
+  'nginx reaches a node as the manual sets it up, and its client addresses are trusted if it is configured',
   async () => {
     // The proxy's own client is this test. The address in its header is another hop, which isn't skipped here.
     expect(await ask({ proxies: { forwardedFor } })).toEqual({ status: 200, from: '127.0.0.1' });
@@ -92,10 +92,7 @@ it.skipIf(!hasNginx)(
   },
 );
 
-it.skipIf(!hasNginx)(
-  'nginx with TLS 1.2 reaches a node that speaks it too, and no other',
-  async () => {
-    expect(await ask({ speaksTls12: true }, { speaksOldTls: true })).toMatchObject({ status: 200 });
-    expect(await ask({}, { speaksOldTls: true })).toEqual({ status: 502, from: '' });
-  },
-);
+it.skipIf(!hasNginx)('nginx with TLS 1.2 reaches only a node that allows TLS 1.2', async () => {
+  expect(await ask({ speaksTls12: true }, { speaksOldTls: true })).toMatchObject({ status: 200 });
+  expect(await ask({}, { speaksOldTls: true })).toEqual({ status: 502, from: '' });
+});

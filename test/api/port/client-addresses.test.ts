@@ -28,8 +28,8 @@ async function send(socket: Socket, bytes: string): Promise<string> {
   return await text(socket);
 }
 
-describe('a proxy that is named', () => {
-  it('says by X-Forwarded-For where a client is, over both versions of HTTP', async () => {
+describe('a trusted proxy', () => {
+  it("reports a client's address in X-Forwarded-For, over both versions of HTTP", async () => {
     await using api = await start({ forwardedFor: { ...LENIENT, proxies: LOCAL } });
     await api.put(secret, { 'x-forwarded-for': '198.51.100.1, 203.0.113.9' });
     expect(seen(api)).toBe('203.0.113.9');
@@ -40,7 +40,7 @@ describe('a proxy that is named', () => {
     expect(seen(api)).toBe('127.0.0.1');
   });
 
-  it('says for each request of its connection whose that is', async () => {
+  it('reports a separate client for each request of its connection', async () => {
     await using api = await start({ forwardedFor: { ...LENIENT, proxies: LOCAL } });
     const socket = connect(splitAddress(api.address));
     const ask = (client: string) =>
@@ -55,7 +55,7 @@ describe('a proxy that is named', () => {
     socket.destroy();
   });
 
-  it('says it by the PROXY protocol, in both of its versions, before TLS and plain text', async () => {
+  it('reports the address with both versions of the PROXY protocol, before TLS and plain text', async () => {
     const binary = '\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\xcb\0\x71\x09\x7f\0\0\x01\x13\x88\x20\x08';
     for (const plaintext of [true, false])
       for (const header of ['PROXY TCP4 203.0.113.9 127.0.0.1 5000 8200\r\n', binary]) {
@@ -71,7 +71,7 @@ describe('a proxy that is named', () => {
       }
   });
 
-  it('may connect for itself, as when it looks whether a node is well', async () => {
+  it('may connect on its own behalf, as for a health check', async () => {
     await using api = await start({ proxyProtocol: { proxies: LOCAL, refuseOthers: true } });
     for (const header of ['', 'PROXY UNKNOWN\r\n', '\r\n\r\n\0\r\nQUIT\n\x20\0\0\0']) {
       const answer = await send(connect(splitAddress(api.address)), `${header}${ASK}\r\n`);
@@ -80,10 +80,10 @@ describe('a proxy that is named', () => {
   });
 });
 
-describe('whoever is not named', () => {
+describe('an untrusted proxy', () => {
   const others = ['10.0.0.0/8'];
 
-  it('is believed nothing', async () => {
+  it("cannot report a client's address", async () => {
     await using api = await start({
       forwardedFor: { ...LENIENT, proxies: others },
       proxyProtocol: { proxies: others, refuseOthers: false },
@@ -96,13 +96,13 @@ describe('whoever is not named', () => {
     expect(seen(api)).toBe('127.0.0.1');
   });
 
-  it('is believed nothing where no proxies are named at all', async () => {
+  it('cannot report an address if no proxies are configured', async () => {
     await using api = await ApiFixture.start({}, { plaintext: true });
     await api.put(secret, { 'x-forwarded-for': '10.0.0.1' });
     expect(seen(api)).toBe('127.0.0.1');
   });
 
-  it('is refused where that is wished', async () => {
+  it('is refused if the configuration says so', async () => {
     await using strict = await start({
       forwardedFor: { ...LENIENT, proxies: others, refuseOthers: true, refuseMissing: true },
     });
@@ -122,7 +122,7 @@ describe('whoever is not named', () => {
   });
 });
 
-it('a member that has lost the others finds them also where requests have to come by a proxy', async () => {
+it('a member that has lost the others finds them even if requests must come through a proxy', async () => {
   await using api = await start({
     forwardedFor: { ...LENIENT, proxies: ['10.0.0.0/8'], refuseOthers: true, refuseMissing: true },
   });
@@ -133,7 +133,7 @@ it('a member that has lost the others finds them also where requests have to com
   await expect(api.put(secret)).rejects.toThrow('comes without X-Forwarded-For');
 });
 
-it('the address that counts stands before those of so many proxies, and has to be one', () => {
+it("the client's address is the one before the configured number of proxies, and must be valid", () => {
   const of = (header: string, hopsSkipped = 0) => {
     const forwardedFor = { ...LENIENT, proxies: LOCAL, hopsSkipped };
     return new ClientAddresses({ forwardedFor }).of('::ffff:127.0.0.1:5000', header);
@@ -145,7 +145,7 @@ it('the address that counts stands before those of so many proxies, and has to b
   expect(() => of('203.0.113.1', 1)).toThrow('names no client');
 });
 
-it('a client on the machine of its proxy is not taken for one on that of the node', () => {
+it("a client on its proxy's machine is not mistaken for one on the node's machine", () => {
   const proxies = ['10.0.0.0/8'];
   const addresses = new ClientAddresses({
     forwardedFor: { ...LENIENT, proxies },
@@ -159,7 +159,7 @@ it('a client on the machine of its proxy is not taken for one on that of the nod
   }
 });
 
-it('what a proxy says comes in pieces, and is refused when it makes no sense', () => {
+it('a PROXY header may arrive in pieces, and is refused if it is invalid', () => {
   const kind = (bytes: string) => readProxyHeader(Buffer.from(bytes, 'latin1')).kind;
   const whole = 'PROXY TCP6 2001:db8::7 ::1 5000 8200\r\n';
   for (let length = 1; length < whole.length; length++)
@@ -183,7 +183,7 @@ it('what a proxy says comes in pieces, and is refused when it makes no sense', (
     expect(kind(header)).toBe('malformed');
 });
 
-it('the first request that comes through a proxy is reported once, and nobody is believed for it', () => {
+it('the first request through an unknown proxy is logged once, and its address is not trusted', () => {
   let reports = 0;
   const addresses = new ClientAddresses({}, () => reports++);
   expect(addresses.of('127.0.0.1:5000', undefined)).toBe('127.0.0.1:5000');

@@ -18,7 +18,7 @@ const secret = { mount: 'secret', path: 'a', data: utf8Bytes('{}') };
 const error = { errors: [expect.stringMatching(/gRPC|HTTP API/)] };
 
 test.each(['TLS', 'plain text'])(
-  'whoever opens the address in a browser learns what it is, in %s',
+  'a browser that opens the address learns what it is, in %s',
   async (kind) => {
     await using api = await ApiFixture.start({}, { plaintext: kind !== 'TLS' });
     const { ca } = api.identity;
@@ -58,7 +58,7 @@ test('HTTP/2 is known by its first bytes, however few of them come at a time', a
   socket.destroy();
 });
 
-test('a new certificate is shown to whoever comes next, and nobody loses a connection', async () => {
+test('a new certificate is used for new connections, and existing ones stay open', async () => {
   await using api = await ApiFixture.start();
   await api.put(secret);
   const fresh = await testIdentity();
@@ -71,7 +71,7 @@ test('a new certificate is shown to whoever comes next, and nobody loses a conne
   await api.put(secret);
 });
 
-test('beside a certificate from elsewhere, whoever asks for the name of a node is shown another', async () => {
+test("with an external certificate, clients that request a node's name get the cluster's certificate", async () => {
   await using api = await ApiFixture.start();
   const [identity, renewed] = await Promise.all([testIdentity(), testIdentity()]);
   const isShown = async (ca: string, servername?: string) => {
@@ -100,7 +100,7 @@ test('beside a certificate from elsewhere, whoever asks for the name of a node i
   }
 });
 
-test('what a client shows of itself in TLS reaches the vault over each protocol, and no header adds to it', async () => {
+test("a client's TLS certificate reaches the vault over each protocol, and no header can add to it", async () => {
   await using api = await ApiFixture.start();
   const { ca, certificate, privateKey } = api.identity;
   const shown = { ca, cert: certificate, key: privateKey };
@@ -135,7 +135,7 @@ test('a client of TLS 1.2 is turned away', async () => {
   expect(failure).toMatchObject({ code: 'ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION' });
 });
 
-test('whoever asks over HTTP/1.1 and never ends its headers is cut off', async () => {
+test('an HTTP/1.1 client that never ends its headers is disconnected', async () => {
   await using api = await ApiFixture.start(
     {},
     { plaintext: true, connections: { greetingMsMax: 50 } },

@@ -67,7 +67,7 @@ describe('a connection of HTTP/1.1', () => {
       .slice(1)
       .map((one) => one.split('\r\n\r\n')[1]);
 
-  it('answers what comes at once one after the other, in its order', async () => {
+  it('answers pipelined requests in order', async () => {
     let running = 0;
     answer = async (...asked) => {
       expect(++running).toBe(1);
@@ -83,14 +83,14 @@ describe('a connection of HTTP/1.1', () => {
     expect(bodies()).toEqual(Array.from({ length: 50 }, (_, at) => `PUT ${at}`));
   });
 
-  it('tells the length of an answer to HEAD, and sends none', async () => {
+  it('answers HEAD with the length and without a body', async () => {
     client.write('HEAD / HTTP/1.1\r\nHost: a\r\n\r\nLIST /x HTTP/1.1\r\nHost: a\r\n\r\n');
     await hears('LIST ');
     expect(heard.match(/content-length: 5/g)).toHaveLength(2);
     expect(bodies()).toEqual(['', 'LIST ']);
   });
 
-  it('tells what is wrong before it ends, though the client goes on sending', async () => {
+  it('sends the error before it closes, even if the client keeps sending', async () => {
     client.write('PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 2000000\r\n\r\n');
     client.write(Buffer.alloc(200_000));
     await hears('HTTP/1.1 413 Content Too Large');
@@ -98,7 +98,7 @@ describe('a connection of HTTP/1.1', () => {
     await ends();
   });
 
-  it('is refused when too much waits for its rest, and what it held is free again', async () => {
+  it('is refused if too many incomplete requests are buffered, and its memory is released', async () => {
     const head = 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 900000\r\n\r\n';
     client.write(Buffer.concat([Buffer.from(head), Buffer.alloc(600_000)]));
     await hears('HTTP/1.1 503');
@@ -120,7 +120,7 @@ describe('a connection of HTTP/1.1', () => {
     await ends();
   });
 
-  it('ends without a word when nobody asks anything for a minute', async () => {
+  it('closes silently after an idle minute', async () => {
     clock.advance(60_000);
     await ends();
     expect(heard).toBe('');
@@ -147,7 +147,7 @@ describe('a connection of HTTP/1.1', () => {
     expect(bodies()).toHaveLength(1);
   });
 
-  it('calls off what nobody waits for any more', async () => {
+  it('cancels requests whose client is gone', async () => {
     let isGone = false;
     answer = async (request, gone) => {
       await new Promise<void>((resolve) => gone.addEventListener('abort', resolve));

@@ -66,7 +66,7 @@ describe('requests of HTTP/1.1', () => {
     );
   });
 
-  it('may have as many blanks in a header as fit into it, and none of them around it', () => {
+  it('may have any number of spaces inside a header, and surrounding ones are trimmed', () => {
     const headBytesMax = 64 * 1024;
     const value = `a${' '.repeat(60_000)}b`;
     const request = Buffer.from(`GET / HTTP/1.1\r\nHost: \t a\t \r\nX-A:${value}\r\n\r\n`);
@@ -142,7 +142,7 @@ describe('requests of HTTP/1.1', () => {
     expect([three?.target, three?.keepsAlive]).toEqual(['/c', false]);
   });
 
-  it('are told to send their body when they wait for that', () => {
+  it('get 100 Continue if they wait for it', () => {
     let asked = 0;
     const reader = new RequestReader(bounds, () => asked++);
     reader.push(

@@ -33,7 +33,7 @@ it.each([204, 205, 304])(
   },
 );
 
-it('whoever asks over HTTP/2 whether its body is wanted is told so', async () => {
+it('an HTTP/2 client that expects 100 Continue gets it', async () => {
   await using api = await start();
   const session = connectHttp2(`http://${api.address}`);
   const stream = session.request({
@@ -48,7 +48,7 @@ it('whoever asks over HTTP/2 whether its body is wanted is told so', async () =>
   session.destroy();
 });
 
-it('a client of HTTP/1.0 is told that its connection stays, and uses it again', async () => {
+it('an HTTP/1.0 client gets a keep-alive header, and reuses its connection', async () => {
   await using api = await start();
   const socket = connect(splitAddress(api.address));
   for (let turn = 0; turn < 2; turn++) {
@@ -59,7 +59,7 @@ it('a client of HTTP/1.0 is told that its connection stays, and uses it again', 
   socket.destroy();
 });
 
-it('a client whose body takes long is not taken for one that says nothing', async () => {
+it('a client with a slow body is not mistaken for a silent one', async () => {
   await using api = await start({ connectionsMax: 1, addressConnectionsMax: 1 });
   const slow = connect(splitAddress(api.address));
   const head = 'POST /v1/sys/nothing HTTP/1.1\r\nHost: a\r\nConnection: close\r\n';

@@ -19,7 +19,7 @@ const folders = fc.uniqueArray(
   { selector: ({ path }) => path.replace(/\/$/, ''), minLength: 1, maxLength: 1 },
 );
 
-it('the policy for a folder allows just that, and leads back to the folder', () => {
+it('the policy for a folder allows exactly that folder, and can be parsed back', () => {
   fc.assert(
     fc.property(folders, (chosen) => {
       const policy = policyFor(chosen, mounts, 'auth/userpass/users/ana');
@@ -35,7 +35,7 @@ it('the policy for a folder allows just that, and leads back to the folder', () 
   );
 });
 
-it('a policy that somebody has edited is no longer taken for one of chosen folders', () => {
+it('an edited policy is no longer treated as one for chosen folders', () => {
   const policy = policyFor([{ path: 'secret/team/', may: 'read' }], mounts);
   expect(foldersIn(policy.replace('["read"]', '["read", "delete"]'), mounts)).toBeUndefined();
   for (const odd of ['x\n}\npath "*"', '${x}', 'x*', '+', '{{identity.entity.id}}'])

@@ -4,7 +4,7 @@ import { readEnv } from '../../../src/console/secret/env-text.ts';
 
 const value = (name: string, text: string) => ({ kind: 'value', name, value: text });
 
-it('reads lines as shells and their libraries do', () => {
+it('a .env text is read as shells and their libraries read it', () => {
   const text = [
     '\uFEFF# comment',
     'PLAIN=a b  ',
@@ -35,7 +35,7 @@ it('reads lines as shells and their libraries do', () => {
   ]);
 });
 
-it('names the line that it cannot read, and goes on', () => {
+it('an unreadable line of a .env text is named, and parsing continues', () => {
   expect(readEnv('A="1\n2"\n\nnothing\nB="open\nC=3')).toEqual([
     value('A', '1\n2'),
     { kind: 'fault', line: 4, why: 'has no NAME=VALUE' },
@@ -50,7 +50,7 @@ it('names the line that it cannot read, and goes on', () => {
   ]);
 });
 
-it('trims nothing of what stands in quotes', () => {
+it('quoted values of a .env text are not trimmed', () => {
   const quoted = fc.string({
     unit: fc.constantFrom('a', ' ', '\n', '#', '"', '$', '\\', '=', 'é'),
   });
@@ -64,7 +64,7 @@ it('trims nothing of what stands in quotes', () => {
   );
 });
 
-it('comes to an end, whatever it is given', () => {
+it('parsing a .env text terminates for any input', () => {
   fc.assert(
     fc.property(
       fc.string({ unit: fc.constantFrom('A', '=', '"', "'", '`', '\n', '#', ' ', '\\') }),

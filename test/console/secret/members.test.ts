@@ -27,7 +27,7 @@ it('a secret is the same after it was taken apart, however it is laid out', () =
   );
 });
 
-it('a value keeps its characters, and one that was no text stays none', () => {
+it('a value keeps its characters, and a non-text value keeps its type', () => {
   const [id, list] = membersOf('{ "id" : 9223372036854775807 , "list":[1.10, "]"] }');
   expect([id?.raw, list?.raw]).toEqual(['9223372036854775807', '[1.10, "]"]']);
   expect(withValue(id as Member, ' 12 ')).toEqual({ name: 'id', raw: '12' });
@@ -37,7 +37,7 @@ it('a value keeps its characters, and one that was no text stays none', () => {
     expect(() => membersOf(wrong)).toThrow(SyntaxError);
 });
 
-it('changes tell what leads from one version to the other', () => {
+it('the changes between two versions lead from one to the other', () => {
   fc.assert(
     fc.property(texts, texts, (from, to) => {
       const result = new Map(from.map((member) => [member.name, member]));
@@ -51,7 +51,7 @@ it('changes tell what leads from one version to the other', () => {
   );
 });
 
-it('what two people have changed is put together field by field', () => {
+it('the changes of two people are merged field by field', () => {
   fc.assert(
     fc.property(texts, texts, texts, (base, mine, theirs) => {
       const [was, own, other] = [base, mine, theirs].map(valuesOf);

@@ -22,7 +22,7 @@ async function cacheIn(path: string, clock: SteppedClock, owner = 'web'): Promis
   return cache;
 }
 
-it('a copy lives from when the vault last said that it has not changed, however often an agent starts', async () => {
+it("a copy's lifetime starts at the vault's last confirmation, however often the agent restarts", async () => {
   const clock = new SteppedClock();
   const path = join(temporaryFolder(), 'kept');
   const first = await cacheIn(path, clock);
@@ -43,7 +43,7 @@ it('a copy lives from when the vault last said that it has not changed, however 
   expect((await cacheIn(path, clock)).take('read', 'db')).toBeUndefined();
 });
 
-it('what a disk has not taken is written when it does', async () => {
+it('a cache write that failed is repeated once the disk works', async () => {
   const clock = new SteppedClock();
   const path = join(temporaryFolder(), 'kept');
   const first = await cacheIn(path, clock);
@@ -56,7 +56,7 @@ it('what a disk has not taken is written when it does', async () => {
   expect((await cacheIn(path, clock)).take('read', 'db')?.value).toBe('late');
 });
 
-it('another agent finds nothing of it, and leaves it there', async () => {
+it('another agent cannot read the cache, and leaves it in place', async () => {
   const clock = new SteppedClock();
   const path = join(temporaryFolder(), 'kept');
   (await cacheIn(path, clock)).store('answer', 'a', 'mine', { lifeMs: HOUR });

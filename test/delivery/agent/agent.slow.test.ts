@@ -21,7 +21,7 @@ function field(folder: string, secret: string, more = '', name = secret): string
 }
 
 describe('an agent', () => {
-  it('logs in, writes the token and a file, and ends when that is all that was asked for', async () => {
+  it('logs in, writes the token and a file, and exits if nothing else is configured', async () => {
     await ground.put('once', { value: 'p&<w>' });
     const { folder, login } = await ground.role();
     const agent = startAgent(folder, `exit_after_auth = true\n${login}\n${field(folder, 'once')}`);
@@ -34,7 +34,7 @@ describe('an agent', () => {
     expect(agent.said.join()).not.toContain('p&<w>');
   });
 
-  it('says that a file has a gap, though other agents write it, too', async () => {
+  it('reports a missing value in a file, even if other agents write it too', async () => {
     await ground.put('gap', { other: 'x' });
     const { folder, login } = await ground.role();
     const agent = startAgent(folder, `exit_after_auth = true\n${login}\n${field(folder, 'gap')}`);
@@ -54,7 +54,7 @@ describe('an agent', () => {
     expect(agent.said.join()).not.toMatch(/p&<w>|ADMIN/);
   });
 
-  it('writes a change, runs the command after it, and nothing while the text is the same', async () => {
+  it('writes a change and then runs the command, and does nothing while the text is the same', async () => {
     await ground.put('live', { value: 'one', other: 1 });
     const { folder, login } = await ground.role();
     const often = 'template_config { static_secret_render_interval = "1s" }';
@@ -91,7 +91,7 @@ describe('an agent', () => {
     expect(await newText(join(folder, 'out/db'), 'one')).toBe('two');
   });
 
-  it('lets one template that fails stop no other, and repeats nothing for it', async () => {
+  it('continues other templates if one fails, and repeats no request for it', async () => {
     const names = Array.from({ length: 9 }, (_, at) => `many/${at}`);
     for (const name of names) await ground.put(name, { value: name });
     const { folder, login } = await ground.role();
@@ -107,7 +107,7 @@ describe('an agent', () => {
     expect(await newText(join(folder, 'out/many/none'))).toBe('late');
   });
 
-  it('hears of a secret that a template needs later, and reads no other again for that', async () => {
+  it('watches a secret that a template needs later, without reading the others again', async () => {
     await ground.put('first', { next: '' });
     await ground.put('second', { value: 'a' });
     const { folder, login } = await ground.role();
@@ -124,7 +124,7 @@ describe('an agent', () => {
     expect(agent.said.join('\n')).not.toContain('does not report changes');
   });
 
-  it('ends over a template that nothing but a change can help, if that was asked for', async () => {
+  it('exits on a template with a permanent error, if configured to', async () => {
     await ground.put('partly', { value: 'a' });
     const { folder, login } = await ground.role();
     const ending = 'exit_after_auth = true\ntemplate_config { exit_on_retry_failure = true }';
@@ -137,7 +137,7 @@ describe('an agent', () => {
     expect(agent.said.at(-1)).toMatch(/exit_on_retry_failure.*has no key .*other/);
   });
 
-  it('reads once for hundreds of templates that need the same', async () => {
+  it('reads a secret once for hundreds of templates', async () => {
     await ground.put('shared', { value: 'all' });
     const { folder, login } = await ground.role();
     const names = Array.from({ length: 300 }, (_, at) => `shared-${at}`);
@@ -148,7 +148,7 @@ describe('an agent', () => {
     expect([...ground.reads(before).values()]).toEqual([1]);
   });
 
-  it('revokes its token when it is stopped, if that was asked for', async () => {
+  it('revokes its token when it is stopped, if configured to', async () => {
     await ground.put('stopped', { value: 'a' });
     const stoppedWith = async (setting: string) => {
       const { folder, login } = await ground.role();
@@ -188,7 +188,7 @@ describe('an agent', () => {
     expect(agent.said.join()).not.toContain(right.trim());
   });
 
-  it('writes a certificate and its key that fit, and keeps them when it starts again', async () => {
+  it('writes a matching certificate and key, and keeps them after a restart', async () => {
     await ground.write('sys/mounts/pki', { type: 'pki' });
     const ec = { key_type: 'ec', key_bits: 256 };
     await ground.write('pki/root/generate/internal', { common_name: 'Company CA', ...ec });

@@ -4,7 +4,7 @@ import { SteppedClock } from '../../harness/stepped-clock.ts';
 import { AgentGround, newText, startAgent, textOf } from './agent-ground.ts';
 import { valueAt, wayTo } from './way-to-vault.ts';
 
-it('a vault that is away for an hour costs no program its secrets, and meets no flood when it is back', async () => {
+it("programs keep their secrets through an hour's outage of the vault, and do not flood it afterwards", async () => {
   await using ground = await AgentGround.start();
   using way = await wayTo(ground.vault.address);
   const { folder, login } = await ground.role();

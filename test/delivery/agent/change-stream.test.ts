@@ -35,7 +35,7 @@ function node(then: (answer: Http2ServerResponse) => void) {
     });
 }
 
-it('ends without a failure when nobody wants to hear more, as when it is to tell of more secrets', async () => {
+it('a change stream ends without a failure when it is closed, such as to watch more secrets', async () => {
   const over = new AbortController();
   expect(
     await endOf(
@@ -51,7 +51,7 @@ it('ends without a failure when nobody wants to hear more, as when it is to tell
   ).toBeUndefined();
 });
 
-it('takes a node that stops for one that is away, and not for one that does not report changes', async () => {
+it('a change stream treats a stopping node as unreachable, not as one without change reports', async () => {
   expect(await endOf(node((answer) => answer.end()))).toBe('client.unreachable');
   expect(await endOf(node((answer) => answer.stream.session?.destroy()))).toBe(
     'client.unreachable',
@@ -61,7 +61,7 @@ it('takes a node that stops for one that is away, and not for one that does not 
   expect(await endOf(balancer)).toBe('client.unreachable');
 });
 
-it('knows servers that tell of no changes, also behind a load balancer without HTTP/2', async () => {
+it('a change stream recognises servers without change reports, also behind a load balancer without HTTP/2', async () => {
   const other = (keys: object) =>
     createSecureServer(keys, (_, answer) => void answer.writeHead(404).end());
   expect(await endOf(other)).toBe('request.unknown-operation');

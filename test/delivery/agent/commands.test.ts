@@ -12,7 +12,7 @@ import { newText, textOf } from './agent-ground.ts';
 const env = { PATH: process.env['PATH'] };
 const commands = () => new Commands({ env, clock: waitingClock, log: quietLogger });
 
-it('runs a command once for files that change together, and again for the next change', async () => {
+it('a command runs once for files that change together, and again for the next change', async () => {
   const file = join(temporaryFolder(), 'runs');
   const after = commands();
   const config = { command: [`echo "$WHO" >> ${file}`], timeoutMs: 10_000, env: { WHO: 'web' } };
@@ -23,7 +23,7 @@ it('runs a command once for files that change together, and again for the next c
   expect(textOf(file)).toBe('web\nweb\n');
 });
 
-it('ends a command that takes too long, with what it has started', async () => {
+it('a command that takes too long is killed with its children', async () => {
   const file = join(temporaryFolder(), 'pid');
   const after = commands();
   const line = `sh -c 'trap "" TERM; echo $$ > ${file}; while :; do sleep 1; done' & wait`;
@@ -41,7 +41,7 @@ it('ends a command that takes too long, with what it has started', async () => {
   expect(isThere()).toBe(false);
 });
 
-it('sends a signal to the process whose number is in a file', async () => {
+it('a signal is sent to the process whose id is in a file', async () => {
   const file = join(temporaryFolder(), 'pid');
   const child = spawn('sleep', ['100']);
   writeFileSync(file, `${child.pid}\n`);

@@ -18,7 +18,7 @@ const LOGIN = 'auto_auth { method "token_file" { config { token_file_path = "t" 
 const TEMPLATE = 'template { contents = "x" destination = "/tmp/x" }\n';
 
 describe('a configuration of another agent', () => {
-  it('counts as it is, in each way that people write it', () => {
+  it('works unchanged, in each way that people write it', () => {
     const { config, told } = read(`
       pid_file = "./pidfile"
       vault = { address = "http://127.0.0.1:1111" retry { num_retries = -1 } }
@@ -59,7 +59,7 @@ describe('a configuration of another agent', () => {
     });
   });
 
-  it('may be JSON, in which rights of files are texts or numbers', () => {
+  it('may be JSON, in which file modes are texts or numbers', () => {
     const text = JSON.stringify({
       auto_auth: {
         method: [{ type: 'token_file', config: { token_file_path: 't' } }],
@@ -92,7 +92,7 @@ describe('a configuration of another agent', () => {
     expect(config.templates).toHaveLength(2);
   });
 
-  it('gives way to the environment, and that to flags', () => {
+  it('is overridden by the environment, which is overridden by flags', () => {
     const folder = temporaryFolder();
     const file = join(folder, 'a.hcl');
     writeFileSync(file, `vault { address = "http://file:1" }\n${LOGIN}${TEMPLATE}`);
@@ -106,7 +106,7 @@ describe('a configuration of another agent', () => {
     expect(readAgentConfig([file], {}, env).config.connection.namespace).toBe('team');
   });
 
-  it('has no stranger among the settings that give way, or that follow from others', () => {
+  it('has no unknown name among the overridable and derived settings', () => {
     const folder = temporaryFolder();
     const file = join(folder, 'a.hcl');
     const pem = `"${join(folder, 'pem')}"`;
@@ -143,7 +143,7 @@ describe('a configuration of another agent', () => {
   });
 });
 
-describe('what is wrong in a configuration', () => {
+describe('an error in a configuration', () => {
   it.each([
     [
       'template {\n  contents = "x"\n  destination = "/x"\n  perm = 0600\n}',
@@ -190,18 +190,18 @@ describe('what is wrong in a configuration', () => {
       'a.hcl:2: there is no setting addres of vault: did you mean address?',
     ],
     ['template {', 'a.hcl: it does not parse: line 2, column 11: a "}" is missing'],
-  ])('is told with its place and what to do: %s', (text, fault) => {
+  ])('is reported with its position and a remedy: %s', (text, fault) => {
     expect(read(`${LOGIN}${text}`).told).toContain(fault);
   });
 
-  it('is told before anything starts, also in the text of a template or for a folder that is not open', () => {
+  it("is reported before anything starts, also in a template's text or for an inaccessible folder", () => {
     const broken = 'template { contents = "{{ nosuch }}" destination = "/proc/x/y" }';
     const { config } = read(`${LOGIN}${broken}`);
     const { faults } = planOf(config, {});
     expect(faults.map(({ why }) => why).join('\n')).toMatch(/nosuch/);
   });
 
-  it('is told of a file that a template reads, unless another template writes it', () => {
+  it('is reported for a file that a template reads, unless another template writes it', () => {
     const reads = (path: string) =>
       `template { destination = "/tmp/to-${path}" contents = "{{ file \\"/tmp/${path}\\" }}" }\n`;
     const { config } = read(`${LOGIN}${reads('none')}${reads('to-none')}`);

@@ -42,8 +42,8 @@ function bytesIn(path: string): string {
     .join('');
 }
 
-describe('an agent that comes after another', () => {
-  it('goes on with its token and its logins, and asks for no others', async () => {
+describe('an agent that succeeds another', () => {
+  it('continues with its token and logins, and requests no new ones', async () => {
     const { folder: files, login } = await ground.role('kept');
     const stored = join(files, 'kept');
     const config = login + account('again', join(files, 'a')) + persist(stored);
@@ -61,7 +61,7 @@ describe('an agent that comes after another', () => {
     expect(second.said.join()).toContain('Continuing with the previous token');
   });
 
-  it('asks anew for what somebody has revoked meanwhile', async () => {
+  it('requests again what was revoked meanwhile', async () => {
     const { folder: files, login } = await ground.role('kept');
     const config = login + account('gone', join(files, 'a')) + persist(join(files, 'kept'));
     const first = startAgent(files, config);
@@ -74,7 +74,7 @@ describe('an agent that comes after another', () => {
     expect(await newText(join(files, 'a'), name)).not.toBe(name);
   });
 
-  it('has copies for programs while the vault is away, of secrets that allow it on a disk', async () => {
+  it('serves copies during an outage of the vault, for secrets that may be stored on disk', async () => {
     await ground.put('allowed', { value: 'copied' });
     await ground.write('secret/metadata/allowed', { offline_ttl: '1h' });
     await ground.put('memory-only', { value: 'canary' });
@@ -139,7 +139,7 @@ describe('an agent that comes after another', () => {
     await sidecar.stop();
   });
 
-  it('begins anew with what it cannot open, or ends where that was asked for', async () => {
+  it('starts afresh if it cannot decrypt the cache, or exits if configured to', async () => {
     const { folder: files, login } = await ground.role('kept');
     const stored = join(files, 'kept');
     const config = (more = '') =>

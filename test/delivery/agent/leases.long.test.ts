@@ -35,8 +35,8 @@ const account = (role: string, to: string) => `template {
 const made = async (role: string) =>
   (await folder.names()).filter((name) => name.startsWith(`${role}-`));
 
-describe('an agent that was given an account', () => {
-  it('asks for one, however many files have it, and keeps it when it logs in again', async () => {
+describe('an agent with a leased account', () => {
+  it('requests one account for any number of files, and keeps it when it logs in again', async () => {
     const { folder: files, login } = await ground.role('long');
     const both = ['a', 'b'].map((name) => account('shared', join(files, name))).join('');
     startAgent(files, login + both);
@@ -44,7 +44,7 @@ describe('an agent that was given an account', () => {
     expect(names).toEqual([...(await made('shared')), ...(await made('shared'))]);
   });
 
-  it('renews it, and replaces it while it still counts', async () => {
+  it('renews it, and replaces it before it expires', async () => {
     const { folder: files, login } = await ground.role('long');
     startAgent(files, login + account('kept', join(files, 'a')));
     const first = await newText(join(files, 'a'));
@@ -55,7 +55,7 @@ describe('an agent that was given an account', () => {
     expect(await made('kept')).toEqual([first, second].sort());
   });
 
-  it('replaces it before the token that asked for it ends', async () => {
+  it('replaces it before the token that requested it expires', async () => {
     const { folder: files, login } = await ground.role('short');
     startAgent(files, login + account('moved', join(files, 'a')));
     const [token, first] = [await newText(join(files, 'token')), await newText(join(files, 'a'))];

@@ -27,7 +27,7 @@ describe('a program that an agent supplies', () => {
     expect(textOf(join(folder, 'seen'))).toBe('one two words\n');
   });
 
-  it('leaves a token that somebody else has got for it as it is', async () => {
+  it('does not revoke a token that somebody else provided', async () => {
     const { folder, login } = await ground.role();
     const token = await ground.vault.vault.tokenWith('path "a" { capabilities = ["read"] }');
     writeFileSync(join(folder, 'given'), token);

@@ -60,7 +60,7 @@ async function proxy(
 }
 
 describe('a proxy', () => {
-  it('asks with its own token for whoever has none, and does not give it away', async () => {
+  it('adds its own token to requests without one, and never reveals it', async () => {
     await ground.put('proxied', { value: 'a' });
     const { socket, token } = await proxy();
     const got = await ask(socket, 'GET /v1/secret/data/proxied');
@@ -72,7 +72,7 @@ describe('a proxy', () => {
     expect(wrong.status).toBe(403);
   });
 
-  it('takes the verb LIST, and many requests over one connection', async () => {
+  it('accepts the verb LIST, and many requests over one connection', async () => {
     await ground.put('listed/one', { value: 'a' });
     const { socket } = await proxy();
     const line = 'LIST /v1/secret/metadata/listed';
@@ -86,7 +86,7 @@ describe('a proxy', () => {
     expect((await ask(socket, line)).body.data.keys).toEqual(['one', 'two']);
   });
 
-  it('answers from its cache until the secret changes, and whoever writes reads what he wrote', async () => {
+  it('answers from its cache until the secret changes, and writers read their own writes', async () => {
     await ground.put('cached', { value: 1 });
     const { socket } = await proxy();
     const read = () => ask(socket, 'GET /v1/secret/data/cached');
@@ -117,7 +117,7 @@ describe('a proxy', () => {
     await expect.poll(async () => (await read()).status).toBe(403);
   });
 
-  it('tells the vault which program was given which version from its cache', async () => {
+  it('reports to the vault which program got which version from its cache', async () => {
     await ground.put('known', { value: 1 });
     const { socket } = await proxy();
     const read = (consumer: string) =>
@@ -129,7 +129,7 @@ describe('a proxy', () => {
     await expect.poll(shown).toBe(true);
   });
 
-  it('gives an answer that opens once to nobody else', async () => {
+  it('never serves a single-use answer to a second client', async () => {
     await ground.put('wrapped', { value: 1 });
     const { socket } = await proxy();
     const wrap = { 'x-vault-wrap-ttl': '60s' };
@@ -139,7 +139,7 @@ describe('a proxy', () => {
     expect(new Set([...tokens, await read()]).size).toBe(4);
   });
 
-  it('wants the header that browsers cannot set, where that is asked for, for its own paths too', async () => {
+  it('requires the header that browsers cannot set if configured to, also for its own paths', async () => {
     const more = 'require_request_header = true agent_api { enable_quit = true }';
     const { socket, agent } = await proxy('api_proxy { use_auto_auth_token = "force" }', more);
     for (const line of ['GET /v1/secret/data/x', 'POST /agent/v1/quit'])
@@ -155,7 +155,7 @@ describe('a proxy', () => {
     expect(await agent.ended).toBe(0);
   });
 
-  it('leads browsers to the console of the vault', async () => {
+  it('redirects browsers to the console of the vault', async () => {
     const { socket } = await proxy('', 'require_request_header = true');
     const led = async (path: string) =>
       await new Promise<readonly unknown[]>((resolve, reject) => {
@@ -176,7 +176,7 @@ describe('a proxy', () => {
       ]);
   });
 
-  it('says how long a request may be, also one that empties its cache', async () => {
+  it('reports the size limit of a request, also for one that clears its cache', async () => {
     const { socket } = await proxy();
     const clear = (value: string) =>
       ask(
@@ -190,7 +190,7 @@ describe('a proxy', () => {
     expect(await clear('x'.repeat(16 * 1024))).toMatchObject(refused);
   });
 
-  it('serves a copy while the vault is away, for as long as the secret allows', async () => {
+  it('serves a copy during an outage of the vault, for as long as the secret allows', async () => {
     await ground.put('away', { value: 'kept' });
     const { socket } = await proxy();
     const read = () => ask(socket, 'GET /v1/secret/data/away');

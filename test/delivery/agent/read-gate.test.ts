@@ -15,7 +15,7 @@ async function pass(clock: SteppedClock, ms: number): Promise<void> {
   }
 }
 
-it('asks a server that is away by one request at a time, and does not flood it when it is back', async () => {
+it('an unreachable server gets one request at a time, and is not flooded when it is back', async () => {
   const clock = new SteppedClock();
   const asked: number[] = [];
   let isAway = true;

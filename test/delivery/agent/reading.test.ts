@@ -5,7 +5,7 @@ import { deferred, SeededRandom } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/telemetry/index.ts';
 import { SteppedClock } from '../../harness/stepped-clock.ts';
 
-it('hears at once of a secret that was missing, however long it has been', async () => {
+it('a missing secret is noticed as soon as it is created, however long it was missing', async () => {
   const place = { mount: 'secret', path: 'late', revision: 7 };
   const read: (number | undefined)[] = [];
   const followed = deferred<(revision: number) => void>();

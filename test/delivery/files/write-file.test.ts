@@ -19,7 +19,7 @@ import { requirement } from '../../harness/requirements.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 describe('a file that is written', () => {
-  it('is new at once and whole, for its owner alone, and leaves nothing beside it', async () => {
+  it('is replaced atomically, is readable only by its owner, and leaves no temporary file', async () => {
     const folder = temporaryFolder();
     const path = join(folder, 'a/b/secret');
     expect(await writeFile({ path, content: 'one', makesFolders: true })).toBe(true);
@@ -27,7 +27,7 @@ describe('a file that is written', () => {
     expect(readdirSync(join(folder, 'a/b'))).toEqual(['secret']);
   });
 
-  it('keeps its rights when it is replaced, and its inode and time when it says the same', async () => {
+  it('keeps its mode when it is replaced, and its inode and time if the content is the same', async () => {
     const path = join(temporaryFolder(), 'secret');
     writeFileSync(path, 'one');
     chmodSync(path, 0o640);
@@ -41,7 +41,7 @@ describe('a file that is written', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  it('is what a link leads to, and the link stays', async () => {
+  it('is the target of a link, and the link stays', async () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'real'));
     symlinkSync('real/target', join(folder, 'link'));
@@ -51,7 +51,7 @@ describe('a file that is written', () => {
     expect(readFileSync(join(folder, 'real/target'), 'utf8')).toBe('two');
   });
 
-  it('keeps what was there before when asked, under the same rights', async () => {
+  it('keeps a backup on request, with the same mode', async () => {
     const path = join(temporaryFolder(), 'secret');
     for (const text of ['one', 'two', 'three'])
       await writeFile({ path, content: text, keepsFormer: true });
@@ -62,7 +62,7 @@ describe('a file that is written', () => {
     expect(statSync(`${path}.bak`).mode & 0o777).toBe(0o600);
   });
 
-  it('has what a crash has left beside it removed', async () => {
+  it('has the leftovers of a crash removed', async () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, '.secret.0a1b.strongroom-new'), 'half');
     writeFileSync(join(folder, '.other'), '');
@@ -77,17 +77,20 @@ const canMount = requirement(
   'run the tests as root',
 );
 
-it.runIf(canMount)('writes over a file that is mounted by itself, and says why', () => {
-  const folder = temporaryFolder();
-  for (const name of ['inside', 'outside']) writeFileSync(join(folder, name), 'a longer text');
-  const program = fileURLToPath(new URL('write-mounted.ts', import.meta.url));
-  const script = 'mount --bind "$0/outside" "$0/inside" && exec "$1" "$2" "$0/inside" new';
-  const args = ['-m', 'sh', '-c', script, folder, process.execPath, program];
-  const { stdout, stderr } = spawnSync('unshare', args, { encoding: 'utf8' });
-  expect([stdout, stderr]).toEqual([expect.stringContaining('mounted by itself'), '']);
-  expect(readFileSync(join(folder, 'outside'), 'utf8')).toBe('new');
-  expect(readdirSync(folder)).toEqual(['inside', 'outside']);
-});
+it.runIf(canMount)(
+  'a file that is mounted by itself is overwritten in place, with an explanation',
+  () => {
+    const folder = temporaryFolder();
+    for (const name of ['inside', 'outside']) writeFileSync(join(folder, name), 'a longer text');
+    const program = fileURLToPath(new URL('write-mounted.ts', import.meta.url));
+    const script = 'mount --bind "$0/outside" "$0/inside" && exec "$1" "$2" "$0/inside" new';
+    const args = ['-m', 'sh', '-c', script, folder, process.execPath, program];
+    const { stdout, stderr } = spawnSync('unshare', args, { encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual([expect.stringContaining('mounted by itself'), '']);
+    expect(readFileSync(join(folder, 'outside'), 'utf8')).toBe('new');
+    expect(readdirSync(folder)).toEqual(['inside', 'outside']);
+  },
+);
 
 describe('files that must fit together', () => {
   it('change by one rename, through links', async () => {
@@ -110,7 +113,7 @@ describe('files that must fit together', () => {
     expect(readdirSync(folder).filter((name) => name.startsWith('..'))).toHaveLength(2);
   });
 
-  it('take the place of files that stood there by themselves', async () => {
+  it('replace plain files of the same names', async () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'cert'), 'old');
     linkSync(join(folder, 'cert'), join(folder, 'other'));

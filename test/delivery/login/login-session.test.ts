@@ -5,7 +5,7 @@ import { quietLogger } from '../../../src/telemetry/index.ts';
 import { VaultHttp } from '../../../src/vault-http/index.ts';
 import { startTlsVault } from '../../harness/tls-vault.ts';
 
-it('tells of a login whoever is still there', async () => {
+it('a login is reported to all remaining subscribers', async () => {
   await using vault = await startTlsVault([]);
   const { address, identity } = vault;
   using http = new VaultHttp({ addresses: [`https://${address}`], ca: identity.ca });

@@ -38,7 +38,7 @@ const tokenOf = async (folder: string, before = '') => {
 };
 
 describe('an agent logs in', () => {
-  it('with a password from a file, which stays unless its removal is asked for', async () => {
+  it('with a password from a file, which stays unless its removal is configured', async () => {
     await ground.write('auth/userpass/users/ana', { password: 'p w', token_policies: 'app' });
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'password'), 'p w\n');
@@ -105,7 +105,7 @@ describe('an agent logs in', () => {
     expect((await tokenOf(folder)).data.path).toBe('auth/azure/login');
   });
 
-  it('with a certificate, which is read anew for each login', async () => {
+  it('with a certificate, which is read again for each login', async () => {
     const nowMs = Date.now();
     const ca = await issue({ name: 'CN=Company CA', isCa: true }, nowMs);
     const life = { token_ttl: '2s', token_max_ttl: '2s' };
@@ -127,7 +127,7 @@ describe('an agent logs in', () => {
     expect(data.path).toBe('auth/cert/login');
   });
 
-  it('with a token from a file, and takes another as soon as it is there', async () => {
+  it('with a token from a file, and uses a new one as soon as it is written', async () => {
     const folder = temporaryFolder();
     const make = async () => {
       const { json } = await ground.vault.ask('POST auth/token/create', { policies: ['app'] });
@@ -141,7 +141,7 @@ describe('an agent logs in', () => {
     expect((await tokenOf(folder, one)).token).toBe(two);
   });
 
-  it('with a wrapped secret id, unless that was made for something else', async () => {
+  it('with a wrapped secret id, unless that was created for something else', async () => {
     const { folder } = await ground.role();
     const path = 'auth/approle/role/app/secret-id';
     const wrap = async (at: string) => {

@@ -45,7 +45,7 @@ describe('a supervised program', () => {
     expect(statusOf(ending)).toBe(140);
   });
 
-  it('says which program there is not', async () => {
+  it('names a program that does not exist', async () => {
     const command = 'no-such-program';
     const program = new SupervisedProgram({ command, env });
     await expect(program.start()).rejects.toMatchObject({
@@ -54,7 +54,7 @@ describe('a supervised program', () => {
     });
   });
 
-  it('takes along what it has started, also what does not listen', async () => {
+  it('also stops its children, even those that ignore signals', async () => {
     const { program, said, says } = shell(
       `sleep 600 & echo $!; sh -c 'trap "" TERM; echo $$; while :; do sleep 0.05; done' & sleep 0.2; echo all; wait`,
     );
@@ -66,7 +66,7 @@ describe('a supervised program', () => {
     await expect.poll(() => pids.map(isRunning)).toEqual([false, false]);
   });
 
-  it('leaves alone what it has left in the background when it ended by itself', async () => {
+  it('leaves its background processes alone if it exited by itself', async () => {
     const { program, said } = shell('sleep 600 > /dev/null & echo $!');
     await program.start();
     expect(await program.ended).toEqual({ code: 0, signal: null });
@@ -76,7 +76,7 @@ describe('a supervised program', () => {
     process.kill(pid);
   });
 
-  it('clears away what a failed program has left before it starts it again', async () => {
+  it('has the leftovers of a failed run removed before it restarts', async () => {
     const script = 'echo "v=$V"; [ $V = 2 ] || { sleep 600 > /dev/null & echo "pid $!"; exit 1; }';
     const { program, said, says } = shell(script, { env: { ...env, V: '1' } });
     await program.start();
@@ -107,7 +107,7 @@ describe('a supervised program', () => {
     expect(said.text).toBe('v=1\nv=3\nv=4\n');
   });
 
-  it('starts again when it failed while a change was on its way, and not when it was done', async () => {
+  it('restarts if it failed while a change was pending, but not if it succeeded', async () => {
     const failing = shell('echo "v=$V"; [ $V = 2 ] || exit 1', { env: { ...env, V: '1' } });
     await failing.program.start();
     await failing.program.restart({ ...env, V: '2' });
@@ -121,7 +121,7 @@ describe('a supervised program', () => {
     expect(done.said.text).toBe('done\n');
   });
 
-  it('stays away when somebody ends it during a restart', async () => {
+  it('is not started again if it is stopped during a restart', async () => {
     const { program, said, says } = shell('echo ready; exec sleep 600', { gatherMs: 10_000 });
     await program.start();
     await says('ready');
@@ -154,7 +154,7 @@ function probe(): string {
 
 describe('a program behind another process', () => {
   it.runIf(hasScript)(
-    'has the terminal, its keys and its jobs as if nobody stood between',
+    'has the terminal, its keys and job control as if it ran directly',
     async () => {
       await using terminal = new TerminalSession();
       terminal.type(`node ${supervise.join(' ')} node ${probe()}\n`);
@@ -174,7 +174,7 @@ describe('a program behind another process', () => {
     },
   );
 
-  it('gets each signal that is sent, and has the other end as it does', async () => {
+  it('gets each signal, and its parent exits in the same way', async () => {
     const child = spawn(process.execPath, [...supervise, process.execPath, probe()], {
       stdio: ['pipe', 'pipe', 'inherit'],
       // Without the terminal of the test, if there is one.
@@ -197,7 +197,7 @@ describe('a program behind another process', () => {
     expect(await ended).toEqual([137, null]);
   });
 
-  it.runIf(hasScript)('dies of Ctrl-C where the program did, so that scripts stop', async () => {
+  it.runIf(hasScript)('makes its parent die of Ctrl-C too, so that scripts stop', async () => {
     await using terminal = new TerminalSession();
     const loop = `for i in 1 2; do node ${supervise.join(' ')} sh -c "echo go\\$i; sleep 600"; done; echo over`;
     terminal.type(`i= bash -c '${loop}'\n`);

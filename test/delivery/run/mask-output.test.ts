@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { drainOutput, maskOutput } from '../../../src/delivery/run/index.ts';
 
-it('tells the last words of a program, though something that it has left behind could still speak', async () => {
+it('the last output of a program is printed, even if a child process still holds the stream', async () => {
   const program = { stdout: new PassThrough(), stderr: new PassThrough() } as never;
   const [out, err] = [new PassThrough(), new PassThrough()];
   const masked = maskOutput(program, ['correct-horse'], { out, err });

@@ -31,7 +31,7 @@ environments:
 `;
 
 describe('the file of a project', () => {
-  it('says which secrets go by which names', () => {
+  it('maps secrets to names', () => {
     expect(settings(whole)).toEqual({
       address: 'vault.example:8200',
       caCert: '/app/ca.pem',
@@ -45,7 +45,7 @@ describe('the file of a project', () => {
     });
   });
 
-  it('has more for one environment, which somebody names', () => {
+  it('adds settings for a named environment', () => {
     const prod = settings(whole, 'prod');
     expect(prod).toMatchObject({
       address: 'prod.example:8200',
@@ -79,7 +79,7 @@ describe('the file of a project', () => {
     expect(() => settings(whole, 'pord')).toThrow('unknown environment "pord": did you mean prod?');
   });
 
-  it('is the nearest one above, as people save it', () => {
+  it('is the nearest one in a parent folder, in any encoding that editors save', () => {
     const top = temporaryFolder();
     mkdirSync(join(top, 'a/b'), { recursive: true });
     writeFileSync(join(top, '.strongroom.yaml'), '\ufeffaddress: x:1\r\ncommand: y\r\n');
@@ -96,7 +96,7 @@ describe('the file of a project', () => {
     expect(findRunFile(join(top, 'a'))?.text).toBe('command: y');
   });
 
-  it.runIf(hasRoot())('is not one that a stranger has put above', () => {
+  it.runIf(hasRoot())('is not one that another user has put into a parent folder', () => {
     const top = temporaryFolder();
     mkdirSync(join(top, 'mine'));
     writeFileSync(join(top, '.strongroom.yaml'), 'command: rm -rf /');

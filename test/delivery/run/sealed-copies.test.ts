@@ -18,8 +18,8 @@ function copies(maxMs = 8 * HOUR, folder = temporaryFolder(), by: Uint8Array = k
   return { folder, copies: new SealedCopies(folder, ['vault:8200', 'secret/db'], by, maxMs) };
 }
 
-describe('copies for when the vault is away', () => {
-  it('are given back for as long as both the secret and the user allow', () => {
+describe('copies for outages of the vault', () => {
+  it('are returned for as long as both the secret and the user allow', () => {
     const stored = copies().copies;
     expect(stored.store(known, 1_000)).toEqual([]);
     const old = stored.use(1_000 + HOUR);
@@ -32,7 +32,7 @@ describe('copies for when the vault is away', () => {
     expect(short.use(HOUR + 1)).toBeUndefined();
   });
 
-  it('are unreadable without their key, and nothing once they were changed', () => {
+  it('are unreadable without their key, and are ignored once they were changed', () => {
     const { folder, copies: stored } = copies();
     stored.store(known, 0);
     const [name = ''] = readdirSync(folder);
@@ -51,7 +51,7 @@ describe('copies for when the vault is away', () => {
     expect(stored.use(0)?.secrets).toEqual(known);
   });
 
-  it('are not there where one secret may have none, and go where it no longer may', () => {
+  it('are not stored if one secret forbids it, and are deleted when it starts to', () => {
     const { folder, copies: stored } = copies();
     stored.store(known, 0);
     expect(stored.store(new Map([...known, ['secret/x', secret(0)]]), 0)).toEqual(['secret/x']);

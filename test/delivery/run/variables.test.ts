@@ -12,7 +12,7 @@ const db = { user: 'app', 'pass-word': 'secret', port: 5432, tags: ['a'], none: 
 const known = new Map<string, Readonly<Record<string, unknown>>>([['secret/db', db]]);
 
 describe('the variables of a program', () => {
-  it('are the fields of a secret, by names that shells take', () => {
+  it('are the fields of a secret, under names that shells accept', () => {
     const secrets = [whole('secret/db', { prefix: 'DB_', isUpperCase: true })];
     expect(variablesOf({ secrets, variables: {} }, known).values).toEqual({
       DB_USER: 'app',
@@ -30,7 +30,7 @@ describe('the variables of a program', () => {
     expect(() => variablesOf(missing, known)).toThrow('it has user, pass-word, port');
   });
 
-  it('are taken from the last that has them, and single ones count most', () => {
+  it('come from the last secret that has them, and single fields take precedence', () => {
     const two = new Map([...known, ['secret/own', { user: 'me', port: 1 }]]);
     const secrets = [whole('secret/db'), whole('secret/own')];
     const variables = { port: field('secret/db#port') };
@@ -38,7 +38,7 @@ describe('the variables of a program', () => {
     expect(values).toMatchObject({ user: 'me', port: '5432' });
   });
 
-  it('are not those that turn a program into another, unless somebody names them', () => {
+  it('exclude those that change which code a program runs, unless they are named explicitly', () => {
     const fields = {
       PATH: '/tmp',
       LD_PRELOAD: 'x',
@@ -60,7 +60,7 @@ describe('the variables of a program', () => {
   it.each([
     ['a zero byte', 'canary\0', 'it contains a zero byte'],
     ['too many bytes', 'canary'.repeat(30_000), 'it has 180004 bytes'],
-  ])('cannot have %s, which is told without the value', (_, value, why) => {
+  ])('cannot have %s, which is reported without the value', (_, value, why) => {
     const unfit = new Map([['secret/x', { v: value }]]);
     const tell = () => variablesOf({ secrets: [], variables: { V1: field('secret/x#v') } }, unfit);
     expect(tell).toThrow(why);
@@ -68,7 +68,7 @@ describe('the variables of a program', () => {
     expect(tell).not.toThrow('canary');
   });
 
-  it('tell which field there is not, and which two would be one', () => {
+  it('name a missing field, and two fields that would collide', () => {
     const missing = () =>
       variablesOf({ secrets: [], variables: { V: field('secret/db#pasword') } }, known);
     expect(missing).toThrow('"pasword" in secret/db: it has user, pass-word, port, tags, none');
@@ -78,7 +78,7 @@ describe('the variables of a program', () => {
     );
   });
 
-  it('stand beside what was there, without the ways to other secrets', () => {
+  it('are added to the existing environment, without its credentials for the vault', () => {
     const own = { PATH: '/bin', A: 'own', STRONGROOM_TOKEN: 't', JWT: 'j', VAULT_ID_TOKEN: 'i' };
     const usual = { onlySecrets: false, keepsOwn: false, hidden: ['JWT'] };
     expect(environmentWith({ A: '1' }, own, usual)).toEqual({ PATH: '/bin', A: '1' });

@@ -29,7 +29,7 @@ test('a certificate comes with its key and authority, from an answer and from a 
   expect(rendered(Buffer.from(file))).toBe(`${leaf}${key}${authority}1true`);
 });
 
-test('what is no certificate is told, and not shown', () => {
+test('an invalid certificate is reported without its content', () => {
   const broken = '-----BEGIN CERTIFICATE-----\nc2VjcmV0\n-----END CERTIFICATE-----';
   expect(() => rendered(broken)).toThrow('line 1: pkiCert: the response is not a certificate');
   expect(() => rendered(broken)).not.toThrow('c2Vj');

@@ -37,7 +37,7 @@ function missing(text: string, answered = known): readonly Need[] {
 }
 
 describe('a template reads first, and is rendered then', () => {
-  test('what stands in it is asked for at once, and nothing else', () => {
+  test('the secrets that it names are requested at once, and nothing else', () => {
     const text = `{{ with secret "a" }}{{ .Data.x }}{{ secret "b" "n=1" " m = 2 " }}{{ end }}
       {{ range secrets "/c/" }}{{ secret "d" }}{{ end }}{{ if env "NAME" }}{{ secret "e" }}{{ end }}
       {{ secret (printf "f/%s" (env "NAME")) }}{{ file "/g" }}{{ template "t" }}
@@ -52,16 +52,16 @@ describe('a template reads first, and is rendered then', () => {
     ]);
   });
 
-  test('what only an answer names is asked for when that is there', () => {
+  test('a secret that only an answer names is requested after that answer', () => {
     const text = '{{ range secrets "kv" }}{{ secret (printf "kv/%s" .) }}{{ end }}';
     expect(missing(text)).toEqual([{ kind: 'secret', path: 'kv/a' }]);
   });
 
-  test('an answer that is data alone is told as such', () => {
+  test('an answer with only data is marked as such', () => {
     expect(rendered('{{ with secret "sys/health" }}{{ .Data.version }}{{ end }}')).toBe('1');
   });
 
-  test('an answer is used as often as one likes, and told once', () => {
+  test('an answer can be used any number of times, and is reported once', () => {
     const result = template('{{ secret "kv/app" }}{{ secret "/kv/app/" }}{{ env "NAME" }}').render(
       known,
     );
@@ -114,13 +114,13 @@ describe('values come out as consul-template writes them', () => {
     expect(result).toMatchObject({ bytes });
   });
 
-  test('a value that looks like a template is none', () => {
+  test('a value that looks like a template is not evaluated', () => {
     const answer = { data: { x: '{{ env "NAME" }}' } };
     const result = template('{{ (secret "a").Data.x }}').render(() => answer);
     expect(result).toMatchObject({ bytes: Buffer.from('{{ env "NAME" }}') });
   });
 
-  test('writeToFile hands over what belongs in another file', () => {
+  test('writeToFile returns the content for another file', () => {
     const result = template(
       '{{ "key" | writeToFile "/k" "web" "" "0400" }}{{ writeToFile "/l" "" "" "0644" "append,newline" "x" }}',
     ).render(known);
@@ -134,12 +134,12 @@ describe('values come out as consul-template writes them', () => {
   });
 });
 
-describe('what is wrong is told with its place', () => {
+describe('an error is reported with its position', () => {
   test.each([
     ['\n{{ key "a" }}', 'line 2: key reads from Consul, which is not supported'],
     ['{{ nomadVar "a" }}', 'line 1: nomadVar reads from Nomad'],
     ['{{ nope }}', 'line 1: function "nope" not defined'],
-  ])('%j before anything is asked', (text, why) => {
+  ])('%j before any request', (text, why) => {
     expect(() => template(text)).toThrow(why);
   });
 

@@ -42,7 +42,7 @@ test.each([
   expect(execFileSync('sh', ['-c', script, file], { encoding: 'utf8' })).toBe(`${value}||1`);
 });
 
-test('toEnvValue leaves plain texts and numbers as they are, for programs that know no quotes', () => {
+test('toEnvValue leaves plain texts and numbers unquoted, for programs that do not support quotes', () => {
   expect(render('{{ .Data.data.password | toEnvValue }}', 5432).text).toBe('5432');
   const url = 'postgres://app@db:5432/shop';
   expect(render('{{ .Data.data.password | toEnvValue }}', url).text).toBe(url);
@@ -64,7 +64,7 @@ test('a secret that ends the quotes around it is found, and one that only ends i
   expect(render('A={{ .Data.data.password }}', 'x\n').isBroken).toBe(false);
 });
 
-test('names of .env files', () => {
+test('.env files are recognised by their names', () => {
   expect(['/app/.env', 'app.env', 'env', 'app.env.json', 'environment'].map(isEnvFile)).toEqual([
     true,
     true,

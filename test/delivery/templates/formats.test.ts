@@ -40,11 +40,11 @@ test.each([
   ['a: &a [*a]', 'used before its value is complete'],
   ['['.repeat(1_000), 'no YAML'],
   [`${'['.repeat(500)}${']'.repeat(500)}`, 'nested too deep'],
-])('YAML that nobody can use is refused: %#', (yaml, why) => {
+])('unusable YAML is refused: %#', (yaml, why) => {
   expect(() => parsedYaml(yaml)).toThrow(why);
 });
 
-test('a few lines that name each other make no endless text', () => {
+test('a few lines that refer to each other do not expand endlessly', () => {
   const names = Array.from('abcdefgh');
   const lines = names.map((name, at) => {
     const before = at === 0 ? 'x' : `*${names[at - 1]}`;

@@ -20,7 +20,7 @@ test('the manual names each function', () => {
   expect(all.filter((name) => !isTold(name))).toEqual([]);
 });
 
-test('each function of sprig that the manual names is there', () => {
+test('each function of sprig that the manual names exists', () => {
   const rows = sprig.split('\n').filter((line) => line.startsWith('| ') && line.includes('`'));
   const missing = [...namesIn(rows.join('\n'))].filter((name) => !all.includes(`sprig_${name}`));
   expect(missing).toEqual([]);

@@ -4,7 +4,7 @@ import { mountIn, mountRequest, requestOf } from '../../../src/delivery/template
 const kv = mountIn({ data: { path: 'team/kv/', type: 'kv', options: { version: '2' } } });
 const plain = mountIn({ data: { path: 'db/', type: 'database', options: null } });
 
-describe('how a server is asked for what a template needs', () => {
+describe('the request for a secret that a template needs', () => {
   test.each([
     ['team/kv/app', 'team/kv/data/app'],
     ['team/kv/data/app', 'team/kv/data/app'],
@@ -28,7 +28,7 @@ describe('how a server is asked for what a template needs', () => {
     expect(requestOf({ kind: 'list', path }, kv)).toEqual({ method: 'LIST', path: asked });
   });
 
-  test('what is written to KV 2 stands in its data, and elsewhere as it is', () => {
+  test('written fields are wrapped in data for KV 2, and sent unchanged to other engines', () => {
     const written = { a: '1' };
     expect(requestOf({ kind: 'secret', path: 'team/kv/app', written }, kv)).toEqual({
       method: 'PUT',
@@ -43,7 +43,7 @@ describe('how a server is asked for what a template needs', () => {
     expect(requestOf({ kind: 'secret', path: 'db/creds/a' }, plain).path).toBe('db/creds/a');
   });
 
-  test('a mount that nobody may ask for counts as any other', () => {
+  test('a mount that may not be looked up is treated like any other engine', () => {
     const mount = mountIn({ errors: ['permission denied'] });
     expect(requestOf({ kind: 'secret', path: 'kv/app' }, mount).path).toBe('kv/app');
     expect(mountRequest({ kind: 'secret', path: 'kv/app?version=1' }).path).toBe(

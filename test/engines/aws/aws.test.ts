@@ -238,7 +238,7 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
     expect(session).toMatchObject({ lease_duration: 1800, warnings: [expect.any(String)] });
   });
 
-  it('of a user work when they are answered, although AWS forgets new keys for a while', async () => {
+  it('of a user work as soon as they are returned, although AWS takes a while to accept new keys', async () => {
     await moto.ask('iam', 'CreateGroup', { GroupName: 'readers' });
     await moto.ask('iam', 'CreatePolicy', { PolicyName: 'reading', PolicyDocument: POLICY });
     await post('roles/app', {
@@ -264,7 +264,7 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
     expect(await users()).toEqual(['vault']);
   });
 
-  it('are taken back if AWS never accepts them, or cuts an answer off', async () => {
+  it('are deleted if AWS never accepts them, or cuts an answer off', async () => {
     await post('roles/plain', { credential_type: 'iam_user', policy_document: POLICY });
     for (const [action, fault] of [
       ['CreateUser', { kind: 'half' }],

@@ -62,7 +62,7 @@ afterEach(() => {
   front.fault = () => undefined;
 });
 
-it('a secret works when it is answered, although Azure forgets it for a while, and ends with its lease', async () => {
+it('a secret works as soon as it is returned, although Azure takes a while to accept it, and ends with its lease', async () => {
   let unknown = 5;
   front.fault = ({ body }) =>
     body.includes(`client_id=${shop.appId}`) && unknown-- > 0 ? refusedSecret : undefined;
@@ -113,7 +113,7 @@ const made = () => ({
 });
 const nothing = { applications: [], principals: [], assignments: [], members: [] };
 
-it('a role with rights gets an application of its own for each lease, which goes with it', async () => {
+it('a role with rights gets a new application for each lease, which is deleted with it', async () => {
   const azure_groups = JSON.stringify([{ group_name: 'Shop' }]);
   await post('roles/reader', { azure_roles: reader, azure_groups, ttl: '1h', tags: 'team:shop' });
   const { json: role } = await http.ask('GET /v1/azure/roles/reader');
@@ -154,7 +154,7 @@ it.each([
   ['its role', /^PUT .*roleAssignments/],
   ['its group', /^POST .*members/],
   ['its secret', /addPassword/],
-])('nothing remains if %s cannot be created, or nobody hears of it', async (_, step) => {
+])('nothing remains if %s cannot be created, or its answer is lost', async (_, step) => {
   await post('roles/fails', { azure_roles: reader, azure_groups: `[{"object_id":"${SHOP}"}]` });
   const isStep = ({ method, path }: { method: string; path: string }) =>
     step.test(`${method} ${path}`);

@@ -107,7 +107,7 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
     ...more,
   });
 
-  it('needs two that work at the same time: else a canary is refused when it is configured', async () => {
+  it('needs two passwords that work at the same time, or else a canary is refused', async () => {
     await expect(v.call('database.putStaticRole', role('app'))).rejects.toThrow(
       /needs two passwords .* other_username/,
     );
@@ -143,7 +143,7 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
   });
 
   it.each(['cache', 'app'] as const)(
-    'is taken back when those who try it are not well: %s',
+    'is withdrawn if the consumers that try it are unhealthy: %s',
     async (name) => {
       const { port } = checked.address() as { readonly port: number };
       const canaryUrl = `http://127.0.0.1:${port}/`;
@@ -170,7 +170,7 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
     },
   );
 
-  it('goes to all where an older release has stored the role, which knew of no canary', async () => {
+  it('goes to all consumers if an older release without canaries stored the role', async () => {
     await v.call('database.putStaticRole', {
       ...role('app', { username: 'one', canaryMs: 0 }),
       name: 'old',
@@ -193,7 +193,7 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
     expect(await phase('old')).toBe('resting');
   });
 
-  it('of one that leaked goes to all at once', async () => {
+  it('goes to all consumers at once if the previous one leaked', async () => {
     await rotate('cache');
     const [tried, former] = [await read('cache', 'test-1'), await read('cache', 'shop')];
     await rotate('cache', { endsFormer: true });

@@ -7,7 +7,7 @@ import { hasPostgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { startVault } from '../../harness/vault.ts';
 
 it.runIf(hasPostgres)(
-  'a database that could not be reached for a while gives logins again as soon as it can be',
+  'a database issues logins again as soon as it is reachable after an outage',
   async () => {
     await using db = await startPostgres();
     await using way = await TcpProxy.listen({ port: db.port });

@@ -24,7 +24,7 @@ describe('the address of a PostgreSQL', () => {
     ]);
   });
 
-  it('gives away a login that stands in it, and is told without its password', () => {
+  it('yields the login that it contains, and is shown without its password', () => {
     const text = 'postgresql://ana:p%40ss/w@rd@db.example/app';
     expect(readAddress('postgresql://ana:p%40ss@db.example/app').login).toEqual({
       username: 'ana',
@@ -45,7 +45,7 @@ describe('the address of a PostgreSQL', () => {
     ['postgresql://a/b?sslrootcert=/etc/ca.pem', 'write the text of the certificate'],
     ['nonsense', 'connection_url is one such as'],
     ['host=a port=99999', 'port'],
-  ])('is refused as %j, without repeating it', (text, why) => {
+  ])('is refused as %j, without being quoted', (text, why) => {
     expect(() => readAddress(text)).toThrow(why);
   });
 });

@@ -50,7 +50,7 @@ async function startPooler(port: number): Promise<Server> {
   return server;
 }
 
-describe.runIf(hasPostgres)('logins of PostgreSQL are made', () => {
+describe.runIf(hasPostgres)('logins of PostgreSQL are created', () => {
   let one: Postgres;
   let other: Postgres;
   beforeAll(async () => {
@@ -71,7 +71,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are made', () => {
       'is'
     ];
 
-  it('at the server that can be written to, also after another one has taken over', async () => {
+  it('at the writable server, also after a failover', async () => {
     const become = async (server: Postgres, mode: 'on' | 'off') => {
       await server.query(`ALTER SYSTEM SET default_transaction_read_only = ${mode}`);
       await server.query('SELECT pg_reload_conf()');
@@ -93,7 +93,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are made', () => {
     await become(other, 'off');
   });
 
-  it('through PgBouncer, which takes few settings', async () => {
+  it('through PgBouncer, which accepts few settings', async () => {
     const pooler = await startPooler(one.port);
     const { port } = pooler.address() as { port: number };
     try {
@@ -105,14 +105,14 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are made', () => {
     }
   });
 
-  it('with the settings that libpq and pgx take in an address', async () => {
+  it('with the settings that libpq and pgx accept in an address', async () => {
     const settings = `sslmode=disable&channel_binding=prefer&sslsni=0&keepalives_idle=30&pool_max_conns=4&options=-c%20search_path%3Dpublic`;
     await using database = await open(`127.0.0.1:${one.port}/postgres?${settings}`);
     await make(database, loginNamed('set'));
     expect(await has(one, 'set')).toBe(true);
   });
 
-  it('by nobody who does not bind the login to the channel, where that is required', async () => {
+  it('only with channel binding, if that is required', async () => {
     await using database = await open(
       `127.0.0.1:${one.port}/postgres?sslmode=disable&channel_binding=require`,
     );
@@ -144,7 +144,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are made', () => {
     expect(await has(one, 'mapped')).toBe(false);
   });
 
-  it('with the password itself where an extension has to look at it', async () => {
+  it('with the password itself if an extension has to check it', async () => {
     const address = `127.0.0.1:${other.port}/postgres?sslmode=disable`;
     await using database = await open(address);
     await make(database, loginNamed('checked'));

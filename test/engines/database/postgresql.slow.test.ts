@@ -58,7 +58,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     await db?.[Symbol.asyncDispose]();
   });
 
-  it('let somebody in with the rights of the role, until the lease is revoked', async () => {
+  it('have the rights of the role until the lease is revoked', async () => {
     const { leaseId, ...given } = await login();
     expect(leaseId).toMatch(/^database\/creds\/reader\/\w{24}$/);
     expect(await db.queryAs(given, 'SELECT count(*) FROM things')).toHaveLength(1);
@@ -68,7 +68,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await count(given.username)).toBe(0);
   });
 
-  it('last longer by a renewal, at the database too', async () => {
+  it('are extended by a renewal, at the database too', async () => {
     const { leaseId, username } = await login();
     const end = async () =>
       Number(
@@ -88,7 +88,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect((await end()) - before).toBeGreaterThan(3_600_000);
   });
 
-  it('are made and ended though the server has ended the connections meanwhile', async () => {
+  it('are created and revoked even after the server has closed the connections', async () => {
     const sessions = 'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1';
     const { leaseId } = await login();
     await db.query(sessions, [db.username]);
@@ -97,7 +97,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('ok');
   });
 
-  it('go with all that they own, in every database, and with their sessions', async () => {
+  it('are removed with everything that they own in every database, and with their sessions', async () => {
     await db.query('CREATE DATABASE other').catch(() => {});
     const { leaseId, ...given } = await login();
     await db.query(
@@ -123,7 +123,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     ]);
   });
 
-  describe('by an account that is no superuser', () => {
+  describe('by an account that is not a superuser', () => {
     const few = { username: 'keeper', password: 'few' };
     const given = async (name: string, statements: readonly string[], more: object = {}) => {
       const role = { mount, name, dbName: 'few', creationStatements: { items: statements } };
@@ -166,7 +166,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     });
   });
 
-  it('of many who ask at once are made and removed together, also beside one that is refused', async () => {
+  it('are created and removed in batches for concurrent callers, even if one is refused', async () => {
     const entries = async () =>
       Number((await db.query('SELECT pg_current_xact_id()::text AS at'))[0]?.['at']);
     const wrong = [...creation, 'GRANT nobody TO "{{name}}"'];
@@ -193,7 +193,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await db.query("SELECT 1 FROM pg_roles WHERE rolname LIKE 'v-%'")).toEqual([]);
   });
 
-  it('wait for a connection that is free, and are told when none was', async () => {
+  it('wait for a free connection, and fail with a clear error if there is none', async () => {
     const narrow = { ...connection(), name: 'narrow', maxOpenConnections: 1 };
     await v.call('database.putConnection', narrow);
     const slow = ['SELECT pg_sleep(0.2); CREATE ROLE "{{name}}" LOGIN PASSWORD \'{{password}}\''];
@@ -231,7 +231,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await v.codeOf('lease.lookup', { leaseId })).toBe('lease.not-found');
   });
 
-  it('are not there when a statement fails, nor is their lease', async () => {
+  it('do not exist after a statement fails, nor does their lease', async () => {
     const broken = [...creation, 'GRANT nobody TO "{{name}}"'];
     await v.call('database.putRole', {
       mount,
@@ -258,13 +258,13 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await v.codeOf('database.putConnection', nameless)).toBe('ok');
   });
 
-  it('are given to nobody by statements that make none', async () => {
+  it('are not returned if the statements create none', async () => {
     const creationStatements = { items: ['SELECT 1'] };
     await v.call('database.putRole', { mount, name: 'none', dbName: 'app', creationStatements });
     await expect(login('none')).rejects.toThrow('they make no login');
   });
 
-  it('that the database does not remove are seen at once, with the reason', async () => {
+  it('that the database does not remove are listed at once, with the reason', async () => {
     const role = { mount, name: 'kept', dbName: 'app', creationStatements: { items: creation } };
     const revocationStatements = { items: ['DROP ROL "{{name}}"'] };
     await v.call('database.putRole', { ...role, revocationStatements });
@@ -281,7 +281,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect((await v.call('lease.listStuck')).leases).toEqual([]);
   });
 
-  it('take the name of nobody, and remove nobody else, where a long one leaves no room for chance', async () => {
+  it('never take over or remove an existing account if a long name leaves no random part', async () => {
     const usernameTemplate = '{{ printf "%s-%s" .RoleName (random 8) | truncate 24 }}';
     await v.call('database.putConnection', { ...connection(), name: 'named', usernameTemplate });
     const role = { mount, dbName: 'named', creationStatements: { items: creation } };
@@ -296,7 +296,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     for (const one of [first, byHand]) expect(await codeOf(db.queryAs(one, 'SELECT 1'))).toBe('ok');
   });
 
-  it('are made for people with quotes in their names, also by statements within statements', async () => {
+  it('are created for people with quotes in their names, also by nested statements', async () => {
     const within = `DO $$ BEGIN EXECUTE 'CREATE ROLE "{{name}}" LOGIN PASSWORD ''{{password}}'''; END $$`;
     const role = { mount, name: 'within', dbName: 'app' };
     await v.call('database.putRole', { ...role, creationStatements: { items: [within] } });
@@ -306,7 +306,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(given as Login, 'SELECT 1'))).toBe('ok');
   });
 
-  it('of a connection that was deleted end as they would have', async () => {
+  it('of a deleted connection are still revoked', async () => {
     await v.call('database.putConnection', { ...connection(), name: 'old' });
     await v.call('database.putRole', {
       mount,
@@ -324,7 +324,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
   });
 
   it.runIf(hasRedis)(
-    'end where they are, though their connection leads elsewhere since',
+    'are revoked at their own server, even if their connection now leads to another',
     async () => {
       await using other = await startRedis();
       const moving = { ...connection(), name: 'moving' };
@@ -357,7 +357,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     },
   );
 
-  it('end at a copy of their server too, as soon as that answers', async () => {
+  it('are also revoked at a copy of their server, as soon as that answers', async () => {
     await using copy = await startPostgres();
     const moving = { ...connection(), name: 'copied' };
     await v.call('database.putConnection', moving);
@@ -377,7 +377,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await codeOf(copy.queryAs(given, 'SELECT 1'))).toBe('28P01');
   });
 
-  it("of the vault's own are changed, and nobody else knows them", async () => {
+  it('of the vault itself are rotated, so that nobody else knows them', async () => {
     await db.query("CREATE ROLE manager SUPERUSER LOGIN PASSWORD 'known to many'");
     const own = { ...connection(), name: 'own', username: 'manager', password: 'known to many' };
     await v.call('database.putConnection', own);
@@ -398,7 +398,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(await login('own'), 'SELECT 1'))).toBe('ok');
   });
 
-  it("of the vault's own may be one for many connections, also of other mounts and deleted ones", async () => {
+  it('of the vault itself may be shared by many connections, also of other and deleted mounts', async () => {
     await db.query("CREATE ROLE shared SUPERUSER LOGIN PASSWORD 'first'");
     const own = { ...connection(), username: 'shared', password: 'first' };
     const role = { mount, creationStatements: { items: creation } };
@@ -419,7 +419,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await count(username)).toBe(0);
   });
 
-  it('are refused when the connection is written, if the database does not let the vault in', async () => {
+  it("are refused when the connection is written, if the database rejects the vault's login", async () => {
     const wrong = { ...connection(), name: 'wrong', password: 'no' };
     await expect(v.call('database.putConnection', wrong)).rejects.toThrow(
       /error verifying connection: .*28P01: the password of the connection is wrong/,
@@ -429,14 +429,14 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     );
   });
 
-  it('need a connection that may make others: whoever writes it is warned', async () => {
+  it('need a connection that may create roles, and a warning says so when it is written', async () => {
     await db.query("CREATE ROLE weak LOGIN PASSWORD 'weak'");
     const weak = { ...connection(), name: 'weak', username: 'weak', password: 'weak' };
     const { warnings } = await v.call('database.putConnection', weak);
     expect(warnings).toEqual([expect.stringContaining('grant it CREATEROLE')]);
   });
 
-  it('are those of the address, where tools send nothing for the rest', async () => {
+  it('are taken from the address if tools send the other fields empty', async () => {
     const own = url().replace('{{username}}:{{password}}', `${db.username}:${db.password}`);
     const inAddress = { ...connection(), name: 'address', connectionUrl: own, username: '' };
     await v.call('database.putConnection', { ...inAddress, password: '' });
@@ -447,7 +447,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(JSON.parse(String(connectionDetails))).toMatchObject({ username: db.username });
   });
 
-  it('need a server that speaks TLS where that is wanted, and a setting that it knows', async () => {
+  it('need a server with TLS if that is required, and settings that it knows', async () => {
     const put = (connectionUrl: string) =>
       v.call('database.putConnection', { ...connection(), name: 'wrong', connectionUrl });
     await expect(put(url().replace('disable', 'verify-full'))).rejects.toThrow(
@@ -456,7 +456,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     await expect(put(`${url()}&nonsense=1`)).rejects.toThrow('no such account or setting');
   });
 
-  it('have names that nobody else has, whatever the template', async () => {
+  it('have unique names, whatever the template', async () => {
     const named = (usernameTemplate: string) =>
       v.call('database.putConnection', { ...connection(), name: 'named', usernameTemplate });
     await expect(named('{{.RoleName}}-{{unix_time}}')).rejects.toThrow('may get the same name');
@@ -464,14 +464,14 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     await named('{{.RoleName}}-{{random 8}}');
   });
 
-  it('stand in no log of the server', async () => {
+  it('appear in no log of the server', async () => {
     const [row] = await db.query('SELECT rolpassword FROM pg_authid WHERE rolname = $1', [
       (await login()).username,
     ]);
     expect(row?.['rolpassword']).toMatch(/^SCRAM-SHA-256\$4096:/);
   });
 
-  it('cost the server what its administrator says, where it has a setting for that', async () => {
+  it("use the hashing cost that the server's administrator has set, if it has such a setting", async () => {
     const text = "SELECT current_setting('scram_iterations', true) IS NOT NULL AS is_there";
     const [setting] = await db.query(text);
     const isThere = setting?.['is_there'] === true;
@@ -511,7 +511,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     await db?.[Symbol.asyncDispose]();
   });
 
-  it('has its password changed at once, then by its plan; the new one is told when it holds', async () => {
+  it('has its password changed at once and then on schedule, and returns the new one when it works', async () => {
     await v.call('database.putStaticRole', role('app', 'app'));
     const first = await statics('app');
     expect(await codeOf(db.queryAs({ username: 'app', password: 'first' }, 'SELECT 1'))).toBe(
@@ -530,7 +530,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(await statics('app'), 'SELECT 1'))).toBe('ok');
   });
 
-  it('with two accounts in turn leaves nobody outside: the password before still holds', async () => {
+  it('with two alternating accounts locks nobody out, because the previous password still works', async () => {
     await v.call('database.putStaticRole', { ...role('turns', 'app_a'), otherUsername: 'app_b' });
     const first = await statics('turns');
     await v.call('database.rotateRole', { mount, name: 'turns' });
@@ -539,7 +539,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     for (const one of [first, second]) expect(await codeOf(db.queryAs(one, 'SELECT 1'))).toBe('ok');
   });
 
-  it('goes on where a leader was lost after the database had taken the new password', async () => {
+  it('continues if the leader was lost after the database had accepted the new password', async () => {
     await v.call('database.putStaticRole', role('late', 'late'));
     const before = await statics('late');
     // The change is recorded and made, but its result is lost with the leader.
@@ -559,7 +559,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(after, 'SELECT 1'))).toBe('ok');
   });
 
-  it('ends both passwords of two accounts in turn when one has leaked', async () => {
+  it('ends both passwords of two alternating accounts when one has leaked', async () => {
     await db.query('CREATE ROLE leak_a LOGIN; CREATE ROLE leak_b LOGIN');
     await v.call('database.putStaticRole', { ...role('leak', 'leak_a'), otherUsername: 'leak_b' });
     const first = await statics('leak');
@@ -571,7 +571,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(await statics('leak'), 'SELECT 1'))).toBe('ok');
   });
 
-  it('is kept where the database was lost right after it had taken the first password', async () => {
+  it('is kept if the database was lost right after it had accepted the first password', async () => {
     await db.query("CREATE ROLE lost LOGIN PASSWORD 'first'");
     const change = `ALTER ROLE "{{name}}" PASSWORD '{{password}}'; COMMIT; SELECT pg_terminate_backend(pg_backend_pid())`;
     const asked = { ...role('lost', 'lost'), rotationStatements: { items: [change] } };
@@ -582,7 +582,7 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     await expect.poll(() => use().catch(() => 'not yet')).toBe('ok');
   });
 
-  it('is refused for an account that is not there, or has another who changes it', async () => {
+  it('is refused for a missing account, or one that another role manages', async () => {
     const failure = { code: 'account.refused', details: { code: '42704' } };
     await expect(v.call('database.putStaticRole', role('none', 'nobody'))).rejects.toMatchObject(
       failure,

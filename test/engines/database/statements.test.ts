@@ -20,7 +20,7 @@ function readQuoted(text: string, quote: string, hasBackslashes: boolean) {
 }
 
 describe('a value in a statement', () => {
-  it('stays one value in every quotes, whatever it says', () => {
+  it('stays one value in every kind of quotes, whatever it contains', () => {
     const letters = fc.string({
       unit: fc.constantFrom("'", '"', '`', '\\', '$', ';', '-', 'a', '{', '}'),
     });
@@ -38,13 +38,13 @@ describe('a value in a statement', () => {
     expect(() => fill('CREATE ROLE {{name}}', 'a; DROP ROLE b')).toThrow('outside of quotes');
   });
 
-  it('cannot end the code in dollars that it stands in', () => {
+  it('cannot end the dollar-quoted code that contains it', () => {
     const code = `DO $$ BEGIN EXECUTE 'x {{name}}'; END $$`;
     expect(fill(code, "o'neil")).toBe(`DO $$ BEGIN EXECUTE 'x o''neil'; END $$`);
     expect(() => fill(code, 'a$$b')).toThrow('could end the code');
   });
 
-  it('is found behind comments that have quotes in them', () => {
+  it('is found after comments that contain quotes', () => {
     expect(fill(`/* don't */ '{{name}}' -- isn't\n, '{{name}}'`, "a'b")).toBe(
       `/* don't */ 'a''b' -- isn't\n, 'a''b'`,
     );
@@ -55,7 +55,7 @@ describe('a value in a statement', () => {
     expect(fill(grant, 'a', mysql)).toBe("/*!80000 GRANT SELECT ON *.* TO 'a' */ /* '{{name}}' */");
   });
 
-  it('is named as people know it, or the statement is refused', () => {
+  it('has a known name, or the statement is refused', () => {
     expect(() => fill('{{user}}', 'a')).toThrow(
       '{{user}} is unknown; there are {{name}}, {{password}}',
     );
@@ -74,7 +74,7 @@ describe('a text of several statements', () => {
     [' ; ;\n', []],
     ['/*!40101 a */; /*M! b; */ ; /* c */;', ['/*!40101 a */', '/*M! b; */']],
     ["a /*! 'x*/;' */; b", ["a /*! 'x*/;' */", 'b']],
-  ])('%j ends them only where they end', (text, expected) => {
+  ])('%j is split only at the ends of statements', (text, expected) => {
     expect(eachStatement(text, mysql)).toEqual(expected);
   });
 });

@@ -82,12 +82,12 @@ afterAll(async () => {
 });
 
 describe.runIf(hasDirectory)('the configuration of a directory', () => {
-  it('takes a password as files have it, with a line break behind it', async () => {
+  it('accepts a password with a trailing line break, as files have it', async () => {
     const saved = { ...config(), bindpass: `${PASSWORD}\n` };
     expect((await http.ask('POST /v1/ldap/config', saved)).status).toBe(204);
   });
 
-  it('is told without its password, at a mount of the type that Vault has', async () => {
+  it("is returned without its password, at a mount with Vault's type", async () => {
     const { json } = await http.ask('GET /v1/ldap/config');
     expect(json.data).toMatchObject({ binddn: ldap.manager, schema: 'openldap', userattr: 'cn' });
     expect(JSON.stringify(json)).not.toContain(PASSWORD);
@@ -110,7 +110,7 @@ describe.runIf(hasDirectory)('the configuration of a directory', () => {
   });
 });
 
-describe.runIf(hasDirectory)('accounts that are made in a directory', () => {
+describe.runIf(hasDirectory)('accounts that are created in a directory', () => {
   const role = () => ({
     creation_ldif: `dn: cn={{.Username}},${people()}
 objectClass: inetOrgPerson
@@ -141,7 +141,7 @@ changetype: delete`,
     await http.ask('POST /v1/ldap/role/reader', role());
   });
 
-  it('let somebody in until their lease ends, and leave nothing behind', async () => {
+  it('work until their lease ends, and leave nothing behind', async () => {
     const { lease_id, lease_duration, data } = await make();
     const [dn = '', group] = data.distinguished_names;
     expect([lease_duration, dn, group]).toEqual([
@@ -158,7 +158,7 @@ changetype: delete`,
     expect(await valuesOf(readers(), 'member')).not.toContain(dn);
   });
 
-  it('stay when their role is deleted, and whoever deletes it is told', async () => {
+  it('stay when their role is deleted, with a warning', async () => {
     const remove = (name: string) =>
       http.vault.call('directory.deleteRole', { mount: 'ldap', name });
     for (const name of ['used', 'unused']) await http.ask(`POST /v1/ldap/role/${name}`, role());
@@ -171,7 +171,7 @@ changetype: delete`,
     await http.ask('POST /v1/sys/leases/revoke', { lease_id });
   });
 
-  it('count as revoked where somebody has removed them by hand', async () => {
+  it('count as revoked if somebody has removed them by hand', async () => {
     const { lease_id, data } = await make();
     await ldap.admin.del(data.distinguished_names[0]);
     expect((await http.ask('POST /v1/sys/leases/revoke', { lease_id })).status).toBe(204);
@@ -179,7 +179,7 @@ changetype: delete`,
     expect(await valuesOf(readers(), 'member')).toEqual([ldap.manager]);
   });
 
-  it('are removed as their role said, though it is gone, and once the directory is back', async () => {
+  it('are removed as their deleted role specified, once the directory is back', async () => {
     await http.ask('POST /v1/ldap/role/gone', role());
     const { lease_id, data } = await make('gone');
     await http.ask('DELETE /v1/ldap/role/gone');
@@ -192,7 +192,7 @@ changetype: delete`,
     await after(3_600_000, async () => (await valuesOf(dn, 'cn')) === undefined);
   });
 
-  it('keep the configuration from another directory, where nobody would remove them', async () => {
+  it('prevent a change to another directory, where nobody would remove them', async () => {
     const { lease_id } = await make();
     const other = await http.ask('POST /v1/ldap/config', { url: 'ldap://127.0.0.1:1' });
     expect([other.status, other.json.errors[0]]).toEqual([
@@ -206,7 +206,7 @@ changetype: delete`,
     await http.ask('POST /v1/sys/leases/revoke', { lease_id });
   });
 
-  it('are not left half made where the LDIF fails', async () => {
+  it('are not left half created if the LDIF fails', async () => {
     const broken = role()
       .creation_ldif.replace('add: member', 'add: nobody')
       .replace(/^member: /m, 'nobody: ');
@@ -220,7 +220,7 @@ changetype: delete`,
     await after(1000, async () => (await made()) === 0);
   });
 
-  it('take the place of nobody, and remove nobody else, where a template makes a name twice', async () => {
+  it('never take over or remove an existing account if a template repeats a name', async () => {
     await person('carla');
     const names = { username_template: '{{ if eq .RoleName "carla" }}carla{{ else }}one{{ end }}' };
     await http.ask('POST /v1/ldap/role/carla', { ...role(), ...names });
@@ -234,7 +234,7 @@ changetype: delete`,
     expect(await letsIn(data.distinguished_names[0], data.password)).toBe(true);
   });
 
-  it('want a role that is there, whose LDIF can be read', async () => {
+  it('need an existing role with valid LDIF', async () => {
     expect((await http.ask('GET /v1/ldap/creds/nobody')).status).toBe(404);
     const answer = await http.ask('POST /v1/ldap/role/odd', { ...role(), creation_ldif: 'cn: a' });
     expect([answer.status, answer.json.errors[0]]).toEqual([
@@ -255,7 +255,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
   const login = async (name: string) =>
     (await http.ask(`GET /v1/ldap/static-cred/${name}`)).json.data;
 
-  it('changes the password at once, and then as planned: the former one holds a little longer', async () => {
+  it('changes the password at once and then on schedule, and the previous one works a little longer', async () => {
     await person('Mary');
     expect((await put('mary', { username: 'mary' })).status).toBe(204);
     const first = await login('mary');
@@ -276,7 +276,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect((await valuesOf(dnOf('Mary'), 'userPassword'))?.length).toBe(1);
   });
 
-  it('stands in the inventory for who may list it, with its age and its next change', async () => {
+  it('appears in the inventory for callers who may list it, with its age and its next change', async () => {
     await person('listed');
     expect((await put('listed', { username: 'listed' })).status).toBe(204);
     const { vault } = http;
@@ -299,7 +299,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await rowsFor({ below: path }, other)).toEqual([]);
   });
 
-  it('ends the former password at once where somebody asks for a change', async () => {
+  it('ends the previous password at once if the rotation was requested', async () => {
     await person('rita');
     await put('rita', { username: 'rita' });
     const first = await login('rita');
@@ -308,7 +308,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await letsIn(dnOf('rita'), (await login('rita')).password)).toBe(true);
   });
 
-  it('gives a new password to some first, where the directory holds two', async () => {
+  it('gives a new password to some consumers first, if the directory supports two', async () => {
     await person('canary');
     const few = { canary_consumers: 'test-*', canary: '10m', rotation_period: '24h' };
     expect((await put('canary', { username: 'canary', ...few })).status).toBe(204);
@@ -335,7 +335,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await works(third)).toBe(true);
   });
 
-  it('goes on where a leader was lost after the directory had taken the new password', async () => {
+  it('continues if the leader was lost after the directory had accepted the new password', async () => {
     await person('late');
     await put('late', { username: 'late' });
     const before = await login('late');
@@ -369,7 +369,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await letsIn(dnOf('unsure'), (await login('unsure')).password)).toBe(true);
   });
 
-  it('leaves a password as it is where that was asked for, also after a restart', async () => {
+  it('leaves the password unchanged on request, also after a restart', async () => {
     await person('kept', 'its own');
     await put('kept', { username: 'kept', skip_import_rotation: true, password: 'its own' });
     const shown = await http.vault.callOther('directory.staticLogin', {
@@ -380,7 +380,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(await letsIn(dnOf('kept'), 'its own')).toBe(true);
   });
 
-  it('has its account for itself, however the name is written and whoever is quicker', async () => {
+  it('owns its account exclusively, however the name is spelled and whichever request comes first', async () => {
     await person('Zoe');
     const both = await Promise.all([
       put('one', { username: 'Zoe' }),
@@ -401,7 +401,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect(json.data.keys).not.toContain('three');
   });
 
-  it('has it for itself also where two mounts lead to one directory', async () => {
+  it('owns its account exclusively even if two mounts lead to one directory', async () => {
     for (const name of ['shared', 'free']) await person(name);
     expect((await put('shared', { username: 'shared' })).status).toBe(204);
     await http.ask('POST /v1/sys/mounts/other', { type: 'ldap' });
@@ -421,7 +421,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     await http.ask('DELETE /v1/sys/mounts/other');
   });
 
-  it('is refused for an account that is not there, and for a plan that never comes', async () => {
+  it('is refused for a missing account, and for a schedule that never fires', async () => {
     const none = await put('none', { username: 'nobody' });
     expect([none.status, none.json.errors[0]]).toEqual([
       400,
@@ -447,7 +447,7 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
     await http.ask('POST /v1/ldap/library/team', set);
   });
 
-  it('lends each account to one at a time, with a password of its own', async () => {
+  it('lends each account to one borrower at a time, with a new password', async () => {
     for (const name of names) expect(await letsIn(dnOf(name), 'first')).toBe(false);
     const all = await Promise.all(Array.from({ length: 5 }, () => checkOut()));
     const lent = all.filter(({ status }) => status === 200).map(({ json }) => json);
@@ -473,7 +473,7 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
       expect(await letsIn(dnOf(data.service_account_name), data.password)).toBe(false);
   });
 
-  it('takes back from others only what its managers may', async () => {
+  it('lets only its managers check in the accounts of others', async () => {
     const policy = 'path "ldap/library/team/*" { capabilities = ["update", "read"] }';
     const [ana, ben] = [await http.vault.tokenWith(policy), await http.vault.tokenWith(policy)];
     const { json } = await checkOut({ 'x-vault-token': ana });
@@ -494,7 +494,7 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
     expect(await letsIn(dnOf(name), password)).toBe(false);
   });
 
-  it('leaves an account with whoever has it now, when the lease of the one before ends', async () => {
+  it("leaves an account with its current borrower when the previous borrower's lease ends", async () => {
     await http.ask('POST /v1/ldap/library/team', { service_account_names: ['lent-1'] });
     const { json: former } = await checkOut();
     await checkIn({});
@@ -510,7 +510,7 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
     await checkIn({});
   });
 
-  it('lends no account whose former password still holds, as after a lease was dropped by force', async () => {
+  it('lends no account whose previous password still works, such as after a forced revocation', async () => {
     const { json } = await checkOut();
     const away = { url: `ldaps://127.0.0.1:${await freePort()}`, verify_connection: false };
     await http.ask('POST /v1/ldap/config', away);
@@ -525,7 +525,7 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
     await checkIn({});
   });
 
-  it('is as it was where an account cannot join', async () => {
+  it('stays unchanged if an account cannot be added', async () => {
     const body = { service_account_names: ['lent-2', 'nobody'] };
     const { status, json } = await http.ask('POST /v1/ldap/library/other', body);
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining('"cn=nobody"')]);
@@ -544,7 +544,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     await http.ask('POST /v1/ldap/config', config());
   };
 
-  it('may be that by which people are looked up who log in: they are never locked out', async () => {
+  it('may also be the search account for logins, which keep working after a rotation', async () => {
     await person('pia', 'of her own');
     const lookUp = { ...config(), binddn: ldap.manager.replace(',', ' , ') };
     await http.ask('POST /v1/sys/auth/ldap', { type: 'ldap' });
@@ -576,7 +576,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     await reset();
   });
 
-  it('does not change where nobody can tell whom that would lock out', async () => {
+  it('is not rotated if it is unclear which logins that would lock out', async () => {
     await http.ask('POST /v1/sys/auth/unclear', { type: 'ldap' });
     await http.ask('POST /v1/auth/unclear/config', { ...config(), binddn: 'vault@shop.example' });
     const { status, json } = await http.ask('POST /v1/ldap/rotate-root');
@@ -585,7 +585,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     await http.ask('DELETE /v1/sys/auth/unclear');
   });
 
-  it('gets a password that nobody else knows, and keeps it though tools write the first one', async () => {
+  it('gets a password that nobody else knows, and keeps it even if tools write the first one again', async () => {
     await http.ask('POST /v1/sys/mounts/beside', { type: 'ldap' });
     await http.ask('POST /v1/beside/config', config());
     expect((await http.ask('POST /v1/ldap/rotate-root')).status).toBe(204);
@@ -598,7 +598,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 
-  it('changes while others ask the directory', async () => {
+  it('is rotated while other requests use the directory', async () => {
     let isOver = false;
     const asking = [1, 2, 3].map(async () => {
       while (!isOver) await http.ask('GET /v1/ldap/creds/reader');
@@ -612,7 +612,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 
-  it('keeps it too where they want nobody to be asked', async () => {
+  it('keeps its password even if tools write the first one without verification', async () => {
     const unasked = await http.ask('POST /v1/ldap/config', {
       ...config(),
       verify_connection: false,
@@ -621,7 +621,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 
-  it('is none whose password a role changes', async () => {
+  it('cannot be an account that a role manages', async () => {
     await person('olga');
     const role = { username: 'olga', rotation_period: '1h' };
     expect((await http.ask('POST /v1/ldap/static-role/olga', role)).status).toBe(204);

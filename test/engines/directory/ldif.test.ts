@@ -65,7 +65,7 @@ changetype: delete`;
     ]);
   });
 
-  it('gives Active Directory a password as it wants it', () => {
+  it('encodes a password as Active Directory requires', () => {
     const [record] = filled(`dn: cn=a,dc=b
 changetype: modify
 replace: unicodePwd
@@ -75,7 +75,7 @@ unicodePwd::{{ printf "%q" .Password | utf16le | base64 }}
     expect(change?.values[0]).toEqual(Buffer.from('"pässword"', 'utf16le'));
   });
 
-  it('keeps what was put in within its value, whatever it says', () => {
+  it('keeps an inserted text within its value, whatever it contains', () => {
     const made = template(
       'dn: cn={{.DisplayName}},dc=shop\ncn: {{.DisplayName}}\nmember: cn={{.DisplayName}},dc=shop\nsn: a',
     );

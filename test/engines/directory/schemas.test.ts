@@ -19,7 +19,7 @@ const settingsOf = (ldap: { readonly root: string; readonly rootPassword: string
 });
 
 it.runIf(hasDirectory)(
-  'a restriction of an account in Active Directory is no wrong password',
+  'a restricted account in Active Directory is not mistaken for a wrong password',
   async () => {
     await using ldap = await startDirectory();
     const refusal = (data: string) => ({

@@ -73,7 +73,7 @@ it('a refusal says what to change', async () => {
   expect(text).not.toContain('PRIVATE');
 });
 
-it('a busy GitHub is asked again, and no token is answered from half an answer', async () => {
+it('a busy GitHub is retried, and no token is returned from an incomplete answer', async () => {
   await post('roles/ci', { repositories: 'shop' });
   let busy = 2;
   front.fault = () =>

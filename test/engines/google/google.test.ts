@@ -75,7 +75,7 @@ it('an impersonated account issues tokens, and the vault has no key for it', asy
   expect(json.data.keys).toEqual(['deploy']);
 });
 
-it('a key works when it is answered, although Google forgets it for a while, and ends with its lease', async () => {
+it('a key works as soon as it is returned, although Google takes a while to accept it, and ends with its lease', async () => {
   const account = { service_account_email: DEPLOY, secret_type: 'service_account_key' };
   await post('static-account/deploy', account);
   let unknown = 5;
@@ -184,7 +184,7 @@ it('a roleset has an account of its own with its roles, and leaves the bindings 
   expect([...google.policies.values()].map((one) => one.bindings)).toEqual([OTHERS, OTHERS]);
 });
 
-it('a roleset for keys issues them, and all of it goes with the mount', async () => {
+it('a roleset for keys issues them, and is deleted completely with the mount', async () => {
   resetPolicies();
   await http.ask('POST /v1/sys/mounts/other', { type: 'gcp' });
   const custom_endpoint = Object.fromEntries(
@@ -209,7 +209,7 @@ it.each([
   ['its policy', /^POST .*:setIamPolicy/],
   ['its key', /^POST .*:upload/],
 ])(
-  'nothing remains of a roleset if %s cannot be created, or nobody hears of it',
+  'nothing remains of a roleset if %s cannot be created, or its answer is lost',
   async (_, step) => {
     google.addAccount(VAULT, `${front.url}/token`);
     const own = google.addAccount(VAULT, `${front.url}/token`);

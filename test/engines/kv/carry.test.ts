@@ -40,7 +40,7 @@ describe('moving and copying inside the vault', () => {
     expect(await data('b/two', 'other')).toEqual({ n: 3 });
   });
 
-  it('takes the rotation of a secret along, with its place among others', async () => {
+  it('takes the rotation of a secret along, with its position in the rotation order', async () => {
     const state = async (path: string, mount?: string) =>
       await v.call('kv.getRotationState', at(path, mount));
     for (const path of ['r/first', 'r/second', 'r/third']) await put(path, { password: 'a' });
@@ -73,7 +73,7 @@ describe('moving and copying inside the vault', () => {
     expect(await v.codeOf('kv.copy', asked, { token })).toBe('ok');
   });
 
-  it('writes over nothing, and changes nothing when refused', async () => {
+  it('overwrites nothing, and changes nothing when refused', async () => {
     await put('x', { x: 1 });
     await put('y', { y: 1 });
     for (const how of ['kv.move', 'kv.copy'])
@@ -85,7 +85,7 @@ describe('moving and copying inside the vault', () => {
     expect([await data('x'), await data('y')]).toEqual([{ x: 1 }, { y: 1 }]);
   });
 
-  it('brings a secret over in parts that is too large for one transaction, unseen until it is whole', async () => {
+  it('transfers a secret that is too large for one transaction in parts, invisibly until it is complete', async () => {
     const big = 'x'.repeat(1_000_000);
     for (let n = 1; n <= 6; n++) await put('big/one', { n, big });
     let seenBefore = '';
@@ -98,7 +98,7 @@ describe('moving and copying inside the vault', () => {
     for (let n = 1; n <= 6; n++) expect(await data('big/two', 'secret', n)).toEqual({ n, big });
   });
 
-  it('moves a folder in steps that go on where the last one ended', async () => {
+  it('moves a folder in steps, each continuing after the last', async () => {
     const paths = [
       't/a',
       't/a/b',
@@ -123,7 +123,7 @@ describe('moving and copying inside the vault', () => {
     expect(await names('w')).toEqual(['w/']);
   });
 
-  it('takes up a copy of a folder that was cut short', async () => {
+  it('resumes an interrupted copy of a folder', async () => {
     await put('c/1', { n: 1 });
     await put('c/2', { n: 2 });
     await v.call('kv.copy', { ...at('c/1'), to: 'secret/d/1' });
@@ -136,7 +136,7 @@ describe('moving and copying inside the vault', () => {
   });
 });
 
-describe('whoever may not read a secret', () => {
+describe('a caller who may not read a secret', () => {
   const rule = (path: string, ...capabilities: string[]) =>
     `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`;
   const away = rule('secret/metadata/r/*', 'delete', 'list');
@@ -149,14 +149,14 @@ describe('whoever may not read a secret', () => {
     return code;
   };
 
-  it('moves it with sudo on its path, to where he may not read it either', async () => {
+  it('can move it with sudo on its path, to a path that they may not read either', async () => {
     expect(await move(rule('secret/move/r/*', 'update', 'sudo') + away + there)).toBe('ok');
     expect(await move(rule('secret/move/r/*', 'update') + away + there)).toBe(
       'auth.permission-denied',
     );
   });
 
-  it('never gets it by moving it to where he may read', async () => {
+  it('cannot get it by moving it to a path that they may read', async () => {
     const all = rule('secret/move/r/*', 'update', 'sudo') + away;
     const reading = [
       rule('secret/data/s/*', 'create', 'read') + rule('secret/metadata/s/*', 'create'),
@@ -169,7 +169,7 @@ describe('whoever may not read a secret', () => {
     for (const policy of reading) expect(await move(all + policy)).toBe('auth.permission-denied');
   });
 
-  it('needs what it takes by hand: to delete it here and to make it there', async () => {
+  it('needs the same rights as by hand: to delete it here and to create it there', async () => {
     const sudo = rule('secret/move/r/*', 'update', 'sudo');
     expect(await move(sudo + there)).toBe('auth.permission-denied');
     expect(await move(sudo + away)).toBe('auth.permission-denied');
@@ -184,7 +184,7 @@ describe('between mounts with and without versions', () => {
   const plain = async (path: string) => parsed((await v.call('kv1.get', old(path))).data);
   beforeAll(() => v.call('namespace.mount', { path: 'old', type: 'kv1' }));
 
-  it('a folder goes to where versions are kept, and each secret begins with its first', async () => {
+  it('a folder moves to a mount with versions, and each secret begins at version 1', async () => {
     await v.call('kv1.put', { ...old('team/db'), data: json({ pin: 1 }) });
     await v.call('kv1.put', { ...old('team/web/a'), data: json({ pin: 2 }) });
     const moved = await v.call('kv1.move', { ...old('team/'), to: 'secret/from-old/' });
@@ -195,7 +195,7 @@ describe('between mounts with and without versions', () => {
     expect(await v.codeOf('kv1.copy', { ...old('team/db'), to: 'secret/z1' })).toBe('kv.not-found');
   });
 
-  it('one with older versions or metadata is copied, but not moved to where these are lost', async () => {
+  it('a secret with older versions or metadata is copied, but not moved to a mount that would lose them', async () => {
     await put('history', { n: 1 });
     await v.call('kv.copy', { ...at('history'), to: 'old/one' });
     expect(await plain('one')).toEqual({ n: 1 });
@@ -210,7 +210,7 @@ describe('between mounts with and without versions', () => {
     expect(await plain('three')).toEqual({ n: 2 });
   });
 
-  it('takes the right to read it where it is, and to create it where it goes', async () => {
+  it('a move needs the right to read at the source, and to create at the destination', async () => {
     await v.call('kv1.put', { ...old('guarded'), data: json({ pin: 3 }) });
     const carried = { ...old('guarded'), to: 'secret/guarded' };
     const there = `path "secret/data/guarded" { capabilities = ["create"] }

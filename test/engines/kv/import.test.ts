@@ -42,7 +42,7 @@ const read = async (path: string, number = 0) => {
 const { data: _, ...withoutData } = version(3);
 
 describe('a secret that is imported', () => {
-  it('has the numbers, times and settings that it had elsewhere, and goes on from there', async () => {
+  it('keeps the version numbers, times and settings of its source, and continues from there', async () => {
     const versions = [
       version(3),
       version(4, { destroyed: true, data: undefined }),
@@ -71,7 +71,7 @@ describe('a secret that is imported', () => {
     expect(await read('whole')).toEqual({ n: 7 });
   });
 
-  it('takes what is new since the last time, without what is here already', async () => {
+  it('takes only what is new since the last import', async () => {
     await bring('grows', [version(1), version(2), version(3)]);
     await bring('grows', [withoutData, version(4)]);
     expect(await read('grows', 3)).toEqual({ n: 3 });
@@ -82,7 +82,7 @@ describe('a secret that is imported', () => {
     expect(await read('grows')).toEqual({ n: 4 });
   });
 
-  it('cannot take back a version whose data stayed elsewhere', async () => {
+  it('cannot undelete a version whose data was not imported', async () => {
     const deletedAtMs = LONG_AGO_MS + 2 * DAY_MS;
     await bring('lost', [version(1, { data: undefined, deletedAtMs }), version(2)]);
     expect(await v.call('kv.undelete', { ...at('lost'), versions: [1, 2] })).toMatchObject({
@@ -91,7 +91,7 @@ describe('a secret that is imported', () => {
     expect(await read('lost', 1)).toBeUndefined();
   });
 
-  it('is left alone once somebody has changed or deleted it here, unless told otherwise', async () => {
+  it('is left alone once it was changed or deleted here, unless the import is forced', async () => {
     const changes: Readonly<Record<string, Payload>> = {
       'kv.put': { data: json({ here: 1 }) },
       'kv.putMetadata': { casRequired: true },
@@ -113,14 +113,14 @@ describe('a secret that is imported', () => {
     expect(await read('own')).toEqual({ own: 1 });
   });
 
-  it('goes when it is gone elsewhere, and may come back', async () => {
+  it('is deleted when it is gone from the source, and may come back', async () => {
     await bring('goes', [version(1)]);
     await bring('goes', [], { isGone: true });
     expect(await v.codeOf('kv.getMetadata', at('goes'))).toBe('kv.not-found');
     expect(await code('goes', [version(1)])).toBe('ok');
   });
 
-  it('takes sudo on a path of its own, because its times are believed', async () => {
+  it('needs sudo on a separate path, because its times are trusted', async () => {
     const rule = (path: string, ...capabilities: string[]) =>
       `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }`;
     const codeFor = async (policy: string) =>
@@ -133,7 +133,7 @@ describe('a secret that is imported', () => {
     expect(await codeFor(rule('secret/import/*', 'update', 'sudo'))).toBe('ok');
   });
 
-  it('is refused when its history is none', async () => {
+  it('is refused if its history is invalid', async () => {
     const bad: readonly (readonly Version[])[] = [
       [version(2), version(1)],
       [version(1), version(1)],

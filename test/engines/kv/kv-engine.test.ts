@@ -34,7 +34,7 @@ describe('versions', () => {
     expect(await v.codeOf('kv.get', at('other'))).toBe('kv.not-found');
   });
 
-  it('over ten go, the oldest first, with their data', async () => {
+  it('beyond ten are removed with their data, the oldest first', async () => {
     for (let value = 1; value <= 12; value++) await put({ value });
     expect(await metadata()).toMatchObject({ currentVersion: 12, oldestVersion: 3 });
     // The new version has replaced it.
@@ -43,7 +43,7 @@ describe('versions', () => {
     expect(await read(3)).toEqual({ value: 3 });
   });
 
-  it('kept are as many as the mount or the secret says, whichever is more', async () => {
+  it('are limited by the mount or the secret, whichever allows more', async () => {
     await v.call('kv.putConfig', { mount: 'secret', maxVersions: 2 });
     for (let value = 1; value <= 5; value++) await put({ value });
     expect(await metadata()).toMatchObject({ oldestVersion: 4 });
@@ -89,7 +89,7 @@ describe('versions', () => {
     );
   });
 
-  it('keep bytes as they were given', async () => {
+  it('store bytes unchanged', async () => {
     const data = Buffer.from('{ "b" : 1.0,\n "a": "\\u00e9", "a": 2 }');
     await v.call('kv.put', { ...at(), data });
     const got = await v.call('kv.get', at());
@@ -98,7 +98,7 @@ describe('versions', () => {
 });
 
 describe('check-and-set', () => {
-  it('lets through who names the current version, and tells the others which it is', async () => {
+  it('accepts writers that name the current version, and reports it to the others', async () => {
     expect(await putCode({}, { cas: 1 })).toBe('kv.check-and-set-mismatch');
     expect(await putCode({}, { cas: 0 })).toBe('ok');
     expect(await putCode({}, { cas: 0 })).toBe('kv.check-and-set-mismatch');
@@ -120,7 +120,7 @@ describe('check-and-set', () => {
   });
 });
 
-it('keeps as many versions as an option of its mount says, until its configuration does', async () => {
+it('a mount keeps as many versions as its option says, until its configuration sets another number', async () => {
   const keep = (max_versions: string) =>
     v.codeOf('namespace.tuneMount', { path: 'secret', options: { max_versions } });
   const stored = async () => {
@@ -159,7 +159,7 @@ describe('deleting', () => {
     ]);
   });
 
-  it('for good cannot be taken back', async () => {
+  it('permanently cannot be undone', async () => {
     await put({ a: 1 });
     await v.call('kv.destroy', { ...at(), versions: [1] });
     await v.call('kv.undelete', { ...at(), versions: [1] });
@@ -168,7 +168,7 @@ describe('deleting', () => {
     expect(versionOf(gone)).toMatchObject({ destroyed: true });
   });
 
-  it('what is not there is no failure and writes nothing', async () => {
+  it('something missing succeeds and writes nothing', async () => {
     const before = v.store.revision;
     for (const operation of ['kv.delete', 'kv.deleteMetadata']) {
       expect(await v.codeOf(operation, at('none'))).toBe('ok');
@@ -179,7 +179,7 @@ describe('deleting', () => {
     expect(v.store.revision).toBe(before);
   });
 
-  it('by time happens when it was said, the sooner of mount and secret', async () => {
+  it("by time happens at the earlier of the mount's and the secret's settings", async () => {
     await v.call('kv.putConfig', { mount: 'secret', deleteVersionAfterMs: 1000 });
     await v.call('kv.putMetadata', { ...at(), deleteVersionAfterMs: 5000 });
     const made = await put({ a: 1 });
@@ -190,13 +190,13 @@ describe('deleting', () => {
     expect(await read()).toBeUndefined();
   });
 
-  it('by time never happens where the mount has switched it off', async () => {
+  it('by time never happens if the mount has switched it off', async () => {
     await v.call('kv.putConfig', { mount: 'secret', deleteVersionAfterMs: SWITCHED_OFF_MS });
     await v.call('kv.putMetadata', { ...at(), deleteVersionAfterMs: 5000 });
     expect(versionOf(await put({ a: 1 }))['deletedAtMs']).toBe(0);
   });
 
-  it('says how long copies may be used: the secret first, then the mount, and nothing where nobody set it', async () => {
+  it("reports how long copies may be used: the secret's setting, else the mount's, else nothing", async () => {
     await put({ a: 1 });
     const shown = async () => (await v.call('kv.get', at())).offlineTtlMs;
     expect(await shown()).toBeUndefined();
@@ -220,7 +220,7 @@ describe('deleting', () => {
     expect(await v.codeOf('kv.putMetadata', tooLong)).toBe('request.invalid');
   });
 
-  it('by time happens again after it was taken back, as late as that of a new version', async () => {
+  it('by time happens again after an undelete, as late as for a new version', async () => {
     await put({ a: 1 });
     await v.call('kv.delete', at());
     await v.call('kv.putMetadata', { ...at(), deleteVersionAfterMs: 5000 });
@@ -231,7 +231,7 @@ describe('deleting', () => {
     expect(await read()).toBeUndefined();
   });
 
-  it('the metadata takes all with it, and the next put begins at one', async () => {
+  it('the metadata removes all versions, and the next put begins at one', async () => {
     for (const value of [1, 2]) await put({ value });
     await put({ child: 1 }, {}, 's/v1');
     await v.call('kv.deleteMetadata', at());
@@ -253,7 +253,7 @@ describe('patching', () => {
     expect(await read()).toEqual({ b: { d: 2, x: 9 }, e: 2 });
   });
 
-  it('needs something to patch', async () => {
+  it('needs an existing secret', async () => {
     const patch = { ...at(), data: json({ a: 1 }) };
     expect(await v.codeOf('kv.patch', patch)).toBe('kv.not-found');
     await put({});
@@ -261,7 +261,7 @@ describe('patching', () => {
     expect(await v.codeOf('kv.patch', patch)).toBe('kv.not-found');
   });
 
-  it('keeps to RFC 7396, appendix A', () => {
+  it('follows RFC 7396, appendix A', () => {
     const object = (text: string) => JSON.parse(text) as Record<string, unknown>;
     const examples = [
       ['{"a":"b"}', '{"a":"c"}', '{"a":"c"}'],
@@ -290,7 +290,7 @@ describe('patching', () => {
     );
   });
 
-  it('is what RFC 7396 says, whatever the two are and however they are laid out', () => {
+  it('follows RFC 7396 for any documents in any layout', () => {
     const object = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue());
     const merge = (target: unknown, patch: unknown): unknown => {
       if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
@@ -313,7 +313,7 @@ describe('patching', () => {
     );
   });
 
-  it('leaves numbers alone that JavaScript would write as others', async () => {
+  it('preserves numbers that JavaScript would print differently', async () => {
     const target = '{"id": 12345678901234567890, "list": [1.10, "]}"], "in": {"x": 1e400}, "y": 1}';
     await v.call('kv.put', { ...at(), data: Buffer.from(target) });
     await v.call('kv.patch', { ...at(), data: Buffer.from('{"y": 2, "z": 0.10}') });
@@ -333,7 +333,7 @@ describe('rolling back', () => {
     expect(await read()).toEqual({ value: 1 });
   });
 
-  it('needs a version that is there and not deleted', async () => {
+  it('needs an existing version that is not deleted', async () => {
     await put({ value: 1 });
     await v.call('kv.delete', at());
     expect(await v.codeOf('kv.rollback', { ...at(), version: 1 })).toBe('kv.version-deleted');
@@ -343,7 +343,7 @@ describe('rolling back', () => {
 });
 
 describe('metadata', () => {
-  it('takes no time after which versions go that no date can show', async () => {
+  it('refuses a deletion time that no date can represent', async () => {
     const century = 100 * 365 * 86_400_000;
     const ends = (deleteVersionAfterMs: number) =>
       v.codeOf('kv.putMetadata', { ...at(), deleteVersionAfterMs });
@@ -353,7 +353,7 @@ describe('metadata', () => {
     expect(await v.codeOf('kv.putConfig', config)).toBe('request.invalid');
   });
 
-  it('can be there before any data', async () => {
+  it('can exist before any data', async () => {
     await v.call('kv.putMetadata', { ...at(), customMetadata: { entries: { owner: 'ada' } } });
     expect(await metadata()).toMatchObject({
       currentVersion: 0,
@@ -364,7 +364,7 @@ describe('metadata', () => {
     expect((await put({})).customMetadata).toEqual({ owner: 'ada' });
   });
 
-  it('of its owner is replaced by put and merged by patch', async () => {
+  it('that is custom is replaced by put and merged by patch', async () => {
     const entries = { a: '1', b: '2' };
     await v.call('kv.putMetadata', { ...at(), customMetadata: { entries } });
     const patch = { customMetadata: { entries: { c: '3' }, remove: ['a'] } };
@@ -411,7 +411,7 @@ describe('listing', () => {
     }
   });
 
-  it('goes on after the longest name that a folder can have', async () => {
+  it('continues after the longest name that a folder can have', async () => {
     const long = 'y'.repeat(512);
     for (const name of ['a', `${long}/x`, 'z']) await put({}, {}, `long/${name}`);
     const names: string[] = [];
@@ -457,7 +457,7 @@ describe('rights', () => {
     expect(await code('kv.put', updater, data)).toBe('ok');
   });
 
-  it('to create do not overwrite what another node made in between', async () => {
+  it('to create do not overwrite what another node created in between', async () => {
     const creator = await rights(['create']);
     v.set.beforeCommit = async () => {
       await v.callOther('kv.put', { ...at(), data: json({ from: 'other' }) });
@@ -466,7 +466,7 @@ describe('rights', () => {
     expect(await read()).toEqual({ from: 'other' });
   });
 
-  it('to read, delete, destroy, list and patch are asked for one by one', async () => {
+  it('to read, delete, destroy, list and patch are checked separately', async () => {
     await put({});
     const table: readonly (readonly [string, string, string, object])[] = [
       ['kv.get', 'read', 'secret/data/s', {}],
@@ -495,7 +495,7 @@ describe('rights', () => {
     }
   });
 
-  it('cannot be had by spelling a denied path another way', async () => {
+  it('cannot be gained by spelling a denied path another way', async () => {
     const token = await v.tokenWith(
       'path "secret/*" { capabilities = ["read"] }\npath "secret/data/s" { capabilities = ["deny"] }',
     );
@@ -524,8 +524,8 @@ describe('rights', () => {
   });
 });
 
-describe('versions that are not there', () => {
-  it('are passed over, and named in the answer', async () => {
+describe('missing versions', () => {
+  it('are skipped, and named in the answer', async () => {
     await put({ value: 1 });
     await put({ value: 2 });
     await v.call('kv.destroy', { ...at(), versions: [1] });
@@ -539,7 +539,7 @@ describe('versions that are not there', () => {
 });
 
 describe('the metadata of a secret', () => {
-  it('tells what the mount adds to its own settings', async () => {
+  it('shows what the mount adds to its own settings', async () => {
     await put({ value: 1 });
     const inForce = async () => (await metadata()).inForce;
     expect(await inForce()).toMatchObject({ maxVersions: 10, casRequired: false });

@@ -25,7 +25,7 @@ async function start(server: PasswordKeeper, settings: object) {
   return { v, node, readBy };
 }
 
-it('whenever the leader dies, everybody reads a value that works, and the next one ends what was begun', async () => {
+it('whenever the leader dies, everybody reads a working value, and the next leader completes the rotation', async () => {
   const crashes = fc.array(crash, { minLength: 1, maxLength: 3 });
   await fc.assert(
     fc.asyncProperty(fc.boolean(), crashes, fc.boolean(), async (takesTwo, all, refusesFirst) => {
@@ -50,7 +50,7 @@ it('whenever the leader dies, everybody reads a value that works, and the next o
   );
 });
 
-it('whenever the leader dies while a new value is taken back, all go back to the one that works', async () => {
+it('whenever the leader dies while a new value is withdrawn, all consumers return to the working one', async () => {
   await fc.assert(
     fc.asyncProperty(crash, async (one) => {
       const server = new PasswordKeeper(true);

@@ -110,7 +110,7 @@ async function until(isSo: () => Promise<boolean>): Promise<void> {
 }
 
 describe('a rotation', () => {
-  it('gives a field a new value when asked, and leaves all else to the letter', async () => {
+  it('gives a field a new value on request, and leaves everything else unchanged', async () => {
     await v.call('kv.put', {
       ...at,
       data: Buffer.from('{"password":"x","id":12345678901234567890}'),
@@ -124,7 +124,7 @@ describe('a rotation', () => {
     expect(counts).toEqual({ done: 1, failed: 0 });
   });
 
-  it('comes by itself when its time has come, and again', async () => {
+  it('runs by itself each time it is due', async () => {
     await put({ rotationPeriodMs: HOUR_MS });
     expect(await state()).toMatchObject({ nextRotationAtMs: v.clock.nowMs + HOUR_MS });
     v.vault.start();
@@ -166,7 +166,7 @@ describe('a rotation', () => {
     expect(await v.call('kv.getRotation', at)).toEqual(before);
   });
 
-  it('is for secrets that are there, and ends with them', async () => {
+  it('needs an existing secret, and is deleted with it', async () => {
     const other = { mount: 'secret', path: 'none' };
     expect(await v.codeOf('kv.putRotation', other)).toBe('kv.not-found');
     expect(await v.codeOf('kv.runRotation', at)).toBe('kv.rotation-not-found');
@@ -179,7 +179,7 @@ describe('a rotation', () => {
     expect(await v.codeOf('kv.getRotationState', at)).toBe('kv.rotation-not-found');
   });
 
-  it('is set only by who may read and change the secret: the hook is told it', async () => {
+  it('can only be set by callers who may read and change the secret, because the hook sees it', async () => {
     const rule = 'path "secret/rotation/*" { capabilities = ["create", "update"] }';
     const settings = { ...at, hookUrl: origin };
     const token = await v.tokenWith(rule);
@@ -224,7 +224,7 @@ describe('a hook over HTTP', () => {
     expect(JSON.stringify(await v.call('kv.getRotation', at))).not.toContain(String(hookKey));
   });
 
-  it('retires each old value, also one whose time is not over when the next change is due', async () => {
+  it('retires each old value, even one whose grace period is not over when the next change is due', async () => {
     await put({ hookUrl: origin, graceMs: 3 * HOUR_MS, rotationSchedule: '0 * * * *' });
     v.vault.start();
     const sets = () => asked.filter(({ action }) => action === 'set');
@@ -235,7 +235,7 @@ describe('a hook over HTTP', () => {
     expect(retired.slice(0, 2)).toEqual(['first', sets()[0]?.data['password']]);
   });
 
-  it('takes no field away, and forgets none, when the settings change in the midst of it', async () => {
+  it('loses no field when the settings change during a rotation', async () => {
     await v.call('kv.put', { ...at, data: json({ password: 'first', pin: 'mine', key: 'k' }) });
     await put({ hookUrl: origin, fields: items('password', 'key') });
     reply = () => ({ status: 425 });
@@ -278,7 +278,7 @@ describe('a hook over HTTP', () => {
     expect((await state()).why).toContain('password policy');
   });
 
-  it('may say no when it is to retire what it has retired before', async () => {
+  it('may refuse to retire a value that it has retired before', async () => {
     await put({ hookUrl: origin });
     reply = ({ action, data }) => {
       const isGone = data['password'] === 'first' && asked.some((one) => one.action === 'retire');
@@ -289,7 +289,7 @@ describe('a hook over HTTP', () => {
     expect(await state()).toMatchObject({ phase: 'resting', failures: 0 });
   });
 
-  it('is asked again with the same id when it could not do it just then', async () => {
+  it('is retried with the same id after a temporary failure', async () => {
     let isDown = true;
     reply = ({ action }) => {
       const status = action === 'set' && isDown ? 503 : 200;
@@ -304,7 +304,7 @@ describe('a hook over HTTP', () => {
     expect(second?.headers['webhook-id']).toBe(first?.id);
   });
 
-  it('gives the old value back when the new one does not work', async () => {
+  it('restores the old value if the new one does not work', async () => {
     await put({ hookUrl: origin });
     const works = ({ data }: Asked) => data['password'] === 'first';
     reply = (one) =>
@@ -324,14 +324,14 @@ describe('a hook over HTTP', () => {
     expect(await state()).toMatchObject({ phase: 'resting', failures: 0 });
   });
 
-  it('may have done what it says it has not: then the value is tried', async () => {
+  it('may report a failure after it has succeeded, so the value is tested', async () => {
     await put({ hookUrl: origin });
     reply = ({ action }) => ({ status: action === 'set' ? 409 : 200 });
     await run();
     expect((await read())['password']).toBe(asked[0]?.data['password']);
   });
 
-  it('may answer values of its own, which are told to nobody before they are tried', async () => {
+  it('may return its own values, which nobody gets before they are tested', async () => {
     await put({ hookUrl: origin, fields: items(), hookFields: items('user', 'password') });
     reply = ({ action }) =>
       action === 'set' ? { body: '{"values":{"user":"app2","password":"made","port":1}}' } : {};
@@ -343,7 +343,7 @@ describe('a hook over HTTP', () => {
     expect(await read()).toMatchObject({ user: 'app2' });
   });
 
-  it('tells no secret when it fails, whatever it answers', async () => {
+  it('reveals no secret when it fails, whatever it answers', async () => {
     await put({ hookUrl: origin });
     reply = ({ data }) => ({ status: 400, body: JSON.stringify({ code: data['password'] }) });
     const why = await whyNot(run());
@@ -351,7 +351,7 @@ describe('a hook over HTTP', () => {
     for (const { data } of asked) expect(why).not.toContain(String(data['password']));
   });
 
-  it('is not asked on the own machine unless the configuration of the node allows it', async () => {
+  it("is not called on the node's own machine unless the configuration allows it", async () => {
     await v[Symbol.asyncDispose]();
     await start([]);
     await put({ hookUrl: origin });
@@ -363,13 +363,13 @@ describe('a hook over HTTP', () => {
 });
 
 describe('a hook that is a program', () => {
-  it('holds up nobody when something that it has left behind goes on', async () => {
+  it('blocks nobody if it leaves a child process running', async () => {
     await put({ hookProgram: 'leave' });
     await run();
     expect(await state()).toMatchObject({ phase: 'resting' });
   });
 
-  it('learns all from its input, and nothing of the node', async () => {
+  it("gets everything from its input, and nothing of the node's environment", async () => {
     process.env['OF_THE_NODE'] = 'secret';
     await put({ hookProgram: 'keep' });
     await run();
@@ -384,7 +384,7 @@ describe('a hook that is a program', () => {
     expect(environment).not.toMatch(/OF_THE_NODE|HOME=/);
   });
 
-  it('may refuse, and is stopped when it takes too long or says too much', async () => {
+  it('may refuse, and is stopped if it takes too long or prints too much', async () => {
     await put({ hookProgram: 'refuse' });
     expect(await whyNot(run())).toContain('it ends with status 1 (history)');
     await put({ hookProgram: 'flood' });
@@ -460,7 +460,7 @@ describe('rotations that come after others', () => {
     await until(async () => (await stateOf('client')).lastRotationAtMs !== 0);
   });
 
-  it('never come after themselves', async () => {
+  it('cannot form a cycle', async () => {
     const why = await whyNot(v.call('kv.putRotation', settings('ca', ['client'])));
     expect(why).toContain('the first one in after comes after this one');
     const unknown = await whyNot(v.call('kv.putRotation', settings('ca', ['team/db'])));
@@ -484,7 +484,7 @@ describe('a new value that some consumers try first', () => {
     canaryMs: minutes(10),
   });
 
-  it('is read by them alone, and by all once nobody has stopped it for its time', async () => {
+  it('is read by them alone, and by all once the trial has passed', async () => {
     await put(canary());
     await run();
     const next = String(asked[0]?.data['password']);
@@ -505,7 +505,7 @@ describe('a new value that some consumers try first', () => {
     expect(asked.at(-1)?.data['password']).toBe('first');
   });
 
-  it('goes back by itself when a query of Prometheus says that they are not well', async () => {
+  it('is withdrawn automatically if a Prometheus query shows that they are unhealthy', async () => {
     let errors = '0';
     const prometheus = createServer((request, answer) => {
       const { searchParams, pathname } = new URL(request.url ?? '', origin);
@@ -532,7 +532,7 @@ describe('a new value that some consumers try first', () => {
     prometheus.close();
   });
 
-  it('is taken back when somebody says so', async () => {
+  it('is withdrawn on request', async () => {
     await put(canary());
     await run();
     reply = ({ action, data }) =>
@@ -545,7 +545,7 @@ describe('a new value that some consumers try first', () => {
     expect(await v.codeOf('kv.takeBackRotation', at)).toBe('kv.rotation-under-way');
   });
 
-  it('is for all at once when the old one leaked, which then ends right away', async () => {
+  it('goes to all at once if the old one leaked, which then ends immediately', async () => {
     await put(canary());
     await run();
     const tried = await readBy('shop-1');
@@ -578,7 +578,7 @@ describe('a new value that some consumers try first', () => {
   });
 });
 
-it('a hook that takes long holds up nobody who writes the secret', async () => {
+it('a slow hook does not block writes of the secret', async () => {
   const [begun, end] = [deferred<void>(), deferred<void>()];
   reply = async ({ action }) => {
     if (action !== 'set') return {};
@@ -597,7 +597,7 @@ it('a hook that takes long holds up nobody who writes the secret', async () => {
   await reading;
 });
 
-it('a rotation that is deleted in the midst of a change leaves both values in the secret', async () => {
+it('a rotation that is deleted during a change leaves both values in the secret', async () => {
   await put({ hookUrl: origin });
   reply = () => ({ status: 425 });
   await whyNot(run());
@@ -608,7 +608,7 @@ it('a rotation that is deleted in the midst of a change leaves both values in th
   expect(parsed(data)).toMatchObject({ password: asked[0]?.data['password'], port: 5432 });
 });
 
-it('whoever reads while the old value is being replaced waits for the new one', async () => {
+it('a read during the replacement of the old value waits for the new one', async () => {
   await put({ hookUrl: origin });
   let reading: Promise<Record<string, unknown>> | undefined;
   reply = ({ action }) => {
@@ -619,7 +619,7 @@ it('whoever reads while the old value is being replaced waits for the new one', 
   expect((await reading)?.['password']).toBe(asked[0]?.data['password']);
 });
 
-it('a hook can tell by its order what a replaced leader has sent, which asks no more once the next one went on', async () => {
+it("a hook can recognise a replaced leader's requests by their order, and that leader stops once the next one continues", async () => {
   await v[Symbol.asyncDispose]();
   const hooks = new RotationHooks({ programs: [], allowAddresses: ['127.0.0.1'] });
   v = await startVault({ kv: { hooks }, otherEngines: [kvEngine({ hooks })] });

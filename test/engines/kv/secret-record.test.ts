@@ -40,7 +40,7 @@ const record: fc.Arbitrary<SecretRecord> = fc.record({
   changedVersions: fc.array(number, { maxLength: 12 }),
 });
 
-describe('what is kept of a secret', () => {
+describe('the stored record of a secret', () => {
   test('is read as it was written, wherever in memory it lies', () => {
     fc.assert(
       fc.property(record, (written) => {
@@ -54,7 +54,7 @@ describe('what is kept of a secret', () => {
     );
   });
 
-  test('keeps its format: bytes of once are read, and written again as they were', () => {
+  test('keeps its format, so old bytes are read and written back unchanged', () => {
     const once = [
       '010101',
       '000000010000000200000002',
@@ -93,7 +93,7 @@ describe('what is kept of a secret', () => {
     expect(hex(placed)).toBe(once.replace('010101', '020101').replace(own, `${own}00000003`));
   });
 
-  test('names who has written each version, as long as it is kept', () => {
+  test('names the author of each retained version', () => {
     let known: Pick<SecretRecord, 'writers'> = {};
     const write = (version: number, name: string, oldest: number) => {
       known = { writers: withWriter(known, { version, name }, oldest) };
@@ -111,7 +111,7 @@ describe('what is kept of a secret', () => {
     expect(known.writers).toBe('6 ana');
   });
 
-  test('of a later version of the program is refused', () => {
+  test('is refused if a later release wrote it', () => {
     const bytes = encodeSecret(decodeSecret(encodeSecret(empty)));
     for (const [at, value] of [
       [0, 3],

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { withWriter, writerOf } from '../../../src/engines/kv/writers.ts';
 
-it('a name with a line break names nobody else as the author of other versions', () => {
+it("an author's name with a line break cannot forge the authors of other versions", () => {
   const first = withWriter({ writers: undefined }, { version: 1, name: 'ana' }, 1);
   const writers = withWriter({ writers: first }, { version: 2, name: 'eve\n3 ana' }, 1);
   expect([1, 2, 3].map((version) => writerOf({ writers }, version))).toEqual([

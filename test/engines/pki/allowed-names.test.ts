@@ -73,7 +73,7 @@ describe('host names', () => {
     expect(allowed(role, name) !== undefined).toBe(isAllowed);
   });
 
-  it('are written in small letters, and in the alphabet of the domain name system', () => {
+  it('are converted to lower case and to ASCII', () => {
     expect(allowed(below, 'WWW.Example.COM', 'bücher.example.com')).toEqual([
       'www.example.com',
       'xn--bcher-kva.example.com',
@@ -109,7 +109,7 @@ it('no spelling of a name leads out of the domains of a role', () => {
   );
 });
 
-it('a common name that stands among the other names is held to the same rules', () => {
+it('a common name that is also an alternative name is held to the same rules', () => {
   const role = roleOf({ ...below, cnValidations: ['disabled'], allowLocalhost: false });
   const namesFor = (commonName: string) => {
     try {
@@ -146,12 +146,12 @@ describe('a domain with a template', () => {
     }
   };
 
-  it('is filled with what is known of who asks', () => {
+  it("is filled with the requester's identity", () => {
     expect(allowedFor('a', 'a.example.com')).toEqual(['a.example.com']);
     expect(allowedFor('a', 'b.example.com')).toBeUndefined();
   });
 
-  it('is no pattern, whatever fills it', () => {
+  it('is never treated as a pattern, whatever fills it', () => {
     expect(allowedFor('*', 'b.example.com')).toBeUndefined();
   });
 });
@@ -192,7 +192,7 @@ describe('URIs', () => {
     expect(uris([pattern], uri) !== undefined).toBe(isAllowed);
   });
 
-  it('with a user before their host fit no pattern for the host', () => {
+  it('with a user before their host match no pattern for the host', () => {
     expect(uris(['https://example.com*'], 'https://example.com@evil.org/')).toBeUndefined();
   });
 });

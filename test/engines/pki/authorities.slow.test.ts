@@ -136,7 +136,7 @@ describe('an authority below the root', () => {
 });
 
 describe('a new root', () => {
-  it('is trusted by who trusts the old one, once that has signed it', async () => {
+  it('is trusted by clients of the old one, once that has signed it', async () => {
     const next = await pki.data('POST pki/root/rotate/internal', {
       common_name: 'Next Root',
       issuer_name: 'next',
@@ -156,7 +156,7 @@ describe('a new root', () => {
     expect(await verifies(leaf.certificate, [crossed.certificate], [root.certificate])).toBe(true);
   });
 
-  it('signs the certificate of the old one anew', async () => {
+  it('cross-signs the certificate of the old one', async () => {
     const old = await openssl('req -x509 -newkey rsa:2048 -nodes -keyout key -subj /CN=Old -out -');
     const certificate = old.slice(old.indexOf('-----BEGIN'));
     const signed = await pki.data('POST pki/root/sign-self-issued', { certificate });
@@ -166,7 +166,7 @@ describe('a new root', () => {
   });
 });
 
-it('authorities of another program come with their keys, once', async () => {
+it('authorities of another program are imported once, with their keys', async () => {
   const bundle = await openssl(
     'req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=Moved -days 9999',
   );
@@ -271,7 +271,7 @@ it('name constraints of every kind are read as OpenSSL reads them', async () => 
     expect((await issue(names)).json.errors[0]).toContain(Object.values(names)[0]);
 });
 
-it('a request is signed verbatim with all that stands in it, but never for an authority', async () => {
+it('a request is signed verbatim with everything in it, but never as an authority', async () => {
   const csr = await openssl(
     'req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out - -subj /O=Any/CN=any.example.org -addext subjectAltName=DNS:any.example.org -addext basicConstraints=critical,CA:TRUE',
   );
@@ -292,7 +292,7 @@ it('the names of a request without a subject are critical, also if the request s
   ).toContain('Subject Alternative Name: critical');
 });
 
-it('an issuer that is gone is told with the status that clients know', async () => {
+it('a missing issuer is reported with the status that clients expect', async () => {
   await pki.data('DELETE pki/issuer/root');
   for (const path of ['', '/pem', '/der', '/json', '/crl', '/crl/pem'])
     expect(await pki.refusal(`GET pki/issuer/root${path}`)).toBe(
@@ -376,7 +376,7 @@ describe('a rule about an issuer or a key by one of its names', () => {
     return { 'x-vault-token': json.auth.client_token };
   }
 
-  it('refuses by all of them', async () => {
+  it('denies it under all of its names', async () => {
     const seen = new Set<number>();
     for (const [path, verbs] of Object.entries(asked)) {
       const called = names[path.split('/')[1] ?? ''] ?? [];
@@ -393,7 +393,7 @@ describe('a rule about an issuer or a key by one of its names', () => {
     expect((await pki.data('GET pki/issuer/default')).issuer_name).toBe('root');
   });
 
-  it('says nothing of other issuers', async () => {
+  it('does not apply to other issuers', async () => {
     await pki.data('POST pki/root/generate/internal', {
       common_name: 'Other',
       issuer_name: 'other',
@@ -408,7 +408,7 @@ describe('a rule about an issuer or a key by one of its names', () => {
   });
 });
 
-it('who makes an authority without a name is warned, for programs refuse what it issues', async () => {
+it('creating an authority without a name gives a warning, because programs refuse its certificates', async () => {
   const made = { key_type: 'ec', ttl: '8760h' };
   const warned = async (body: object) =>
     (await pki.ask('POST pki/root/generate/internal', body)).json.warnings?.join('\n');

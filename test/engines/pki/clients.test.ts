@@ -46,7 +46,7 @@ it("cert-manager's request for a certificate is signed, and answered with what i
   );
 });
 
-it("vault-action's secrets are there for a self-signed root, too", async () => {
+it('the fields that vault-action reads also exist for a self-signed root', async () => {
   await pki.data('POST pki/roles/test', { allow_any_name: true, max_ttl: '72h' });
   const data = await pki.data('POST pki/issue/test', { common_name: 'test', ttl: '1h' });
   for (const key of ['certificate', 'private_key', 'issuing_ca'])
@@ -54,7 +54,7 @@ it("vault-action's secrets are there for a self-signed root, too", async () => {
   expect(data.ca_chain).toHaveLength(1);
 });
 
-it('lists that Terraform sends with an empty text say nothing', async () => {
+it('lists that Terraform sends with an empty text count as empty', async () => {
   const none = [''];
   const role = await pki.data('POST pki/roles/web', {
     allowed_domains: ['example.com'],
@@ -89,13 +89,16 @@ it.each([
   [
     '[{"oid": "1.3.6.1.4.1.7.8"}, {"oid": "1.3.6.1.4.1.32473.1.2.4", "cps": "https://example.com"}]',
   ],
-])('policies stand in certificates, written as %o', async (policy_identifiers) => {
-  const role = { allow_any_name: true, key_type: 'ec', policy_identifiers };
-  await pki.data('POST pki/roles/web', role);
-  const { certificate: leaf } = await pki.data('POST pki/issue/web', {
-    common_name: 'a',
-    ttl: '1h',
-  });
-  const shown = await openssl('x509 -in leaf -noout -ext certificatePolicies', { leaf });
-  expect(shown).toMatch(/Policy: 1\.3\.6\.1\.4\.1\.7\.8\s+Policy: \S+1\.2\.4\s+CPS: https:/);
-});
+])(
+  'certificate policies that are written as %o appear in certificates',
+  async (policy_identifiers) => {
+    const role = { allow_any_name: true, key_type: 'ec', policy_identifiers };
+    await pki.data('POST pki/roles/web', role);
+    const { certificate: leaf } = await pki.data('POST pki/issue/web', {
+      common_name: 'a',
+      ttl: '1h',
+    });
+    const shown = await openssl('x509 -in leaf -noout -ext certificatePolicies', { leaf });
+    expect(shown).toMatch(/Policy: 1\.3\.6\.1\.4\.1\.7\.8\s+Policy: \S+1\.2\.4\s+CPS: https:/);
+  },
+);

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { type Data, openssl, startPki } from './pki-fixture.ts';
 
-it('the short list is made at once when somebody asks for it, and the long one stays as it is', async () => {
+it('the delta list is rebuilt at once on request, and the complete list stays unchanged', async () => {
   const pki = await startPki();
   onTestFinished(() => pki[Symbol.asyncDispose]());
   const root = { common_name: 'Example Root', key_type: 'ec', ttl: '8760h' };

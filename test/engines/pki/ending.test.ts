@@ -3,7 +3,7 @@ import { startPki } from './pki-fixture.ts';
 
 const DAY_MS = 86_400_000;
 
-it('warns of a certificate that nobody has renewed, and of no other', async () => {
+it('only certificates that nobody has renewed are listed as ending', async () => {
   await using pki = await startPki();
   const { vault } = pki;
   await pki.data('POST pki/root/generate/internal', {

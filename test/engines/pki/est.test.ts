@@ -147,7 +147,7 @@ async function manufactured(device: string): Promise<readonly string[]> {
 }
 
 describe('a device', () => {
-  it('learns whom to trust without a login', async () => {
+  it('gets the CA certificates without a login', async () => {
     const { pem } = await est('cacerts');
     expect(pem).toContain('CN = Sensors');
     expect((await est('csrattrs')).status).toBe('204');
@@ -181,7 +181,7 @@ describe('a device', () => {
     ).toBe('200');
   });
 
-  it("enrolls by its manufacturer's certificate, and once it is lost only by a new code", async () => {
+  it("enrolls with its manufacturer's certificate, and once it is lost only with a new code", async () => {
     const made = await manufactured('six');
     const sent = await requestFor('six', 'six');
     expect((await est('simpleenroll', ...made, ...sent)).pem).toContain('CN = six');

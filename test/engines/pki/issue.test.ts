@@ -50,7 +50,7 @@ describe('a certificate', () => {
     },
   );
 
-  it('is told with what clients look for, and read again by its number without a token', async () => {
+  it('is returned with the fields that clients expect, and can be read by its serial number without a token', async () => {
     const leaf = await pki.data('POST pki/issue/web', { common_name: 'a.example.com' });
     expect(leaf).toMatchObject({ issuing_ca: ca, ca_chain: [ca], private_key_type: 'ec' });
     expect(leaf['expiration']).toBe(pki.vault.clock.nowMs / 1000 + 24 * 3600);
@@ -121,7 +121,7 @@ CN = printer.example.com`,
   });
 });
 
-it('no private key stands in the audit log, however it was told or sent', async () => {
+it('no private key appears in the audit log, however it was returned or sent', async () => {
   const bundle = { format: 'pem_bundle', key_type: 'ec', common_name: 'a.example.com' };
   const { certificate: pem } = await pki.data('POST pki/issue/web', bundle);
   expect(pem).toContain('PRIVATE KEY');

@@ -37,7 +37,7 @@ describe.skipIf(!softHsmInstalled)('an authority whose key is in an HSM', () => 
     await pki('rotateCrl');
   });
 
-  it('asks another authority for its certificate', async () => {
+  it('requests its certificate from another authority', async () => {
     await node.call(
       'hsm.putKey',
       newManagedKey('below', { curve: '', mechanism: '', keyBits: 2048 }),

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { startManyCertificates, usualWork } from './many-certificates.ts';
 
-it('what is asked of an authority reads no more when it has issued very many certificates', async () => {
+it('requests to an authority need no more reads after it has issued very many certificates', async () => {
   const many = await startManyCertificates();
   onTestFinished(() => many[Symbol.asyncDispose]());
   const measure = async (count: number) => {

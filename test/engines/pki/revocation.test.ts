@@ -57,7 +57,7 @@ describe('a revoked certificate', () => {
     expect(await check(other)).toContain('leaf: OK');
   });
 
-  it('is told as such, and listed', async () => {
+  it('is shown as revoked, and listed', async () => {
     const leaf = await issue();
     await pki.data('POST pki/revoke', { certificate: leaf.certificate });
     const read = await pki.data(`GET pki/cert/${leaf.serial_number}`);
@@ -65,7 +65,7 @@ describe('a revoked certificate', () => {
     expect((await pki.data('LIST pki/certs/revoked')).keys).toEqual([leaf.serial_number]);
   });
 
-  it('that was never stored is revoked by itself', async () => {
+  it('that was never stored is revoked by sending the certificate itself', async () => {
     await pki.data('POST pki/roles/web', { allow_any_name: true, key_type: 'ec', no_store: true });
     const leaf = await issue();
     expect(await pki.refusal('POST pki/revoke', { serial_number: leaf.serial_number })).toBe(
@@ -87,14 +87,14 @@ describe('a revoked certificate', () => {
   });
 });
 
-it('what others have signed is not revoked', async () => {
+it('a certificate of another issuer cannot be revoked', async () => {
   const foreign = await openssl('req -x509 -newkey rsa:2048 -nodes -keyout key -subj /CN=x -out -');
   expect(await pki.refusal('POST pki/revoke', { certificate: foreign })).toContain(
     'No issuer of this mount has signed certificate',
   );
 });
 
-it('a list is made anew before it ends, with a higher number', async () => {
+it('a revocation list is rebuilt before it expires, with a higher number', async () => {
   const numberOf = async () => {
     const { text: crl } = await pki.ask('GET pki/crl/pem');
     return Number(
@@ -112,7 +112,7 @@ it('a list may be valid for a few seconds only', async () => {
   expect(await pki.refusal('POST pki/config/crl', { expiry: '0s' })).toContain('400');
 });
 
-it('with auto rebuild, a delta list tells what the complete one does not have yet', async () => {
+it('with auto rebuild, a delta list has the revocations that the complete one lacks', async () => {
   await pki.data('POST pki/config/crl', { auto_rebuild: true, enable_delta: true });
   const leaf = await issue();
   await pki.data('POST pki/revoke', { serial_number: leaf.serial_number });
@@ -144,7 +144,7 @@ it.each(['issuers/import/bundle', 'keys/import'])(
   },
 );
 
-it('a revocation is on the list, whatever two that make it do at the same time', async () => {
+it('a revocation is on the list, however two concurrent builds interleave', async () => {
   let duty: CrlContext | undefined;
   let crlId = '';
   const engine = pkiEngine();

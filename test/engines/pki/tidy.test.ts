@@ -20,7 +20,7 @@ const issue = (ttl: string) =>
 const finished = () =>
   pki.until(async () => (await pki.data('GET pki/tidy-status')).state === 'Finished');
 
-it('what ended long enough ago is tidied away, and leaves the list of revocations', async () => {
+it('tidying removes certificates that expired long enough ago, also from the revocation list', async () => {
   const [ended, revoked, living] = [await issue('1h'), await issue('1h'), await issue('999h')];
   for (const { serial_number } of [revoked, living])
     await pki.data('POST pki/revoke', { serial_number });
@@ -44,7 +44,7 @@ it('what ended long enough ago is tidied away, and leaves the list of revocation
   await pki.until(async () => (await listed()) === 1);
 });
 
-it('tidies by itself where that is wanted', async () => {
+it('tidying runs automatically if it is configured', async () => {
   await pki.data('POST pki/config/auto-tidy', {
     enabled: true,
     tidy_cert_store: true,
@@ -71,7 +71,7 @@ it('a certificate with a lease is revoked with it', async () => {
   await pki.until(async () => (await read()).revocation_time > 0);
 });
 
-it('tells nothing of a run where there was none', async () => {
+it('the tidy status reports no run if there was none', async () => {
   expect(await pki.data('GET pki/tidy-status')).toMatchObject({
     state: 'Inactive',
     time_started: null,

@@ -65,7 +65,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     expect(await statusOf(given.username)).toBe(404);
   });
 
-  it('its name may have a slash and an at-sign, and must be nobody else’s', async () => {
+  it("a login's name may have a slash and an at-sign, and must be unused", async () => {
     const named = (usernameTemplate: string) =>
       v.call('rabbitmq.putConnection', connection({ usernameTemplate }));
     await named('a/b@c?d#{{ random 8 }}%2F');
@@ -79,7 +79,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await named('');
   });
 
-  it('over TLS it looks who answers, before it says its password', async () => {
+  it("the broker's certificate is checked before the password is sent", async () => {
     const configure = (host: string, tlsCa: string) =>
       v.call('rabbitmq.putConnection', {
         ...connection(),
@@ -95,14 +95,14 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await v.call('rabbitmq.putConnection', connection());
   });
 
-  it('one that was removed by hand counts as revoked', async () => {
+  it('a login that was removed by hand counts as revoked', async () => {
     const { leaseId, username } = await login();
     await broker.ask('DELETE', pathOf(username));
     await v.call('lease.revoke', { leaseId });
     expect(await v.codeOf('lease.lookup', { leaseId })).toBe('lease.not-found');
   });
 
-  it('nothing is left of one that may not be made as its role says', async () => {
+  it('nothing is left of a login that cannot be created as its role says', async () => {
     const vhosts = '{"/": {"read": ".*"}, "nowhere": {"read": ".*"}}';
     await v.call('rabbitmq.putRole', { mount, name: 'broken', vhosts });
     const before = await users();
@@ -110,7 +110,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     expect(await users()).toEqual(before);
   });
 
-  it('what cannot be used is refused with an example of what can', async () => {
+  it('invalid settings are refused with an example of valid ones', async () => {
     const put = (more: object) => v.call('rabbitmq.putRole', { mount, name: 'wrong', ...more });
     await expect(put({})).rejects.toThrow('both tags and vhosts not specified');
     for (const vhosts of ['{', '[]', '{"/": "all"}', '{"/": {"reads": ""}}', '{"..": {}}'])
@@ -150,7 +150,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await login();
   });
 
-  it('logins end where they were made, whatever is configured by then', async () => {
+  it('logins are revoked at the broker that created them, whatever is configured by then', async () => {
     const { leaseId, username } = await login();
     const away = connection({ connectionUri: 'http://127.0.0.1:1', verifyConnection: false });
     await v.call('rabbitmq.putConnection', away);

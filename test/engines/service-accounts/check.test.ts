@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
-it('tells clients that ask as they ask Vault that it runs in no pod', async () => {
+it("the check reports in Vault's way that the vault does not run in a pod", async () => {
   vi.stubEnv('KUBERNETES_SERVICE_HOST', undefined);
   await using http = await startHttpVault([serviceAccountEngine()]);
   await http.ask('POST /v1/sys/mounts/kubernetes', { type: 'kubernetes' });
@@ -19,7 +19,7 @@ it('tells clients that ask as they ask Vault that it runs in no pod', async () =
   ]);
 });
 
-it('is content with a pod that has an account, and names what another lacks', async () => {
+it('the check accepts a pod with an account, and names what another pod lacks', async () => {
   const folder = temporaryFolder();
   const env = { KUBERNETES_SERVICE_HOST: '10.0.0.1' };
   writeFileSync(join(folder, 'ca.crt'), 'certificate');

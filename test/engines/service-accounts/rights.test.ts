@@ -11,7 +11,7 @@ const clusterRole = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const mount = 'kubernetes';
 
-it('needs no more rights in the cluster than the manual says, and gives what the role says', async () => {
+it('the engine needs only the rights that the manual lists, and grants what the role says', async () => {
   await using cluster = await startApiServer();
   const { host, ca } = cluster;
   const allow = (rules: object) =>

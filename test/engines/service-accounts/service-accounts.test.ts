@@ -50,7 +50,7 @@ const makeToken = (asked: Payload = {}) =>
   v.call('serviceaccount.makeToken', { mount, name: 'app', kubernetesNamespace: 'shop', ...asked });
 const RULES = '{"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["list"]}]}';
 
-it('gives a token of an account that is there, and leaves the account alone', async () => {
+it('a token is issued for an existing account, which is left unchanged', async () => {
   cluster.objects.set(`${ACCOUNTS}/deployer`, {
     kind: 'ServiceAccount',
     metadata: { name: 'deployer' },
@@ -63,7 +63,7 @@ it('gives a token of an account that is there, and leaves the account alone', as
   expect([...cluster.objects.keys()]).toEqual([`${ACCOUNTS}/deployer`]);
 });
 
-it('makes an account with a role of its own, and takes all of it away with the lease', async () => {
+it('an account is created with its own role, and both are removed with the lease', async () => {
   await putRole({ generatedRoleRules: RULES, extraLabels: { entries: { team: 'shop' } } });
   const { leaseId, serviceAccountName } = await makeToken();
   const made = [...cluster.objects.values()];
@@ -84,7 +84,7 @@ it('makes an account with a role of its own, and takes all of it away with the l
   expect(cluster.objects.size).toBe(0);
 });
 
-it('leaves no lease behind that nobody could end, where no cluster answers', async () => {
+it('an unreachable cluster leaves no lease that could not be revoked', async () => {
   await putRole({ generatedRoleRules: RULES });
   const config = { mount, kubernetesCaCert: cluster.ca, serviceAccountJwt: cluster.token };
   const configure = (kubernetesHost: string) =>
@@ -98,7 +98,7 @@ it('leaves no lease behind that nobody could end, where no cluster answers', asy
   await v.call('lease.revoke', { leaseId });
 });
 
-it('binds a role of the cluster for one namespace, or for all', async () => {
+it('a cluster role is bound for one namespace, or for all', async () => {
   await putRole({ kubernetesRoleName: 'view', kubernetesRoleType: 'clusterrole' });
   await makeToken();
   await makeToken({ clusterRoleBinding: true });
@@ -109,7 +109,7 @@ it('binds a role of the cluster for one namespace, or for all', async () => {
   );
 });
 
-it('leaves nothing behind where the cluster refuses a part of it', async () => {
+it('nothing is left behind if the cluster refuses one of the objects', async () => {
   await putRole({ generatedRoleRules: RULES });
   cluster.refuses.set('rolebindings', 403);
   await expect(makeToken()).rejects.toMatchObject({
@@ -121,7 +121,7 @@ it('leaves nothing behind where the cluster refuses a part of it', async () => {
   await expect.poll(() => (v.clock.advance(1000), cluster.objects.size)).toBe(0);
 });
 
-it('takes accounts away where it has made them, though another cluster is configured by then', async () => {
+it('accounts are removed from the cluster that has them, even if another is configured by then', async () => {
   await putRole({ generatedRoleRules: RULES });
   const config = {
     mount,
@@ -150,7 +150,7 @@ it('takes accounts away where it has made them, though another cluster is config
   }
 });
 
-it('takes nothing away that others have made, where a template makes its name', async () => {
+it('objects of others are never removed if a template produces their name', async () => {
   cluster.objects.set(`${ACCOUNTS}/app`, { kind: 'ServiceAccount', metadata: { name: 'app' } });
   const nameTemplate = '{{ .RoleName }}';
   await putRole({ generatedRoleRules: RULES, nameTemplate });
@@ -162,7 +162,7 @@ it('takes nothing away that others have made, where a template makes its name', 
   await putRole({ nameTemplate: '', generatedRoleRules: RULES });
 });
 
-it('allows namespaces by name or by their labels', async () => {
+it('namespaces are allowed by name or by their labels', async () => {
   for (const [name, env] of [
     ['red', 'test'],
     ['blue', 'live'],
@@ -193,7 +193,7 @@ it('allows namespaces by name or by their labels', async () => {
   );
 });
 
-it('says when the cluster makes a shorter token than the lease', async () => {
+it('a warning says when the cluster issues a token that is shorter than the lease', async () => {
   cluster.objects.set(`${ACCOUNTS}/ci`, { kind: 'ServiceAccount', metadata: { name: 'ci' } });
   await putRole({ serviceAccountName: 'ci' });
   cluster.tokenSecondsMax = 900;
@@ -216,6 +216,6 @@ it.each([
     'failed to parse',
   ],
   [{ serviceAccountName: 'a', nameTemplate: '{{ nope }}' }, 'username_template'],
-])('refuses a role that could never give a token: %j', async (role, why) => {
+])('a role that could never issue a token is refused: %j', async (role, why) => {
   await expect(putRole(role)).rejects.toThrow(why);
 });

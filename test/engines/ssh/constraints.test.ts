@@ -64,7 +64,7 @@ describe('whatever a request says, a certificate', () => {
     expect(signedFor('host', own, 'example.com', undefined)).toEqual([]);
   });
 
-  it('is for one user where a template fills in one, whatever he is called', () => {
+  it('is for one user if a template fills one in, whatever their name is', () => {
     const login = '{{identity.entity.metadata.login}}';
     const own = role({ allowedUsers: `dev-${login}`, allowedUsersTemplate: true });
     fc.assert(

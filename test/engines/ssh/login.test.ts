@@ -53,7 +53,7 @@ describe.skipIf(!hasSshServer)('ssh and sshd', () => {
     await http[Symbol.asyncDispose]();
   });
 
-  it('let in whom a certificate names, on a host whose certificate is trusted', async () => {
+  it('accept the user that a certificate names, on a host whose certificate is trusted', async () => {
     login.write(
       'user-cert.pub',
       await sign('user', { public_key: userKey, valid_principals: loginName }),

@@ -28,7 +28,7 @@ const kinds = [
 ] as const;
 
 test.each(kinds)(
-  'reads a key that ssh-keygen has made, and writes it so that it reads it: %s %s',
+  'a key from ssh-keygen is read, and written so that ssh-keygen reads it: %s %s',
   (type, bits) => {
     const path = file();
     keygen('-q', '-t', type, '-b', bits, '-N', '', '-C', '', '-f', path);
@@ -41,7 +41,7 @@ test.each(kinds)(
 );
 
 test.each(kinds)(
-  'makes a certificate that ssh-keygen reads and finds rightly signed: %s %s',
+  'ssh-keygen reads our certificate, and finds its signature valid: %s %s',
   async (type, bits) => {
     const name =
       type === 'rsa' ? 'rsa-2048' : type === 'ecdsa' ? (`ecdsa-p${bits}` as const) : type;
@@ -78,7 +78,7 @@ test.each([
   ['a private key', '-----BEGIN OPENSSH PRIVATE KEY-----'],
   ['nothing', ''],
   ['a point that is not on its curve', lineOf({ type: '', blob: offCurve() })],
-])('refuses %s as a public key', (_, line) => {
+])('%s is refused as a public key', (_, line) => {
   expect(() => readPublicKey(line)).toThrow('public_key is not an SSH key');
 });
 

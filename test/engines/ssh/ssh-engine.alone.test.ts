@@ -63,7 +63,7 @@ it('a certificate has as many principals as OpenSSH accepts, and no more', async
   expect((await sign(257)).json.errors[0]).toContain('OpenSSH accepts 256');
 });
 
-describe('what a role demands', () => {
+describe("a role's constraint", () => {
   it('stays in a certificate, whatever critical options a request sets', async () => {
     await role('bound', {
       default_user: 'alice',
@@ -81,7 +81,7 @@ describe('what a role demands', () => {
     );
   });
 
-  it('stays also where a request may set any critical option, unless it sets the same one', async () => {
+  it('stays even if a request may set any critical option, unless it sets the same one', async () => {
     const options = { 'force-command': '/bin/date' };
     await role('open', { default_user: 'alice', default_critical_options: options });
     const shown = async (critical_options: object) => {
@@ -110,7 +110,7 @@ describe('what a role demands', () => {
     });
   });
 
-  it('is the kind and length of keys', async () => {
+  it('limits the type and length of keys', async () => {
     const sign = () => http.ask('POST /v1/ssh/sign/keys', { public_key: KEY });
     await role('keys', { default_user: 'alice', allowed_user_key_lengths: { rsa: [2048, 4096] } });
     expect((await sign()).json.errors[0]).toContain('the role allows no keys of type ed25519');
@@ -122,8 +122,8 @@ describe('what a role demands', () => {
   });
 });
 
-describe('what is wrong with a request', () => {
-  it('is told before a key is made for it', async () => {
+describe('an invalid request', () => {
+  it('is refused before a key is created for it', async () => {
     await role('strict', { default_user: 'alice', allowed_user_key_lengths: { rsa: 2048 } });
     const { newKeyPair } = vi.mocked(keyPairs);
     newKeyPair.mockClear();
@@ -135,7 +135,7 @@ describe('what is wrong with a request', () => {
   });
 
   it.each(['constructor', 'toString', '__proto__'])(
-    'is a type of key that no object lacks: %s',
+    'is refused if its key type is a property of every object: %s',
     async (type) => {
       await role('any', { default_user: 'alice' });
       const blob = Buffer.concat([Buffer.from([0, 0, 0, type.length]), Buffer.from(type)]);
@@ -146,13 +146,13 @@ describe('what is wrong with a request', () => {
   );
 });
 
-it('a certificate of a role that reaches back before 1970 is good since ever', async () => {
+it('a certificate that would be backdated to before 1970 is valid from the start of time', async () => {
   await role('old', { default_user: 'alice', not_before_duration: '900000h' });
   const { json } = await http.ask('POST /v1/ssh/sign/old', { public_key: KEY });
   expect(read(json.data.signed_key)).toMatch(/Valid: before /);
 });
 
-it('a certificate lasts as long as a role says, though that is for ever', async () => {
+it('a certificate lasts as long as its role says, even if that is forever', async () => {
   await role('long', { default_user: 'alice', ttl: '2500000000h', max_ttl: '2500000000h' });
   const { status } = await http.ask('POST /v1/ssh/sign/long', { public_key: KEY });
   expect(status).toBe(200);
@@ -161,7 +161,7 @@ it('a certificate lasts as long as a role says, though that is for ever', async 
 describe('an authority', () => {
   const authority = async () => (await http.ask('GET /v1/ssh/public_key')).text.trim();
 
-  it('takes a key of its own, once, and refuses another public half', async () => {
+  it('imports a key once, and refuses a public key that does not match', async () => {
     const made = await http.ask('POST /v1/ssh/issue/dev', { key_type: 'ed25519' });
     const { private_key } = made.json.data;
     const put = (fields: object) => http.ask('POST /v1/ssh/config/ca', { private_key, ...fields });
@@ -214,7 +214,7 @@ describe('a rule about an issuer by one of its names', () => {
     return { 'x-vault-token': json.auth.client_token };
   }
 
-  it('refuses by all of them', async () => {
+  it('denies it under all of its names', async () => {
     for (const ruled of names) {
       const headers = await withoutRightAt(ruled);
       for (const name of names)
@@ -227,7 +227,7 @@ describe('a rule about an issuer by one of its names', () => {
     expect((await http.ask('GET /v1/ssh/issuer/default')).json.data.issuer_name).toBe('prod');
   });
 
-  it('says nothing of other issuers', async () => {
+  it('does not apply to other issuers', async () => {
     await http.ask('POST /v1/ssh/issuers/import/test', { key_type: 'ed25519' });
     const headers = await withoutRightAt('prod');
     const rename = { issuer_name: 'tests' };
@@ -256,7 +256,7 @@ describe('a one-time password', () => {
     expect(second.json.errors[0]).toContain('it was used already');
   });
 
-  it('lets in one of two servers that ask at the same time', async () => {
+  it('is accepted for only one of two servers that verify it at the same time', async () => {
     const { json } = await http.ask('POST /v1/ssh/creds/otp', { ip: '10.1.2.3' });
     const payload = { mount: 'ssh', otp: json.data.key };
     const { vault } = http;

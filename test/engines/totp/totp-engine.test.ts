@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-describe('a key that the vault has made', () => {
+describe('a key that the vault has created', () => {
   it('is shown once, as a URL and as a picture', async () => {
     const made = await http.ask('POST /v1/totp/keys/alice', {
       generate: true,
@@ -32,7 +32,7 @@ describe('a key that the vault has made', () => {
     expect((await http.ask('LIST /v1/totp/keys')).json.data).toEqual({ keys: ['alice'] });
   });
 
-  it('stays inside if it is not to be exported', async () => {
+  it('is not returned if it is not to be exported', async () => {
     const fields = { generate: true, exported: false, issuer: 'Bank', account_name: 'bob' };
     expect((await http.ask('POST /v1/totp/keys/bob', fields)).status).toBe(204);
   });
@@ -45,7 +45,7 @@ describe('a key that is too long for a QR code', () => {
   it.each([
     { ...long, issuer: 'ü'.repeat(120) },
     { ...names, key_size: 1000 },
-  ])('is refused, and not kept', async (fields) => {
+  ])('is refused, and not stored', async (fields) => {
     const { status, json } = await http.ask('POST /v1/totp/keys/long', fields);
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining('qr_size')]);
     expect((await http.ask('GET /v1/totp/keys/long')).status).toBe(404);
@@ -54,7 +54,7 @@ describe('a key that is too long for a QR code', () => {
   });
 });
 
-describe('a key of somebody else', () => {
+describe('a key of another service', () => {
   // RFC 6238, appendix B.
   it.each([
     ['SHA1', 20, '94287082'],
@@ -86,7 +86,7 @@ describe('a code', () => {
   const present = async (name: string) =>
     (await http.ask(`GET /v1/totp/code/${name}`)).json.data.code as string;
 
-  it('is accepted once, also by the node that leads next and when its key is given again', async () => {
+  it('is accepted once, even by the next leader or after its key is written again', async () => {
     await put('once');
     const code = await present('once');
     expect((await check('once', code)).json.data).toEqual({ valid: true });
@@ -105,7 +105,7 @@ describe('a code', () => {
     expect((await check('once', await present('once'))).json.data).toEqual({ valid: true });
   });
 
-  it('is accepted once when two ask at the same time', async () => {
+  it('is accepted once when two callers send it at the same time', async () => {
     await put('race');
     const payload = { mount: 'totp', name: 'race', code: await present('race') };
     const { vault } = http;
@@ -117,7 +117,7 @@ describe('a code', () => {
     expect(shown.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
   });
 
-  it('cannot be found by trying', async () => {
+  it('cannot be guessed by trying', async () => {
     await put('tried');
     const right = await present('tried');
     const wrong = right === '000000' ? '000001' : '000000';

@@ -32,7 +32,7 @@ async function shown(csr: string): Promise<readonly (string | undefined)[]> {
 }
 
 it.each(['rsa-2048', 'ecdsa-p256', 'ed25519'])(
-  'a key of the type %s asks an authority for a certificate, and keeps it',
+  'a key of the type %s requests a certificate from an authority, and stores it',
   async (type) => {
     await t.tell(`POST keys/${type}`, { type, exportable: true, allow_plaintext_backup: true });
     const template = await openssl(
@@ -77,7 +77,7 @@ it.each([
   expect(await t.refusal(`POST keys/cipher/${path}`, body)).toMatch(new RegExp(`^400 .*${why}`));
 });
 
-it('what is no request and no chain is refused, and changes nothing', async () => {
+it('an invalid signing request or chain is refused, and changes nothing', async () => {
   await t.tell('POST keys/signer', { type: 'ecdsa-p256' });
   const [, authority] = await certificateFor((await t.tell('POST keys/signer/csr', {})).csr);
   expect(await t.refusal('POST keys/signer/csr', { csr: base64('x') })).toMatch(/^400 .*PEM/);

@@ -89,7 +89,7 @@ it('keys are derived as RFC 5869 A.3 says, by contexts of any length', () => {
   expect(derivedKey(Buffer.alloc(32), Buffer.alloc(5000), 64)).toHaveLength(64);
 });
 
-it('a convergent key never has one nonce for two messages with other associated data', () => {
+it('a convergent key never uses one nonce for two messages with different associated data', () => {
   const traits = cipherOf('aes256-gcm96');
   if (traits === undefined) throw new Error('no cipher');
   const nonceKeys = { plain: Buffer.alloc(32, 1), withData: Buffer.alloc(32, 2) };

@@ -66,7 +66,7 @@ describe('a key rotates by itself', () => {
     expect(await sample()).toMatchObject({ keyVersion: 2 });
   });
 
-  it('unless its versions come from elsewhere: then it encrypts no more', async () => {
+  it('unless it was imported, in which case it stops encrypting', async () => {
     await t.tell('POST keys/own', {});
     await hasSamples('own', SAMPLES_MAX - 1, { isImported: true });
     const asked = { mount: 'transit', name: 'own', plaintext: message };
@@ -77,7 +77,7 @@ describe('a key rotates by itself', () => {
   });
 });
 
-it('samples stand for the messages between them, in batches too', () => {
+it('sampled counts represent the messages between the samples, in batches too', () => {
   const sampling = new EncryptionSampling();
   const random = new SeededRandom(5);
   let samples = 0;
@@ -130,7 +130,7 @@ describe('a node that does not lead', () => {
     expect(t.vault.forwarded).toEqual([]);
   });
 
-  it('has the leader make a key that is missing', async () => {
+  it('has the leader create a missing key', async () => {
     t.vault.set.leader = false;
     t.vault.set.forward = async (request) => {
       t.vault.set.leader = true;
@@ -144,7 +144,7 @@ describe('a node that does not lead', () => {
   });
 });
 
-describe('what is open of a key', () => {
+describe('a cached key', () => {
   it('is forgotten when the node seals', async () => {
     const { ciphertext } = await t.tell('POST encrypt/sealed', { plaintext });
     t.vault.set.sealed = true;
@@ -153,13 +153,13 @@ describe('what is open of a key', () => {
     expect(await t.tell('POST decrypt/sealed', { ciphertext })).toEqual({ plaintext });
   });
 
-  it('serves until the keyring rotates, and from then on, too', async () => {
+  it('works before and after a rotation of the keyring', async () => {
     const { ciphertext } = await t.tell('POST encrypt/lasting', { plaintext });
     await t.vault.rotateKeyring();
     expect(await t.tell('POST decrypt/lasting', { ciphertext })).toEqual({ plaintext });
   });
 
-  it('is what is stored now, also for a key that took the name of another', async () => {
+  it('matches what is stored now, even if a new key has reused the name', async () => {
     const { ciphertext } = await t.tell('POST encrypt/name', { plaintext });
     await t.tell('POST keys/name/config', { deletion_allowed: true });
     await t.tell('DELETE keys/name');
@@ -168,7 +168,7 @@ describe('what is open of a key', () => {
   });
 });
 
-it('a key in an HSM takes no setting that is for others', async () => {
+it('a key in an HSM refuses settings that are only for other keys', async () => {
   await t.tell('POST keys/far', { type: 'ecdsa-p256' });
   await change('far', (c, key) => writeKey(c, 'far', { ...key, isManaged: true }));
   for (const [setting, why] of [
@@ -180,7 +180,7 @@ it('a key in an HSM takes no setting that is for others', async () => {
   await t.tell('POST keys/far/config', { deletion_allowed: true });
 });
 
-it('long contexts are not kept', async () => {
+it('long contexts are not cached', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const heapBytes = () => (collect(), process.memoryUsage().heapUsed);

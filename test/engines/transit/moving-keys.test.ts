@@ -36,7 +36,7 @@ function wrapped(key: Uint8Array, hash = 'sha256'): string {
 }
 
 it.each(['aes256-gcm96', 'hmac', 'ed25519', 'ecdsa-p256'])(
-  'a key of the type %s moves to where the wrapping key is from, and nobody can read it on the way',
+  'a key of the type %s moves to the vault of the wrapping key, and is unreadable on the way',
   async (type) => {
     if ((await t.ask('GET /v1/transit/keys/there')).status === 404)
       await t.tell('POST keys/there/import', { public_key: wrappingKey, type: 'rsa-4096' });
@@ -68,7 +68,7 @@ it('a key is wrapped only for an RSA key, and only if it may be exported', async
 });
 
 describe('importing', () => {
-  it('gives the same key: what was encrypted elsewhere is decrypted here', async () => {
+  it('gives the same key, which decrypts what its source encrypted', async () => {
     const key = randomBytes(32);
     await t.tell('POST keys/cipher/import', { ciphertext: wrapped(key), type: 'aes256-gcm96' });
     const nonce = randomBytes(12);
@@ -100,7 +100,7 @@ describe('importing', () => {
   });
 
   // RFC 4231 4.7.
-  it('a key for HMACs makes those of its RFC', async () => {
+  it('a key for HMACs produces the values of its RFC', async () => {
     const ciphertext = wrapped(Buffer.alloc(131, 0xaa));
     await t.tell('POST keys/mac/import', { ciphertext, type: 'hmac' });
     const input = base64('Test Using Larger Than Block-Size Key - Hash Key First');
@@ -110,7 +110,7 @@ describe('importing', () => {
     );
   });
 
-  it('a public key verifies, and signs once its private key has come', async () => {
+  it('a public key verifies, and signs once its private key is imported', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const public_key = publicKey.export({ type: 'spki', format: 'pem' });
     await t.tell('POST keys/half/import', { public_key, type: 'ecdsa-p256' });
@@ -123,7 +123,7 @@ describe('importing', () => {
     expect(await t.tell('POST verify/half', { input, signature })).toEqual({ valid: true });
   });
 
-  it('refuses what is no key of the type, and leaves none behind', async () => {
+  it('refuses a key of another type, and leaves no key behind', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
     const pkcs8 = privateKey.export({ type: 'pkcs8', format: 'der' });
     for (const [body, why] of [
@@ -147,7 +147,7 @@ describe('backups', () => {
     ['aes256-gcm96', {}],
     ['xchacha20-poly1305', { derived: true, convergent_encryption: true }],
     ['rsa-2048', {}],
-  ])('of %s %j open all that its versions have encrypted', async (type, more) => {
+  ])('of %s %j decrypt everything that its versions have encrypted', async (type, more) => {
     const name = `backup-${type}`;
     const context = 'derived' in more ? { context: base64('somebody') } : {};
     await t.tell(`POST keys/${name}`, { type, ...open, ...more });
@@ -163,20 +163,23 @@ describe('backups', () => {
     expect(await t.tell(`GET keys/again-${name}`)).toHaveProperty('restore_info');
   });
 
-  it.each(['ed25519', 'ecdsa-p521', 'hmac'])('of %s verify what it has made', async (type) => {
-    await t.tell(`POST keys/signs-${type}`, { type, ...open });
-    const made =
-      type === 'hmac'
-        ? await t.tell('POST hmac/signs-hmac', { input: plaintext })
-        : await t.tell(`POST sign/signs-${type}`, { input: plaintext });
-    const { backup } = await t.tell(`GET backup/signs-${type}`);
-    await t.tell(`POST restore/again-${type}`, { backup });
-    const { hmac, signature } = made;
-    const claim = { input: plaintext, ...(hmac ? { hmac } : { signature }) };
-    expect(await t.tell(`POST verify/again-${type}`, claim)).toEqual({ valid: true });
-  });
+  it.each(['ed25519', 'ecdsa-p521', 'hmac'])(
+    'of %s verify what the key has produced',
+    async (type) => {
+      await t.tell(`POST keys/signs-${type}`, { type, ...open });
+      const made =
+        type === 'hmac'
+          ? await t.tell('POST hmac/signs-hmac', { input: plaintext })
+          : await t.tell(`POST sign/signs-${type}`, { input: plaintext });
+      const { backup } = await t.tell(`GET backup/signs-${type}`);
+      await t.tell(`POST restore/again-${type}`, { backup });
+      const { hmac, signature } = made;
+      const claim = { input: plaintext, ...(hmac ? { hmac } : { signature }) };
+      expect(await t.tell(`POST verify/again-${type}`, claim)).toEqual({ valid: true });
+    },
+  );
 
-  it('are made only where that is allowed, and take no name that is in use', async () => {
+  it('are created only if that is allowed, and are not restored under a name in use', async () => {
     await t.tell('POST keys/closed', {});
     expect(await t.refusal('GET backup/closed')).toMatch(/^500 .*exporting is disallowed/);
     await t.tell('POST keys/closed/config', { exportable: true });
@@ -189,7 +192,7 @@ describe('backups', () => {
     await t.tell('POST restore', { backup, force: true });
   });
 
-  it('name no place outside of the keys', async () => {
+  it('cannot name a location outside of the keys', async () => {
     const key = base64('k'.repeat(32));
     const policy = { name: '../x', type: 0, latest_version: 1, keys: { 1: { key } } };
     const backup = base64(JSON.stringify({ policy }));
@@ -269,7 +272,7 @@ describe('a backup', () => {
     await t.tell('POST restore/right', { backup: backup({ type: 1 }, right) });
   });
 
-  it('with primes longer than any key has holds up nobody', async () => {
+  it('with primes longer than in any key does not block the node', async () => {
     const rsa = { N: '7'.repeat(600), E: 65_537, D: '7'.repeat(600) };
     const Primes = ['3', '7'].map((digit) => digit.repeat(40_000));
     const long = backup({ type: 3 }, { rsa_key: { ...rsa, Primes } });

@@ -14,7 +14,7 @@ import { startTlsVault } from '../../harness/tls-vault.ts';
 const program = fileURLToPath(new URL('other-clients.py', import.meta.url));
 
 it.runIf(hasHvac())(
-  'programs that were written for Vault encrypt, sign and look after their keys',
+  'programs that were written for Vault encrypt, sign and manage their keys',
   async () => {
     await using tls = await startTlsVault([transitEngine(managedKeys(noHsms))]);
     const ca = join(temporaryFolder(), 'ca.pem');

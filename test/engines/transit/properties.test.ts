@@ -14,7 +14,7 @@ const text = fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes).
 const message = fc.record({ plaintext: text, context: fc.constantFrom('Yg==', 'Yw==') });
 const messages = fc.array(message, { minLength: 1, maxLength: 8 });
 
-it('takes 10,000 messages with all of their fields in one request', async () => {
+it('one request takes 10,000 messages with all of their fields', async () => {
   await t.tell('POST keys/full', { derived: true });
   const batch_input = Array.from({ length: 10_000 }, (_, at) => ({
     plaintext: 'YQ==',
@@ -29,7 +29,7 @@ it('takes 10,000 messages with all of their fields in one request', async () => 
   expect(opened.batch_results.at(-1)).toEqual({ plaintext: 'YQ==', reference: '9999' });
 });
 
-it('a batch equals its singles, and what any version has encrypted is decrypted', async () => {
+it("a batch gives the same results as single requests, and every version's ciphertexts decrypt", async () => {
   await t.tell('POST keys/any', { derived: true, convergent_encryption: true });
   await fc.assert(
     fc.asyncProperty(messages, fc.boolean(), async (batch_input, rotates) => {
@@ -53,7 +53,7 @@ it('a batch equals its singles, and what any version has encrypted is decrypted'
   );
 });
 
-it('equal messages become equal ciphertexts only where that is asked for, and for one context', async () => {
+it('equal messages give equal ciphertexts only on request, and within one context', async () => {
   await t.tell('POST keys/plain', {});
   await t.tell('POST keys/derived', { derived: true });
   await t.tell('POST keys/convergent', { derived: true, convergent_encryption: true });

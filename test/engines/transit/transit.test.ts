@@ -12,7 +12,7 @@ afterAll(() => t[Symbol.asyncDispose]());
 const plaintext = base64('a message');
 
 describe('keys', () => {
-  it('are told as the clients of Vault know them', async () => {
+  it("are returned as Vault's clients expect", async () => {
     expect(await t.tell('POST keys/told', {})).toEqual({
       name: 'told',
       type: 'aes256-gcm96',
@@ -41,7 +41,7 @@ describe('keys', () => {
     });
   });
 
-  it('are made once: who makes one again is warned, and changes nothing', async () => {
+  it('are created once, and creating one again only gives a warning', async () => {
     await t.tell('POST keys/once', { type: 'ed25519' });
     const { json } = await t.ask('POST /v1/transit/keys/once', { type: 'aes128-gcm96' });
     expect(json.data.type).toBe('ed25519');
@@ -61,7 +61,7 @@ describe('keys', () => {
     expect(await t.refusal('GET keys/senseless')).toMatch(/^404/);
   });
 
-  it('are deleted only when that is allowed, and take their versions along', async () => {
+  it('are deleted with their versions, and only if that is allowed', async () => {
     await t.tell('POST keys/gone', {});
     const { ciphertext } = await t.tell('POST encrypt/gone', { plaintext });
     expect(await t.refusal('DELETE keys/gone')).toMatch(/^400 .*deletion is not allowed/);
@@ -88,7 +88,7 @@ describe('keys', () => {
 });
 
 describe('versions', () => {
-  it('of all that was ever encrypted decrypt it, until they are set not to, or trimmed', async () => {
+  it('decrypt everything that they ever encrypted, until they are disabled or trimmed', async () => {
     await t.tell('POST keys/old', {});
     const first = (await t.tell('POST encrypt/old', { plaintext })).ciphertext;
     await t.tell('POST keys/old/rotate');
@@ -120,7 +120,7 @@ describe('versions', () => {
     expect(await t.refusal('POST keys/kept/trim', trim)).toMatch(/more than the oldest/);
   });
 
-  it('rewrapping moves a ciphertext to the latest', async () => {
+  it('are replaced by the latest when a ciphertext is rewrapped', async () => {
     await t.tell('POST keys/moved', {});
     const { ciphertext } = await t.tell('POST encrypt/moved', { plaintext });
     await t.tell('POST keys/moved/rotate');
@@ -158,7 +158,7 @@ describe('encrypting', () => {
     expect(await t.refusal('POST encrypt/rsa', beside)).toMatch(/no associated data/);
   });
 
-  it('an empty message is one too', async () => {
+  it('an empty message works too', async () => {
     const { ciphertext } = await t.tell('POST encrypt/empty', { plaintext: '' });
     expect(await t.tell('POST decrypt/empty', { ciphertext })).toEqual({ plaintext: '' });
     expect(await t.refusal('POST encrypt/empty', {})).toMatch(/^400 .*no "plaintext"/);
@@ -180,7 +180,7 @@ describe('encrypting', () => {
 });
 
 describe('a key that is missing', () => {
-  it('is made by encrypting, derived if there is a context', async () => {
+  it('is created by encrypting, as a derived key if there is a context', async () => {
     const context = base64('somebody');
     await t.tell('PUT encrypt/new', { plaintext });
     expect((await t.tell('GET keys/new')).derived).toBe(false);
@@ -194,7 +194,7 @@ describe('a key that is missing', () => {
     });
   });
 
-  it('is not made by a request that fails, or where that is switched off', async () => {
+  it('is not created by a request that fails, or if that is switched off', async () => {
     expect(await t.refusal('POST encrypt/none', { plaintext: '%' })).toMatch(/^400/);
     expect(await t.refusal('POST encrypt/none', { plaintext, type: 'rsa-2048' })).toMatch(/^400/);
     expect(await t.refusal('POST encrypt/none', { batch_input: [{ plaintext: '%' }] })).toMatch(
@@ -208,7 +208,7 @@ describe('a key that is missing', () => {
     expect(await t.refusal('GET keys/none')).toMatch(/^404/);
   });
 
-  it('is made only for who may create it', async () => {
+  it('is created only for callers who may create it', async () => {
     const token = await t.vault.tokenWith('path "transit/encrypt/*" { capabilities = ["update"] }');
     const headers = { 'x-vault-token': token };
     const ask = () => t.ask('POST /v1/transit/encrypt/mine', { plaintext }, headers);
@@ -219,7 +219,7 @@ describe('a key that is missing', () => {
 });
 
 describe('batches', () => {
-  it('fail in part: each item has its result, and the status says so', async () => {
+  it('can fail in part, with a result for each item and a status that says so', async () => {
     await t.tell('POST keys/batch', {});
     const batch_input = [
       { plaintext, reference: 'one' },
@@ -249,7 +249,7 @@ describe('batches', () => {
     expect(await t.refusal('GET keys/never')).toMatch(/^404/);
   });
 
-  it('stop when nobody waits for them any more', async () => {
+  it('stop when their caller is gone', async () => {
     await t.tell('POST keys/left', {});
     const signal = new CancelSource();
     const batchInput = Array.from({ length: 10_000 }, () => ({ plaintext: Buffer.from('x') }));
@@ -270,7 +270,7 @@ describe('batches', () => {
 });
 
 describe('data keys', () => {
-  it.each([128, 256, 512])('of %i bits are told, and encrypted', async (bits) => {
+  it.each([128, 256, 512])('of %i bits are returned in plain text and encrypted', async (bits) => {
     const shown = await t.tell('POST datakey/plaintext/data', { bits }).catch(() => undefined);
     if (shown === undefined) await t.tell('POST keys/data', {});
     const made = await t.tell('POST datakey/plaintext/data', { bits });
@@ -303,7 +303,7 @@ describe('signing', () => {
     expect(await verify({ input: base64('other'), signature })).toEqual({ valid: false });
   });
 
-  it('takes the hash from the path, and digests as they are', async () => {
+  it('takes the hash from the path, and uses digests unchanged', async () => {
     await t.tell('POST keys/hashed', { type: 'ecdsa-p256' });
     const { sum } = await t.tell('POST hash/sha2-512', { input, format: 'base64' });
     const digest = { input: sum, prehashed: true };
@@ -316,7 +316,7 @@ describe('signing', () => {
     expect(await t.tell('POST verify/hashed', signed)).toEqual({ valid: true });
   });
 
-  it('what was hashed elsewhere fits the key, or fails alone', async () => {
+  it('a precomputed digest must fit the key, or its item fails', async () => {
     await t.tell('POST keys/bare', { type: 'rsa-2048' });
     const form = { prehashed: true, hash_algorithm: 'none', signature_algorithm: 'pkcs1v15' };
     const inputs = [245, 246, 300].map((bytes) => ({ input: base64('x'.repeat(bytes)) }));
@@ -327,7 +327,7 @@ describe('signing', () => {
     for (const { error } of longer) expect(error).toMatch(/more than 245 bytes, hash it first/);
   });
 
-  it('with a derived key tells the public key of the context', async () => {
+  it('with a derived key returns the public key of the context', async () => {
     await t.tell('POST keys/derived', { type: 'ed25519', derived: true });
     const context = base64('somebody');
     const { signature, public_key } = await t.tell('POST sign/derived', { input, context });
@@ -340,7 +340,7 @@ describe('signing', () => {
     expect(shown.keys['1'].public_key).toBe(public_key);
   });
 
-  it('a key that cannot sign says so', async () => {
+  it('with a key that cannot sign gives a clear error', async () => {
     await t.tell('POST keys/cipher', {});
     expect(await t.refusal('POST sign/cipher', { input })).toMatch(/^400 .*do not sign/);
     await t.tell('POST keys/mac', { type: 'hmac' });
@@ -348,7 +348,7 @@ describe('signing', () => {
   });
 });
 
-it('keys of all types make HMACs, which are verified', async () => {
+it('keys of all types create and verify HMACs', async () => {
   const input = plaintext;
   for (const type of ['aes256-gcm96', 'ed25519', 'hmac']) {
     await t.tell(`POST keys/m-${type}`, { type });
@@ -360,7 +360,7 @@ it('keys of all types make HMACs, which are verified', async () => {
 });
 
 describe('exporting', () => {
-  it('tells secrets of a key that allows it alone, and public keys always', async () => {
+  it('returns secrets only if the key allows it, and public keys always', async () => {
     await t.tell('POST keys/closed', { type: 'ecdsa-p256' });
     expect(await t.refusal('GET export/signing-key/closed')).toMatch(/^400 .*not exportable/);
     const { keys } = await t.tell('GET export/public-key/closed/latest');
@@ -385,7 +385,7 @@ it('random bytes come in the number that the path says', async () => {
   expect(await t.refusal('POST random/7', { format: 'octal' })).toMatch(/^400/);
 });
 
-describe('who has decrypted a stolen ciphertext', () => {
+describe('a caller who has decrypted a stolen ciphertext', () => {
   const audited = async (line: string, body: object) => {
     const before = t.vault.audit.length;
     const { json } = await t.ask(`POST /v1/transit/${line}`, body);
@@ -396,7 +396,7 @@ describe('who has decrypted a stolen ciphertext', () => {
     ['with a line break', (text: string) => `${text}\n`],
     ['broken into lines', (text: string) => text.replace(/.{20}/g, '$&\r\n')],
     ['with version 0', (text: string) => text.replace(':v1:', ':v0:')],
-  ])('is found when it was sent %s, too', async (_, respelled) => {
+  ])('is found even if it was sent %s', async (_, respelled) => {
     const { ciphertext } = await t.tell('POST encrypt/stolen', { plaintext });
     const sent = { ciphertext: respelled(ciphertext) };
     const one = await audited('decrypt/stolen', sent);
@@ -407,7 +407,7 @@ describe('who has decrypted a stolen ciphertext', () => {
     expect(many.log).toContain(ciphertext);
   });
 
-  it('sends it as it was made, or is refused', async () => {
+  it('must send it unchanged, or is refused', async () => {
     // Long enough to contain characters that differ in base64url.
     const long = { plaintext: base64('x'.repeat(1000)) };
     const { ciphertext } = await t.tell('POST encrypt/stolen', long);
@@ -432,7 +432,7 @@ describe('who has decrypted a stolen ciphertext', () => {
     );
   });
 
-  it('is found by the ciphertext that he had it made into', async () => {
+  it('is also found by the ciphertext that they rewrapped it to', async () => {
     const { ciphertext } = await t.tell('POST encrypt/stolen', { plaintext });
     const one = await audited('rewrap/stolen', { ciphertext });
     expect(one.log).toContain(one.data.ciphertext);
@@ -441,7 +441,7 @@ describe('who has decrypted a stolen ciphertext', () => {
   });
 });
 
-it('no message, key or signature input stands in the audit log', async () => {
+it('no message, key or signature input appears in the audit log', async () => {
   const secret = base64('never to be told');
   await t.tell('POST encrypt/audited', { plaintext: secret });
   await t.tell('POST encrypt/audited', { batch_input: [{ plaintext: secret }] });
@@ -453,7 +453,7 @@ it('no message, key or signature input stands in the audit log', async () => {
   expect(log).toContain('transit.encrypt');
 });
 
-it('a batch of which nothing can be read tells so of each item, and leaves no key', async () => {
+it('a batch without any readable item reports each failure, and creates no key', async () => {
   const batch_input = [{ plaintext: '%', reference: 'a' }, {}];
   const { status, json } = await t.ask('PUT /v1/transit/encrypt/unread', { batch_input });
   expect(status).toBe(400);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { userpass } from '../../../src/auth/index.ts';
 import { startVault } from '../../harness/vault.ts';
 
-it('keeps what somebody has opened or marked over logins, and shows it to nobody else', async () => {
+it('opened and marked secrets are remembered across logins, and shown to nobody else', async () => {
   await using v = await startVault({ plugins: [userpass()] });
   await v.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
   for (const user of ['ana', 'ben'])

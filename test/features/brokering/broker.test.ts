@@ -28,7 +28,7 @@ it('a program with "use" may use a credential, and not read it', async () => {
   expect(services).toMatchObject([{ name: 'github', readable: false }]);
 });
 
-it('the inventory names the users of a secret, which is not unread, and of which they hold no version', async () => {
+it('the inventory names the users of a brokered secret, which counts as read although they hold no version', async () => {
   await using v = await withGitHub();
   const { signal } = new AbortController();
   await v.inventory.lookAhead(signal);
@@ -61,7 +61,7 @@ it('the inventory names the users of a secret, which is not unread, and of which
   expect(await listed(auditor)).toMatchObject([{ users: [], problems: ['unowned', 'old'] }]);
 });
 
-it('whoever can read a credential can use it, and is told so', async () => {
+it('a caller who can read a credential can use it, and the response says so', async () => {
   await using v = await withGitHub();
   const token = await v.tokenWith('path "secret/data/*" { capabilities = ["read"] }');
   expect(await v.codeOf('broker.use', request, { token })).toBe('ok');
@@ -113,7 +113,7 @@ it('a service keeps the letter case of its path', async () => {
   expect(await v.codeOf('broker.use', { ...request, path: '/repos/Shop/app' })).toBe('ok');
 });
 
-it('a well-known service keeps its way to log in, with another variable or server', async () => {
+it('a well-known service keeps its login method with another variable or server', async () => {
   await using v = await withGitHub({
     template: 'github',
     hosts: ['git.example.com'],
@@ -158,13 +158,13 @@ it.each([
   [{ rules: [{ effect: 'approve' }] }, 'groups'],
   [{ rules: [{ paths: ['/a/../b'] }] }, 'is not a path'],
   [{ kind: 'postgresql', hosts: ['db.example'] }, 'host with its port'],
-])('a service that can not work is refused: %j', async (fields, message) => {
+])('a service that cannot work is refused: %j', async (fields, message) => {
   await using v = await startVault();
   const service = { name: 'github', secret: 'secret/github#token', ...fields };
   await expect(v.call('broker.putService', service)).rejects.toThrow(message);
 });
 
-it('a request that a rule has others approve is sent once they have, and only once', async () => {
+it('a request that needs approval is sent once, after the approval', async () => {
   await using v = await startVault({ plugins: [userpass()] });
   await v.call('kv.put', { mount: 'secret', path: 'github', data: Buffer.from('{"token":"t0p"}') });
   await v.call('broker.putService', {

@@ -43,8 +43,8 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-describe('how many clients there are', () => {
-  it('is told by month, namespace and auth method, each of them once', async () => {
+describe('the number of clients', () => {
+  it('is reported by month, namespace and auth method, with each client counted once', async () => {
     const { data } = (await http.ask(`${PATH}/activity`)).json;
     expect(data).toMatchObject({ end_time: '2026-02-28T23:59:59.999Z', total: counts(4, 2) });
     expect(data.by_namespace).toMatchObject([
@@ -64,7 +64,7 @@ describe('how many clients there are', () => {
     expect(february).toMatchObject({ counts: counts(2, 0), new_clients: { counts: counts(1, 0) } });
   });
 
-  it('is told of the months that somebody names, and of this one', async () => {
+  it('is reported for the requested months, and for the current one', async () => {
     const january = 'start_time=2026-01-05T00:00:00Z&end_time=1769000000';
     const { data } = (await http.ask(`${PATH}/activity?${january}`)).json;
     expect([data.total, data.months.length]).toEqual([counts(3, 2), 1]);
@@ -73,12 +73,12 @@ describe('how many clients there are', () => {
     expect((await http.ask(`${PATH}/activity?start_time=soon`)).status).toBe(400);
   });
 
-  it('is told in a namespace of what is inside it', async () => {
+  it('in a namespace covers what is inside it', async () => {
     const { data } = (await http.ask(`${PATH}/activity`, undefined, inTeam)).json;
     expect([data.total, data.by_namespace.length]).toEqual([counts(1, 0), 1]);
   });
 
-  it('can be taken away one by one, for other programs', async () => {
+  it('can be exported client by client, for other programs', async () => {
     const { text } = await http.ask(`${PATH}/activity/export?start_time=2026-01-01T00:00:00Z`);
     const lines = text
       .trim()
@@ -92,7 +92,7 @@ describe('how many clients there are', () => {
     expect(sheet.text.trim().split('\n').length).toBe(7);
   });
 
-  it('is counted and kept for as long as the settings say', async () => {
+  it('is counted and retained as the settings say', async () => {
     const config = 'POST /v1/sys/internal/counters/config';
     expect((await http.ask(`${PATH}/config`)).json.data).toEqual({
       default_report_months: 12,

@@ -160,7 +160,7 @@ describe.runIf(hasMoto())('copies at AWS', () => {
   });
 });
 
-it('copies secrets to Google Cloud', async () => {
+it('secrets are copied to Google Cloud', async () => {
   const { clock } = v.http.vault;
   await using google = await startGoogleApi(() => clock.nowMs);
   await using store = await startGoogleSecrets('shop', 'vault@shop.iam.gserviceaccount.com');
@@ -185,7 +185,7 @@ const azureSettings = (endpoint: string, key_vault_uri: string) => ({
   secret_name_template: 'shop/{{ .SecretPath }}',
 });
 
-it('copies secrets to an Azure key vault, also where the name of a deleted one is reserved', async () => {
+it('secrets are copied to an Azure key vault, even if the name of a deleted one is reserved', async () => {
   await using azure = await startAzureApi();
   await using store = await startKeyVault();
   const settings = azureSettings(azure.url, store.url);
@@ -220,7 +220,7 @@ it('a copy that its store refuses does not delay the changes of others', async (
   await end();
 });
 
-it('copies secrets to a Kubernetes cluster, with no more rights than the manual says', async () => {
+it('secrets are copied to a Kubernetes cluster, with only the rights that the manual lists', async () => {
   await using cluster = await startApiServer();
   const { host: endpoint, ca: ca_cert } = cluster;
   const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/shop';

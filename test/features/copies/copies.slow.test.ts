@@ -190,7 +190,7 @@ describe('a secret of the same name that somebody else created', () => {
 });
 
 describe('a copy that others change', () => {
-  it('is reported, and restored when a person asks for it', async () => {
+  it('is reported, and restored on request', async () => {
     await associate();
     editThere('edited');
     waitForCheck();
@@ -214,7 +214,7 @@ describe('a copy that others change', () => {
 });
 
 describe('a store with problems', () => {
-  it('gets the copies later, and is left alone for as long as it wishes', async () => {
+  it('gets the copies later, and is not called for as long as it requests', async () => {
     await associate();
     let refusals = 0;
     const headers = { 'retry-after': '120' };
@@ -332,7 +332,7 @@ describe('a test of settings', () => {
   });
 });
 
-it('shows all destinations with the worst state of their copies', async () => {
+it('all destinations are listed with the worst state of their copies', async () => {
   const states = async () => (await v.ask('GET /v1/sys/sync/states')).json.data.destinations;
   const shop = { type: 'gitlab', name: 'shop', purging: false };
   expect(await states()).toEqual([{ ...shop, secrets: 0, troubled: 0, sync_status: '' }]);

@@ -33,7 +33,7 @@ const values = (place: string) =>
     .filter(([at]) => at.startsWith(place))
     .map(([at, { value }]) => `${at.slice(place.length + 1)}=${value}`);
 
-it('copies secrets to a repository, and follows each new version', async () => {
+it('secrets are copied to a repository, with each new version', async () => {
   const { status, json } = await connect('shop');
   expect(status).toBe(200);
   expect(json.data.connection_details).toMatchObject({ access_token: '*****' });
@@ -50,7 +50,7 @@ it('copies secrets to a repository, and follows each new version', async () => {
   await expect.poll(() => values(REPOSITORY)).toContain('APP_TOKEN=second');
 });
 
-it('copies secrets to an environment, and to selected repositories of an organisation', async () => {
+it('secrets are copied to an environment, and to selected repositories of an organisation', async () => {
   await connect('live', {
     environment_name: 'live',
     granularity: 'secret-path',
@@ -76,7 +76,7 @@ it('copies secrets to an environment, and to selected repositories of an organis
   });
 });
 
-it('recognises its own secrets, although GitHub has no marks for them', async () => {
+it('the vault recognises its own copies, although GitHub has no marks for them', async () => {
   github.put(`${REPOSITORY}/APP_PORT`, 'theirs');
   await connect('shop');
   await v.associate('gh/shop', 'app');
@@ -90,7 +90,7 @@ it('recognises its own secrets, although GitHub has no marks for them', async ()
   expect(values(REPOSITORY)).toEqual(['APP_PORT=theirs', 'APP_TOKEN=theirs']);
 });
 
-it('does not take a secret for gone if the token may no longer see the repository', async () => {
+it('a copy does not count as gone if the token can no longer see the repository', async () => {
   await connect('shop');
   await v.associate('gh/shop', 'app');
   github.fault = () => ({ status: 404 });
@@ -104,7 +104,7 @@ it('does not take a secret for gone if the token may no longer see the repositor
   expect(values(REPOSITORY)).toEqual([]);
 });
 
-it('sends nothing while all copies are stopped, and what has changed when they continue', async () => {
+it('nothing is sent while copying is stopped, and the changes follow when it continues', async () => {
   await connect('shop');
   await v.associate('gh/shop', 'app');
   // As Terraform's provider writes and reads them.

@@ -23,7 +23,7 @@ afterAll(async () => {
 const associate = (secret: string) => v.associate('vercel-project/web', secret);
 const values = () => vercel.variables.map(({ key, value }) => `${key}=${value}`);
 
-it('copies the fields of a secret to variables that nobody can read there', async () => {
+it('the fields of a secret are copied to variables that nobody can read at Vercel', async () => {
   // On the second page of the list, and for another environment.
   for (const key of ['A', 'B', 'C'])
     vercel.put({ key, value: 'theirs', type: 'plain', target: ['preview'] });

@@ -49,7 +49,7 @@ describe('the drift of a secret', () => {
     ]);
   });
 
-  it('tells apart two tokens whose programs say the same name', async () => {
+  it('distinguishes two tokens whose programs send the same name', async () => {
     const token = await v.tokenWith('path "secret/*" { capabilities = ["read"] }');
     await read('billing');
     await put('app/db', 2);
@@ -59,7 +59,7 @@ describe('the drift of a secret', () => {
     ]);
   });
 
-  it('is not touched by who looks at an old version, fails, or has the answer wrapped for another', async () => {
+  it('ignores reads of old versions, failed reads and wrapped answers', async () => {
     await put('app/db', 2);
     await v.call(
       'kv.get',
@@ -83,7 +83,7 @@ describe('the drift of a secret', () => {
     expect(v.proposals.length).toBe(before);
   });
 
-  it('does not go back when a node tells late of an older version', async () => {
+  it('does not go back when a node reports an older version late', async () => {
     await read('billing');
     const late = v.deliveries.take(10);
     await put('app/db', 2);
@@ -94,7 +94,7 @@ describe('the drift of a secret', () => {
     expect((await drift()).holdings).toEqual([expect.objectContaining({ version: 2 })]);
   });
 
-  it('keeps the last 32 names of one token, so that made-up names drive out no others', async () => {
+  it('keeps the last 32 names of one token, so that made-up names evict no others', async () => {
     const token = await v.tokenWith('path "secret/*" { capabilities = ["read"] }');
     await read('billing');
     expect(await drift()).toMatchObject({ others: false });
@@ -111,7 +111,7 @@ describe('the drift of a secret', () => {
     expect(names).not.toContain('made-up-7');
   });
 
-  it('forgets a program when told so, and all of them with the secret or its mount', async () => {
+  it('forgets a program on request, and all of them with the secret or its mount', async () => {
     await read('billing');
     await read('shop');
     await tell();
@@ -127,11 +127,11 @@ describe('the drift of a secret', () => {
   });
 });
 
-describe('what somebody has passed on', () => {
+describe('a reported delivery', () => {
   const report = (deliveries: readonly object[], options: Partial<VaultRequest> = {}) =>
     v.call('drift.report', { deliveries }, options);
 
-  it('counts as given to each program that he names', async () => {
+  it('counts for each program that it names', async () => {
     await put('app/db', 2);
     const given = { path: 'secret/app/db', version: 1, consumers: ['billing', 'shop'] };
     expect((await report([given])).passedOver).toEqual([]);
@@ -146,7 +146,7 @@ describe('what somebody has passed on', () => {
     );
   });
 
-  it('is taken from nobody who may not read it, and does not say whether it is there', async () => {
+  it('is refused from a caller who may not read the secret, without revealing whether it exists', async () => {
     await put('other', 1);
     const token = await v.tokenWith('path "secret/data/app/*" { capabilities = ["read"] }');
     const paths = [
@@ -170,7 +170,7 @@ describe('what somebody has passed on', () => {
     );
   });
 
-  it('is refused as a whole when a name is none, or there are too many', async () => {
+  it('is refused as a whole if a name is invalid, or there are too many', async () => {
     const of = (...consumers: readonly string[]) => ({
       deliveries: [{ path: 'secret/app/db', version: 1, consumers }],
     });
@@ -183,14 +183,14 @@ describe('what somebody has passed on', () => {
   });
 });
 
-describe('all that lags', () => {
+describe('the list of lagging secrets', () => {
   const list = (request = {}, options = {}) =>
     v.call('drift.list', request, options) as Promise<unknown> as Promise<{
       readonly secrets: readonly { readonly path: string }[];
       readonly more: boolean;
     }>;
 
-  it('is told page by page, each secret once, without who is up to date', async () => {
+  it('comes in pages, with each secret once and without programs that are up to date', async () => {
     for (const mount of ['apps/kv', 'secret-2']) {
       await v.call('namespace.mount', { path: mount, type: 'kv' });
       await v.call('kv.put', { mount, path: 'x', data: json({}) });
@@ -222,7 +222,7 @@ describe('all that lags', () => {
     ]);
   });
 
-  it('has only what the caller may read the drift of', async () => {
+  it('has only secrets whose drift the caller may read', async () => {
     for (const path of ['mine/x', 'theirs/x']) {
       await put(path, 1);
       await read('old', path);
@@ -239,7 +239,7 @@ describe('all that lags', () => {
     );
   });
 
-  it('is counted for alerts: programs that gave a name, and since when the last one lags', async () => {
+  it('is counted for alerts: named programs, and the longest lag', async () => {
     await read('billing');
     await read();
     await put('app/db', 2);

@@ -47,7 +47,7 @@ async function unusedOf(policy: string) {
 const gather = (of = v.vault) =>
   reportRuleUses(of.ruleUses, (uses) => v.vault.ruleUses.store(uses, new AbortController().signal));
 
-it('tells what everybody can reach, whatever gives it to them', async () => {
+it('the breadth report shows what everybody can reach, whatever grants it', async () => {
   await v.call('policy.put', {
     name: 'reader',
     policy: 'path "secret/data/app/*" { capabilities = ["read", "update"] }',
@@ -72,7 +72,7 @@ it('tells what everybody can reach, whatever gives it to them', async () => {
   expect(found.filter(({ isRoot }) => isRoot).map(({ kind }) => kind)).toEqual(['token']);
 });
 
-it('tells of many who have the same policies without repeating what these allow', async () => {
+it('the breadth report does not repeat the grants of many holders with the same policies', async () => {
   for (let at = 0; at < 30; at++) await v.call('token.create', { policies: ['reader'] });
   const { holders: brief } = await v.call('why.breadth', { brief: true });
   const paths = brief.flatMap(({ grants }) => grants.map(({ path }) => path));
@@ -83,7 +83,7 @@ it('tells of many who have the same policies without repeating what these allow'
   expect(one).toMatchObject([{ kind: 'entity', grants: [{ path: 'secret/data/app/*' }] }]);
 });
 
-it('tells which grants nobody has used, once it can know', async () => {
+it('the breadth report shows unused grants, once enough time has passed', async () => {
   const rules = `path "secret/data/app/*" { capabilities = ["read", "update"] }
     path "secret/metadata/app/*" { capabilities = ["list"] }`;
   await v.call('policy.put', { name: 'worker', policy: rules });
@@ -129,7 +129,7 @@ it('tells which grants nobody has used, once it can know', async () => {
   });
 });
 
-it('keeps what no leader has taken, and what was seen before policies changed', async () => {
+it('recorded uses survive a missing leader and a change of the policies', async () => {
   const token = await v.tokenWith('path "secret/data/app/*" { capabilities = ["read"] }');
   await v.call('kv.get', place, { token });
   await v.call('policy.put', { name: 'other', policy: 'path "x" { capabilities = ["read"] }' });
@@ -140,7 +140,7 @@ it('keeps what no leader has taken, and what was seen before policies changed', 
   expect(paths).toContain('secret/data/app/*');
 });
 
-it('counts a watch as a use, though it is no request of the usual kind', async () => {
+it('a watch counts as a use of its grant', async () => {
   const token = await v.tokenWith('path "secret/metadata/app" { capabilities = ["read"] }');
   v.vault.ruleUses.take();
   const signal = new AbortController().signal;
@@ -151,7 +151,7 @@ it('counts a watch as a use, though it is no request of the usual kind', async (
   expect(paths).toContain('secret/metadata/app');
 });
 
-it('is for nobody without sudo', async () => {
+it('the breadth report needs sudo', async () => {
   const token = await v.tokenWith('path "sys/policies/breadth" { capabilities = ["read"] }');
   expect(await v.codeOf('why.breadth', {}, { token })).toBe('auth.permission-denied');
 });

@@ -27,7 +27,7 @@ async function holders(path: string, capability = 'read'): Promise<string[]> {
   return found.sort();
 }
 
-it('names the policies, people, groups, roles and tokens that may, by all that counts for them together', async () => {
+it('who-can names the policies, people, groups, roles and tokens with access, from all their policies together', async () => {
   await v.call('token.create', { policies: ['app'], displayName: 'ci' });
   await v.call('token.create', { policies: ['app', 'not-db'], displayName: 'kept-out' });
   await v.call('identity.putEntity', { name: 'ana', policies: { items: ['app'] } });
@@ -47,7 +47,7 @@ it('names the policies, people, groups, roles and tokens that may, by all that c
   expect(await holders('secret/data/app/db', 'delete')).toEqual(['token root']);
 });
 
-it('finds a secret by the name that people have for it, and a folder without its end', async () => {
+it('who-can finds a secret by its short path, and a folder without its final slash', async () => {
   await v.call('policy.put', {
     name: 'lister',
     policy: 'path "secret/metadata/app/*" { capabilities = ["list"] }',
@@ -60,7 +60,7 @@ it('finds a secret by the name that people have for it, and a folder without its
   });
 });
 
-it('asks everybody, however many there are, and forgets who has ended', async () => {
+it('who-can checks any number of holders, and skips those that have ended', async () => {
   const made = await Promise.all(
     Array.from({ length: 1_100 }, () => v.call('token.create', { policies: ['app'] })),
   );
@@ -70,11 +70,11 @@ it('asks everybody, however many there are, and forgets who has ended', async ()
   expect(await holders('secret/data/app/web')).toHaveLength(before.length - 1);
 });
 
-it.each(['deny', 'reed'])('knows no capability %s', async (capability) => {
+it.each(['deny', 'reed'])('who-can refuses the capability %s', async (capability) => {
   expect(await v.codeOf('why.whoCan', { path: 'a', capability })).toBe('request.invalid');
 });
 
-it('lets others have a turn while it reads large policies', async () => {
+it('who-can yields to other requests while it reads large policies', async () => {
   const rules = Array.from(
     { length: 1_000 },
     (_, at) => `path "secret/data/${at}/*" { capabilities = ["read"] }`,
@@ -96,7 +96,7 @@ it('lets others have a turn while it reads large policies', async () => {
   expect(turns - before).toBeGreaterThan(10);
 });
 
-it('calls a person whom nobody has named by the name that he logs in with', async () => {
+it('who-can shows an unnamed person by their login name', async () => {
   await v.call('namespace.enableAuth', { path: 'staff', type: 'userpass' });
   const eva = { mount: 'staff', user: 'eva', password: 'a good one' };
   await v.call('userpass.putUser', eva);

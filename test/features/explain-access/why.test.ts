@@ -29,7 +29,7 @@ async function refusalOf(operation: string, payload: object, token: string): Pro
 
 const db = { mount: 'secret', path: 'team/db' };
 
-describe('a refusal for want of a policy', () => {
+describe('a refusal because of a policy', () => {
   it('says which rule decided, and what can be pasted to allow it', async () => {
     const token = await v.tokenWith('path "secret/data/team/*" { capabilities = ["read"] }', {
       displayName: 'ci',
@@ -61,14 +61,14 @@ describe('a refusal for want of a policy', () => {
     expect(await v.call('why.get', { id })).toMatchObject({ allowedByNow: true });
   });
 
-  it('keeps its id when the same is asked again', async () => {
+  it('keeps its id when the same request is repeated', async () => {
     const token = await v.tokenWith('path "a" { capabilities = ["read"] }');
     const first = await refusalOf('kv.get', { ...db, version: 0 }, token);
     expect(await refusalOf('kv.get', { ...db, version: 0 }, token)).toBe(first);
     expect(await v.call('why.get', { id: first })).toMatchObject({ times: 2, because: 'no-rule' });
   });
 
-  it('names the template that has no value for who asked', async () => {
+  it('names the template that has no value for the caller', async () => {
     const template = '{{identity.entity.aliases.auth_approle_1.metadata.team}}';
     const token = await v.tokenWith(`
       path "secret/data/${template}/*" { capabilities = ["read"] }
@@ -88,7 +88,7 @@ describe('a refusal for want of a policy', () => {
     expect(await v.codeOf('why.get', { id: 'nonsense' })).toBe('why.not-found');
   });
 
-  it('tells what would help where no rule would', async () => {
+  it('suggests a remedy if no rule would help', async () => {
     const token = await v.tokenWith(`
       path "secret/data/team/db" { capabilities = ["read"] min_wrapping_ttl = "1m" }
       path "secret/data/team/web" { capabilities = ["read"]
@@ -104,7 +104,7 @@ describe('a refusal for want of a policy', () => {
   });
 });
 
-describe('a refusal for what is wrong with the token', () => {
+describe('a refusal because of the token', () => {
   const anything = 'path "secret/data/*" { capabilities = ["read"] }';
   /** Sends a request with an invalid token, and then asks why it was refused. */
   async function whyNot(token: string, about: object = {}) {
@@ -127,7 +127,7 @@ describe('a refusal for what is wrong with the token', () => {
     expect(await left()).toBe(false);
   }
 
-  it('looks the same to its holder whatever it is, and tells those who may know', async () => {
+  it('looks the same to the holder whatever the reason, which only authorised callers learn', async () => {
     const unknown = await whyNot('srt.nonsense');
     expect(unknown.why).toMatchObject({
       because: 'token-unknown',
@@ -148,7 +148,7 @@ describe('a refusal for what is wrong with the token', () => {
     expect(Object.keys(unknown.error.details)).toEqual(Object.keys(shown.error.details));
   });
 
-  it('tells each end that a token can have', async () => {
+  it('explains each way in which a token can end', async () => {
     const shortLived = await v.tokenWith(anything, { ttlMs: 60_000 });
     await v.call('kv.get', db, { token: shortLived });
     const once = await v.tokenWith(anything, { numUses: 1 });
@@ -169,7 +169,7 @@ describe('a refusal for what is wrong with the token', () => {
     expect(disabled.remedy).toContain('--enable');
   });
 
-  it('tells of the namespace and of the address that a token is bound to', async () => {
+  it('names the namespace and the address that a token is bound to', async () => {
     await v.call('namespace.create', { path: 'shop' });
     const made = await v.call('token.create', { policies: ['default'] }, { namespace: 'shop' });
     const { why } = await whyNot(made.token);
@@ -177,7 +177,7 @@ describe('a refusal for what is wrong with the token', () => {
     expect(why.explanation).toContain('"shop"');
   });
 
-  it('is there for a request without any token, and none pushes out what others were refused', async () => {
+  it('is recorded for a request without a token, and evicts no refusals of others', async () => {
     const token = await v.tokenWith('path "a" { capabilities = ["read"] }');
     const known = await refusalOf('kv.get', db, token);
     const { why } = await whyNot('');
@@ -198,7 +198,7 @@ describe('the memory of refusals', () => {
       capabilities: ['read'],
     }) as unknown as Refusal;
 
-  it('loses those of whoever floods it, and nobody else’s', () => {
+  it('evicts only the refusals of a client that floods it', () => {
     const memory = new RefusalMemory(3, new SeededRandom(1), 200);
     const quiet = Array.from({ length: 50 }, (_, at) =>
       memory.add(`quiet-${at}`, refusal(`quiet-${at}`, 'a'), 0),

@@ -54,7 +54,7 @@ beforeAll(async () => {
 afterAll(() => http[Symbol.asyncDispose]());
 
 describe('identity tokens', () => {
-  it('tell a fresh vault from one that is not there by nothing', async () => {
+  it('do not reveal whether a namespace exists', async () => {
     expect(await keysTold()).toEqual({ keys: [] });
     const path = 'GET /v1/identity/oidc/.well-known/openid-configuration';
     const shown = (await http.ask(path, undefined, nobody)).json;
@@ -65,7 +65,7 @@ describe('identity tokens', () => {
   });
 
   it.each(['RS256', 'ES384', 'EdDSA'])(
-    'of %s are checked by the keys that anybody reads',
+    'of %s are verified with the public keys',
     async (algorithm) => {
       const name = algorithm.toLowerCase();
       await root(`${at}/key/${name}`, { algorithm, allowed_client_ids: '*' });
@@ -100,7 +100,7 @@ describe('identity tokens', () => {
     },
   );
 
-  it('are given to whom somebody stands behind, for clients that the key signs for', async () => {
+  it('are issued only to callers with an entity, for clients that the key signs for', async () => {
     await root(`${at}/key/few`, { algorithm: 'ES256' });
     await root(`${at}/role/few`, { key: 'few', client_id: 'shop' });
     const refused = await tokenOf('few');
@@ -121,7 +121,7 @@ describe('identity tokens', () => {
     });
   });
 
-  it('count on after their key was rotated, for as long as it says', async () => {
+  it('stay valid after their key was rotated, for as long as it says', async () => {
     const rotating = { algorithm: 'ES256', allowed_client_ids: '*', rotation_period: '1h' };
     await root(`${at}/key/short`, { ...rotating, verification_ttl: '2h' });
     await root(`${at}/role/short`, { key: 'short', ttl: '2h' });
@@ -146,7 +146,7 @@ describe('identity tokens', () => {
     expect((await verify(first)).payload.sub).toBe(ana.entity);
   });
 
-  it('are refused of people who are let in no more', async () => {
+  it('are refused for people who have lost access', async () => {
     await root(`${at}/role/any`, { key: 'default' });
     const { token } = (await tokenOf('any')).json.data;
     expect((await root('LIST /v1/identity/oidc/key')).json.data.keys).toContain('default');
@@ -156,7 +156,7 @@ describe('identity tokens', () => {
     expect(await introspect(token)).toEqual({ active: true });
   });
 
-  it('belong to a namespace, at whose address their keys are', async () => {
+  it('belong to a namespace, at whose address their keys are published', async () => {
     const inTeam = { 'x-vault-namespace': 'team' };
     await root('POST /v1/sys/namespaces/team');
     const there = (line: string, body: object) => http.ask(line, body, inTeam);
@@ -186,7 +186,7 @@ describe('identity tokens', () => {
     expect(refused.status).toBeGreaterThanOrEqual(400);
   });
 
-  it('name the address that somebody has set', async () => {
+  it('name the configured address', async () => {
     const set = await root(`${at}/config`, { issuer: 'https://vault.example:8200' });
     expect([set.status, set.json.warnings.length]).toEqual([200, 1]);
     expect((await root('GET /v1/identity/oidc/config')).json.data.issuer).toBe(
@@ -227,7 +227,7 @@ describe('identity tokens', () => {
     expect(json.errors.join()).toMatch(why);
   });
 
-  it('keep a key that a role names, and tell no secret part of any', async () => {
+  it('protect a key that a role uses, and reveal no private part of any key', async () => {
     const stored = await root('DELETE /v1/identity/oidc/key/short');
     expect(stored.json.errors[0]).toContain('referenced by these roles: short');
     await root('DELETE /v1/identity/oidc/role/short');
@@ -239,8 +239,8 @@ describe('identity tokens', () => {
   });
 });
 
-describe('what is there without anybody having made it', () => {
-  it('is a key, a provider and an assignment, which stay', async () => {
+describe('the built-in objects', () => {
+  it('are a key, a provider and an assignment, which cannot be deleted', async () => {
     const read = async (path: string) =>
       (await http.ask(`GET /v1/identity/oidc/${path}`)).json?.data;
     for (const [kind, name] of [
@@ -260,7 +260,7 @@ describe('what is there without anybody having made it', () => {
     });
   });
 
-  it('is told in lists beside what was made, without secrets', async () => {
+  it('are listed beside the created ones, without secrets', async () => {
     await root(`${at}/client/shop`, { redirect_uris: ['https://shop.example/back'] });
     await root(`${at}/client/app`, { client_type: 'public' });
     const { data } = (await http.ask('GET /v1/identity/oidc/client/shop')).json;

@@ -30,7 +30,7 @@ function partsOf(v: VaultFixture) {
   };
 }
 
-it('fingerprints that found no room are there once others have made some', async () => {
+it('fingerprints that did not fit into memory are indexed once there is space', async () => {
   await using v = await startVault();
   await v.call('leak.configure', { enabled: true });
   using values = new KnownValues({
@@ -55,7 +55,7 @@ it('fingerprints that found no room are there once others have made some', async
   expect(values.count).toBe(4 + 3);
 });
 
-it('names that found no room are found once others have made some', async () => {
+it('names that did not fit into memory are found once there is space', async () => {
   await using v = await startVault();
   const names = new SearchedNames(partsOf(v), () => {}, 400);
   const [mount] = await mountsOf(v);

@@ -9,7 +9,7 @@ function entriesOf(chains: HashChains, hash: number): readonly number[] {
   return found.sort((a, b) => a - b);
 }
 
-it('finds all entries of a hash and no others, whatever is added and removed', () => {
+it('hash chains return exactly the entries of a hash, whatever is added and removed', () => {
   const step = fc.record({ hash: fc.integer({ min: 0, max: 90 }), isNew: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 600 }), (steps) => {
@@ -37,7 +37,7 @@ it('finds all entries of a hash and no others, whatever is added and removed', (
   );
 });
 
-it('moves a few entries at a time while it grows to many', () => {
+it('hash chains move only a few entries at a time while they grow', () => {
   const chains = new HashChains();
   const ENTRIES = 100_000;
   for (let entry = 0; entry < ENTRIES; entry++)

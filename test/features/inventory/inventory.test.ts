@@ -55,7 +55,7 @@ async function listed(asked: Payload = {}, options: Partial<VaultRequest> = {}) 
 const paths = async (asked: Payload = {}, options: Partial<VaultRequest> = {}) =>
   (await listed(asked, options)).map(({ path }) => path);
 
-it('tells of one secret when its path is given, beside what lies below it', async () => {
+it('the inventory shows a secret at the given path, beside those below it', async () => {
   for (const order of ['problems', 'path']) {
     expect(await paths({ below: 'secret/team/old', order })).toEqual(['secret/team/old']);
     expect(await paths({ below: 'secret/team/old/', order })).toEqual([]);
@@ -71,7 +71,7 @@ it('tells of one secret when its path is given, beside what lies below it', asyn
   expect(await paths({ below: 'secret/team/old' }, { token: blind })).toEqual([]);
 });
 
-it('tells old, unowned and unread secrets first, and who read the others last', async () => {
+it('the inventory lists old, unowned and unread secrets first, and the last readers of the others', async () => {
   const rows = await listed();
   expect(rows.map(({ path, problems }) => [path, problems])).toEqual([
     ['secret/other/old', ['unowned', 'old', 'unread']],
@@ -87,7 +87,7 @@ it('tells old, unowned and unread secrets first, and who read the others last', 
   expect(JSON.stringify(rows)).not.toContain('geheim');
 });
 
-it('says since when readers are known, and blames no secret for the time before', async () => {
+it('the inventory says since when reads are recorded, and calls no secret unread for the time before', async () => {
   const answer = await v.call('inventory.list', {});
   expect(answer.readsKnownSinceMs).toBe(startedAtMs);
   await using fresh = await startVault();
@@ -100,7 +100,7 @@ it('says since when readers are known, and blames no secret for the time before'
   expect((await fresh.call('inventory.list', unread)).secrets).toHaveLength(1);
 });
 
-it('filters by owner, age, readers and folder', async () => {
+it('the inventory filters by owner, age, readers and folder', async () => {
   expect(await paths({ unowned: true, below: 'secret/team' })).toEqual(['secret/team/old']);
   expect(await paths({ olderThanMs: 90 * DAY_MS, below: 'secret/team/' })).toEqual([
     'secret/team/old',
@@ -112,7 +112,7 @@ it('filters by owner, age, readers and folder', async () => {
   ]);
 });
 
-it('gives the same secrets in pages as at once, in every order, also where somebody may list more than he may read', async () => {
+it('the inventory gives the same secrets in pages as at once, in every order, even if the caller may list more than read', async () => {
   const token = await v.tokenWith(`
     path "secret/metadata/*" { capabilities = ["list"] }
     path "secret/metadata/team/*" { capabilities = ["list", "read"] }
@@ -134,7 +134,7 @@ it('gives the same secrets in pages as at once, in every order, also where someb
   expect(await v.codeOf('inventory.list', { order: 'colour' })).toBe('request.invalid');
 });
 
-it('tells nobody more than he may list, read and see the drift of', async () => {
+it('the inventory shows only what the caller may list, read and see the drift of', async () => {
   const lists = await v.tokenWith('path "secret/metadata/team/" { capabilities = ["list"] }');
   const rows = await listed({}, { token: lists });
   expect(rows.map(({ path, hidden }) => [path, hidden])).toEqual([
@@ -154,7 +154,7 @@ it('tells nobody more than he may list, read and see the drift of', async () => 
   expect(await paths({}, { token: nobody })).toEqual([]);
 });
 
-it('answers from another node, after a restart and in other engines', async () => {
+it('the inventory works on another node, after a restart and for other engines', async () => {
   const other = await v.callOther('inventory.list', { unreadForMs: 90 * DAY_MS });
   expect(other.secrets.map(({ path }) => path)).toEqual(['secret/other/old', 'secret/team/old']);
   await v.call('namespace.mount', { path: 'plain', type: 'kv1' });
@@ -163,7 +163,7 @@ it('answers from another node, after a restart and in other engines', async () =
   await v.call('namespace.unmount', { path: 'plain' });
 });
 
-it('shows a folder as people see it: its own secrets and folders, in pages, whoever may see something in them', async () => {
+it("the inventory shows a folder's own secrets and folders in pages, to anybody who may see something in them", async () => {
   await put('team/sub/one');
   await put('team/sub/two');
   await put('team/sub');
@@ -188,7 +188,7 @@ it('shows a folder as people see it: its own secrets and folders, in pages, whoe
     await v.call('kv.deleteMetadata', { mount: 'secret', path });
 });
 
-it('sorts by the latest change and read, and says who has changed a secret', async () => {
+it('the inventory sorts by the latest change and read, and names who changed a secret', async () => {
   const below = 'secret/team/';
   const newest = await listed({ below, order: 'newest' });
   expect(newest[0]).toMatchObject({ path: 'secret/team/new', changedBy: 'root' });
@@ -196,7 +196,7 @@ it('sorts by the latest change and read, and says who has changed a secret', asy
   expect((await paths({ below, order: 'unread' })).at(-1)).toBe('secret/team/used');
 });
 
-it('leaves out what is deleted, and tells what ends next', async () => {
+it('the inventory leaves out deleted secrets, and shows what expires next', async () => {
   await put('end/gone');
   await v.call('kv.delete', { mount: 'secret', path: 'end/gone' });
   expect(await paths({ below: 'secret/end' })).toEqual([]);
@@ -214,7 +214,7 @@ it('leaves out what is deleted, and tells what ends next', async () => {
   ]);
 });
 
-it('warns of what lives long, ends soon and is renewed by nobody, and once for each line that is passed', async () => {
+it('long-lived items that expire soon and that nobody renews cause one warning for each threshold', async () => {
   await v.call('namespace.enableAuth', { path: 'apps', type: 'approle' });
   await v.call('approle.putRole', { mount: 'apps', role: 'ci' });
   const made = await v.call('approle.createSecretId', {
@@ -250,7 +250,7 @@ it('warns of what lives long, ends soon and is renewed by nobody, and once for e
   expect(await inventory.unsent('ops', last.endings)).toMatchObject([{ within: '2d' }]);
 });
 
-it('tells nobody again what an earlier release has told him, and keeps a short mark of each', async () => {
+it('warnings that an earlier release has sent are not repeated, and each is stored as a short mark', async () => {
   await using own = await startVault();
   await lookAhead(own);
   for (const path of ['a', 'b']) {
@@ -285,7 +285,7 @@ it('tells nobody again what an earlier release has told him, and keeps a short m
   expect(view.get(area, ['told-of', 'ops'])?.length).toBeLessThan(24);
 });
 
-it('counts secrets by their age, and how many of them people can read', async () => {
+it('the inventory counts secrets by their age, and how many of them people can read', async () => {
   await using fresh = await startVault();
   for (const path of ['a/1', 'a/2', 'b/1', 'b/2'])
     await fresh.call('kv.put', { mount: 'secret', path, data: json({}) });
@@ -302,7 +302,7 @@ it('counts secrets by their age, and how many of them people can read', async ()
   expect([...reach].sort((a, b) => a - b)).toEqual([2, 4]);
 });
 
-it('costs no write when it finds nothing new', async () => {
+it('the inventory writes nothing if it finds nothing new', async () => {
   await lookAhead();
   const before = v.proposals.length;
   await lookAhead();

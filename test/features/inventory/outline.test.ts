@@ -31,7 +31,7 @@ const wanted = fc.record({
   deleted: fc.constant(false),
 });
 
-it('no secret has more problems, is older, ends sooner or matches rather than what stands for it', () => {
+it("a secret's outline is a bound for its problems, age, expiry and matches", () => {
   fc.assert(
     fc.property(fc.array(facts, { minLength: 1, maxLength: 8 }), wanted, (all, filters) => {
       const outline = outlineOf(all, nowMs);

@@ -36,7 +36,7 @@ const IN_TEXTS: readonly ((secret: string) => string)[] = [
   (secret) => `x = ['${secret}'];`,
 ];
 
-it('knows a stored value wherever it stands, and no other', async () => {
+it('a stored value is recognised anywhere in a text, and no other value is', async () => {
   const secret = randomText();
   await put('team/db', { username: 'app', password: secret });
   for (const text of IN_TEXTS)
@@ -52,7 +52,7 @@ it('knows a stored value wherever it stands, and no other', async () => {
   expect(await recognised(`PASSWORD=${randomText()}`)).toEqual([]);
 });
 
-it('knows a password inside an address, a line of a key, and values without versions', async () => {
+it('a password inside an address, a line of a key, and values without versions are recognised', async () => {
   const [password, line] = [randomText(), randomText(64)];
   const key = `-----BEGIN PRIVATE KEY-----\n${randomText(64)}\n${line}\n-----END PRIVATE KEY-----\n`;
   await put('url', { dsn: `mysql://app:${password}@db:3306/shop`, nested: { key } });
@@ -64,7 +64,7 @@ it('knows a password inside an address, a line of a key, and values without vers
   expect(await recognised(plain)).toMatchObject([{ path: 'plain/a/b', version: 0 }]);
 });
 
-it('leaves out what is weak or public, which many texts have', async () => {
+it('weak and public values, which many texts contain, are not recognised', async () => {
   const id = randomText();
   await put('weak', {
     host: 'database.internal.example',
@@ -74,7 +74,7 @@ it('leaves out what is weak or public, which many texts have', async () => {
   expect(await recognised(`database.internal.example ${id} "summer-in-the-city"`)).toEqual([]);
 });
 
-it('says whether a value is still in use, and forgets one at once that is destroyed', async () => {
+it('a match says whether the value is still in use, and a destroyed value is forgotten at once', async () => {
   const [first, second] = [randomText(), randomText()];
   await put('turns', { password: first });
   expect(await recognised(first)).toMatchObject([{ version: 1, inUse: true }]);
@@ -86,7 +86,7 @@ it('says whether a value is still in use, and forgets one at once that is destro
   expect(await recognised(`${first} ${second}`)).toEqual([]);
 });
 
-it('names a secret only to who may list it, and answers only who may ask', async () => {
+it('a leaked secret is named only to callers who may list it, and only permitted callers get an answer', async () => {
   const secret = randomText();
   await put('hidden/db', { password: secret });
   const ask = 'path "sys/leaks/recognise" { capabilities = ["read", "update"] }';
@@ -107,7 +107,7 @@ it('names a secret only to who may list it, and answers only who may ask', async
   );
 });
 
-it('is off until it is switched on, for each namespace by itself', async () => {
+it('recognition is off until it is switched on, separately for each namespace', async () => {
   const inside = { namespace: 'tenant' };
   await v.call('namespace.create', { path: 'tenant' });
   await v.call('namespace.mount', { path: 'secret', type: 'kv' }, inside);
@@ -124,7 +124,7 @@ it('is off until it is switched on, for each namespace by itself', async () => {
   );
 });
 
-it('tells a value that many versions have once, by the last of them', async () => {
+it('a value that many versions have is reported once, with the last version', async () => {
   const secret = randomText();
   for (const path of ['patched/a', 'patched/b'])
     for (let count = 1; count <= 10; count++) await put(path, { password: secret, count });
@@ -142,7 +142,7 @@ it('tells a value that many versions have once, by the last of them', async () =
   });
 });
 
-it('what leaks again after it was replaced is another leak, and is told by who found it', async () => {
+it('a secret that leaks again after its replacement is a new leak, reported with its source', async () => {
   await v.call('namespace.mount', { path: 'again', type: 'kv1' });
   const secret = randomText();
   await v.call('kv1.put', { mount: 'again', path: 'db', data: json({ secret }) });
@@ -158,7 +158,7 @@ it('what leaks again after it was replaced is another leak, and is told by who f
   expect(await found()).toMatchObject([{ endedAtMs: 0, foundAtMs: firstMs + 120_000 }]);
 });
 
-it('forgets the key of a namespace that was deleted', async () => {
+it('the digest key of a deleted namespace is forgotten', async () => {
   await using own = await startVault();
   const storage = storageAccess(own.store, {
     barrier: () => own.barrier() ?? unreachable('It is open' as never),
@@ -182,7 +182,7 @@ it('forgets the key of a namespace that was deleted', async () => {
     .toBe(1);
 });
 
-it('refuses digests of another length, and shows none of them in the audit log', async () => {
+it('digests of another length are refused, and none appears in the audit log', async () => {
   expect(await v.codeOf('leak.recognise', { digests: Buffer.alloc(17) })).toBe('request.invalid');
   const secret = randomText();
   await put('audited', { password: secret });
@@ -190,7 +190,7 @@ it('refuses digests of another length, and shows none of them in the audit log',
   expect(JSON.stringify(v.audit)).not.toContain(secret);
 });
 
-it('the table finds what was added and not dropped, whatever came between', () => {
+it('the table finds what was added and not dropped, in any order of changes', () => {
   const print = fc.integer({ min: 0, max: 40 });
   const name = fc.constantFrom('a', 'b', 'c/v1', 'c/v2');
   const steps = fc.array(fc.tuple(fc.boolean(), name, print), { maxLength: 3000, size: 'max' });
@@ -218,7 +218,7 @@ it('the table finds what was added and not dropped, whatever came between', () =
   );
 });
 
-it('keeps how long a leak lasted, until the secret has another version', async () => {
+it('the duration of a leak is recorded until the secret has another version', async () => {
   const secret = randomText();
   await put('leaky', { password: secret });
   v.vault.start();
@@ -252,7 +252,7 @@ it('keeps how long a leak lasted, until the secret has another version', async (
   expect(await leaks(false)).toMatchObject([{ foundAtMs, endedAtMs }]);
 });
 
-it('a leak is over once nobody can use the value any more, whoever has changed it and how', async () => {
+it('a leak is over once nobody can use the value, however it was changed', async () => {
   await v.call('namespace.mount', { path: 'flat', type: 'kv1' });
   const write = (mount: string, path: string, data: Payload) =>
     v.call(mount === 'flat' ? 'kv1.put' : 'kv.put', { mount, path, data: json(data) });

@@ -56,7 +56,7 @@ async function work(user: string) {
   return { token, child: child.token, program: { mount: 'approle', roleId, secretId } };
 }
 
-it('shows what would end with a person, and changes nothing', async () => {
+it('the offboarding preview shows what would end, and changes nothing', async () => {
   const { token } = await work('anna');
   expect(await v.call('leaver.get', { name: 'anna' })).toMatchObject({
     tokens: 2,
@@ -68,7 +68,7 @@ it('shows what would end with a person, and changes nothing', async () => {
   expect(await folder.names()).toHaveLength(2);
 });
 
-it('ends all that a person holds, and nothing of others', async () => {
+it('offboarding ends everything that a person holds, and nothing of others', async () => {
   const [anna, ben] = [await work('anna'), await work('ben')];
   const ended = await v.call('leaver.end', { name: 'anna' });
   expect(ended).toMatchObject({ tokens: 2, leases: 2, secretIds: 1, leasesLeft: 0 });
@@ -83,7 +83,7 @@ it('ends all that a person holds, and nothing of others', async () => {
   expect(await v.codeOf('token.lookupSelf', {}, { token: ben.token })).toBe('ok');
 });
 
-it('ends the tokens of programs that logged in with a secret id of this person', async () => {
+it("offboarding ends the tokens of programs that logged in with the person's secret ids", async () => {
   const [anna, ben] = [await work('anna'), await work('ben')];
   const loginAs = async ({ program }: typeof anna) =>
     (await v.call('approle.login', program, { token: undefined })).token;
@@ -93,7 +93,7 @@ it('ends the tokens of programs that logged in with a secret id of this person',
   expect(await v.codeOf('token.lookupSelf', {}, { token: ofBen })).toBe('ok');
 });
 
-it('ends what was given to a token that is stored nowhere', async () => {
+it('offboarding ends the leases of batch tokens', async () => {
   await v.call('namespace.tuneAuth', { path: 'userpass', tokenType: 'batch' });
   await v.call(
     'accounts.give',
@@ -105,7 +105,7 @@ it('ends what was given to a token that is stored nowhere', async () => {
   expect((await folder.names()).map((name) => name.split('-')[0])).toEqual(['ben']);
 });
 
-it('shuts the person out though a server does not take back what it gave, and says what is left', async () => {
+it('offboarding shuts the person out even if a server does not revoke their login, and reports what is left', async () => {
   const { token } = await work('anna');
   folder.trouble = new Error('It does not answer');
   // It waits for a quarter of a minute, which is shortened here.
@@ -117,7 +117,7 @@ it('shuts the person out though a server does not take back what it gave, and sa
   expect(await v.codeOf('token.lookupSelf', {}, { token })).toBe('auth.permission-denied');
 });
 
-it('finds the lease of a login by the name that a server knows it by', async () => {
+it('the lease of a login is found by its name at the server', async () => {
   await work('anna');
   const [first = ''] = await folder.names();
   const { leases } = await v.call('leak.findLogin', { username: first });
@@ -127,14 +127,14 @@ it('finds the lease of a login by the name that a server knows it by', async () 
   expect(await v.call('leak.findLogin', { username: first })).toMatchObject({ leases: [] });
 });
 
-it('does not take a name that nobody has, and nobody ends himself', async () => {
+it("offboarding refuses an unknown name, and the caller's own", async () => {
   const token = await login('anna');
   expect(await v.codeOf('leaver.end', { name: 'nobody' })).toBe('leaver.not-found');
   expect(await v.codeOf('leaver.end', { name: 'anna' }, { token })).toBe('leaver.is-caller');
   expect(await v.codeOf('token.lookupSelf', {}, { token })).toBe('ok');
 });
 
-it('asks who is meant by a name that one person has, and another logs in by', async () => {
+it('offboarding refuses a name that one person has and another logs in with', async () => {
   await login('anna');
   const { entityId } = await v.call('leaver.get', { name: 'anna' });
   const { id } = await v.call('identity.putEntity', { name: 'anna' });
@@ -143,7 +143,7 @@ it('asks who is meant by a name that one person has, and another logs in by', as
   expect(await v.call('leaver.get', { name: String(entityId) })).toMatchObject({ entityId });
 });
 
-it('names namespaces inside where somebody still logs in by the same name', async () => {
+it('offboarding names the inner namespaces in which the same name can still log in', async () => {
   await login('anna');
   await v.call('namespace.create', { path: 'team' });
   const inside = { namespace: 'team' };

@@ -20,7 +20,7 @@ async function browse(path: string, lines: Readonly<Record<string, string>>) {
   return { names: names ?? [], mayCreate: mayCreate === true };
 }
 
-it('folders lead to what somebody may use, and show nothing else', async () => {
+it('folders lead to what the caller may use, and show nothing else', async () => {
   const team = { 'metadata/team/*': '"list"', 'data/team/*': '"read"' };
   expect(await browse('secret/', team)).toEqual({ names: ['team/'], mayCreate: false });
   expect(await browse('secret/team/', team)).toMatchObject({ names: ['api/', 'db'] });
@@ -36,7 +36,7 @@ it('folders lead to what somebody may use, and show nothing else', async () => {
   expect(await browse('secret/ops/', denied)).toMatchObject({ names: [] });
 });
 
-it('whoever may read the values may see the names of the fields, unless a rule hides them', async () => {
+it('a caller who may read the values may see the names of the fields, unless a rule hides them', async () => {
   const asked = { mount: 'secret', path: 'team/db', version: 0, depth: 1 };
   const subkeys = async (lines: Readonly<Record<string, string>>) =>
     await v.codeOf('kv.getSubkeys', asked, { token: await v.tokenWith(rules(lines)) });

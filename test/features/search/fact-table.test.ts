@@ -10,7 +10,7 @@ const facts = (seconds: number) => ({
   isOwned: seconds % 2 === 0,
 });
 
-it('knows what a map would know, whatever is put, read and deleted in which order', () => {
+it('the fact table behaves like a map, in any order of puts, reads and deletes', () => {
   const step = fc.record({
     what: fc.constantFrom('put', 'read', 'delete'),
     name: fc.integer({ min: 0, max: 400 }),
@@ -46,7 +46,7 @@ it('knows what a map would know, whatever is put, read and deleted in which orde
   );
 });
 
-it('keeps two mounts apart that have the same names, and forgets all when it is told to', () => {
+it('the fact table separates two mounts with the same names, and can be cleared', () => {
   const table = new FactTable();
   const [one, other] = [table.mountKey('aa'), table.mountKey('ab')];
   table.put(one, 'db', facts(1));

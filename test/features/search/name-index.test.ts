@@ -26,7 +26,7 @@ describe('an index of names', () => {
     });
   });
 
-  it('says what a plain list would say, whatever is put and deleted', () => {
+  it('agrees with a plain list, whatever is put and deleted', () => {
     const name = fc.stringMatching(/^[a-cB]{1,2}(\/[a-cü]{1,2}){0,2}$/);
     const step = fc.record({ name, tag: fc.option(fc.constantFrom('x', 'ab', 'c')) });
     fc.assert(
@@ -65,7 +65,7 @@ describe('an index of names', () => {
     );
   });
 
-  it('goes on where it was when names come and go between two looks', () => {
+  it('resumes at its position when names come and go between two scans', () => {
     const index = new NameIndex();
     for (let i = 0; i < 5000; i++) index.put(`name-${String(i).padStart(5, '0')}`, {});
     const found: string[] = [];
@@ -81,7 +81,7 @@ describe('an index of names', () => {
   });
 });
 
-it('looks through no names of which nothing may be known, and no tags that may not be read', () => {
+it('a search skips names that the caller may not see, and tags that they may not read', () => {
   const index = new NameIndex();
   for (let i = 0; i < 5_000; i++)
     index.put(`${i % 2 === 0 ? 'open' : 'shut'}/${String(i).padStart(5, '0')}/db`, {
@@ -104,7 +104,7 @@ it('looks through no names of which nothing may be known, and no tags that may n
   expect(asked.some((one) => one.startsWith('open/0'))).toBe(true);
 });
 
-it('tells the number of each name, and those in a folder without the rest', () => {
+it('the index returns the number of each name, and the names of one folder alone', () => {
   const index = new NameIndex();
   const NAMES = 10_000;
   const numbers = new Map<string, number>();

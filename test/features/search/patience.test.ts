@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { BusyWrites } from '../../../src/features/search/busy-writes.ts';
 import { SteppedClock } from '../../harness/vault.ts';
 
-test('names wait while many are written, but not for ever, and not for who searches', () => {
+test('indexing waits while many names are written, but not forever, and not when somebody searches', () => {
   const clock = new SteppedClock();
   const patience = new BusyWrites(clock);
   let changes = 0;

@@ -24,7 +24,7 @@ function pathsOf(answer: Payload): readonly string[] {
   return (answer['found'] as readonly { readonly path: string }[]).map(({ path }) => path);
 }
 
-it('finds secrets by a part of their name or of their metadata, on every node', async () => {
+it('a search finds secrets by a part of their name or metadata, on every node', async () => {
   expect(await found('db')).toEqual(['secret/other/db', 'secret/team/db', 'secret/top-db']);
   expect(pathsOf(await v.callOther('search.find', { text: 'mail' }))).toEqual(['secret/team/Mail']);
   expect(await found('owner=ann')).toEqual(['secret/team/Mail']);
@@ -33,7 +33,7 @@ it('finds secrets by a part of their name or of their metadata, on every node', 
   expect(await v.codeOf('search.find', { text: ' ' })).toBe('request.invalid');
 });
 
-it('follows what is written, removed, mounted and unmounted', async () => {
+it('a search reflects writes, removals, mounts and unmounts', async () => {
   await v.call('kv.put', { mount: 'secret', path: 'brand-new', data: json({}) });
   expect(await found('brand')).toEqual(['secret/brand-new']);
   await v.call('kv.deleteMetadata', { mount: 'secret', path: 'brand-new' });
@@ -45,7 +45,7 @@ it('follows what is written, removed, mounted and unmounted', async () => {
   expect(await found('brand')).toEqual([]);
 });
 
-it('counts, sorts and pages only what the caller may list', async () => {
+it('a search counts, sorts and pages only what the caller may list', async () => {
   const paths = Array.from({ length: 1_000 }, (_, at) => `many/f${at}/needle`);
   await Promise.all(paths.map((path) => v.call('kv.putMetadata', { mount: 'secret', path })));
   const token = await v.tokenWith('path "secret/metadata/many/f77" { capabilities = ["list"] }');
@@ -62,7 +62,7 @@ it('counts, sorts and pages only what the caller may list', async () => {
   expect(new Set(pages).size).toBe(1_000);
 });
 
-it('tells who may not read metadata of no secret by it', async () => {
+it('a search does not match metadata that the caller may not read', async () => {
   const lists = await v.tokenWith('path "secret/metadata/team/" { capabilities = ["list"] }');
   expect(await found('ann', {}, lists)).toEqual([]);
   expect(await found('mail', {}, lists)).toEqual(['secret/team/Mail']);
@@ -72,7 +72,7 @@ it('tells who may not read metadata of no secret by it', async () => {
   expect(await found('ann', {}, reads)).toEqual(['secret/team/Mail']);
 });
 
-it('stays within its namespace', async () => {
+it('a search stays within its namespace', async () => {
   await v.call('namespace.create', { path: 'tenant' });
   await v.call('namespace.mount', { path: 'secret', type: 'kv' }, { namespace: 'tenant' });
   await v.call(
@@ -85,7 +85,7 @@ it('stays within its namespace', async () => {
   expect(inside.found).toMatchObject([{ path: 'secret/tenants-own' }]);
 });
 
-it('keeps nothing of a node that is sealed, and begins anew', async () => {
+it('the search index is cleared when a node seals, and is rebuilt afterwards', async () => {
   v.set.sealed = true;
   v.vault.forget();
   expect(await v.codeOf('search.find', { text: 'db' })).toBe('seal.sealed');

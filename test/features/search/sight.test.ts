@@ -60,7 +60,7 @@ function bothWays({ names, rules, text }: Case) {
   return { told, wanted: wanted.toSorted(), looks };
 }
 
-it('a search tells what a look at each name by itself would, whatever it passes over', () => {
+it('a search returns the same as checking each name by itself, whatever it skips', () => {
   const one = fc.record({
     names: fc.uniqueArray(name, { maxLength: 60 }),
     rules: fc.array(rule, { maxLength: 8 }),
@@ -75,7 +75,7 @@ it('a search tells what a look at each name by itself would, whatever it passes 
   );
 });
 
-it('of a folder that is hidden it looks at one name, however many there are', () => {
+it('a search checks only one name of a hidden folder, however many it has', () => {
   const names = Array.from({ length: 20_000 }, (_, at) => `team-${at % 20}/prod/db-${at}`);
   const folder = (at: number | string, ...capabilities: Capability[]) => ({
     path: `m/team-${at}/*`,

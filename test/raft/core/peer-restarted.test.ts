@@ -3,7 +3,7 @@ import { CoreCluster } from '../../harness/core-cluster.ts';
 import { nodeId } from '../../harness/core-node.ts';
 
 describe('a peer that came back as a new process', () => {
-  test('is not counted for what its former process acknowledged', () => {
+  test('is not counted for what its previous process acknowledged', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4, 5] });
     const leader = cluster.elect(1);
     cluster.stabilize();
@@ -28,7 +28,7 @@ describe('a peer that came back as a new process', () => {
     expect(leader.status.commit).toBe(lastIndex);
   });
 
-  test('keeps nothing from being committed when it has everything', () => {
+  test('blocks no commit if it has all entries', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const leader = cluster.elect(1);
     for (const node of [2, 3]) leader.core.peerRestarted(nodeId(node));

@@ -3,7 +3,7 @@ import { CoreCluster } from '../../harness/core-cluster.ts';
 import { TUNING } from '../../harness/core-node.ts';
 
 describe('a cluster of three', () => {
-  test('elects the node whose patience ends first', () => {
+  test('elects the node whose timeout ends first', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(2);
     expect(cluster.node(2).status).toMatchObject({ role: 'leader', term: 1, leader: 2 });
@@ -11,7 +11,7 @@ describe('a cluster of three', () => {
     expect(cluster.node(3).status).toMatchObject({ role: 'follower', term: 1, leader: 2 });
   });
 
-  test('a leader that is heard and does not hear gives way within one and a half election timeouts', () => {
+  test('a leader that can send but not receive steps down within one and a half election timeouts', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new CoreCluster({ voters: [1, 2, 3], seed });
       cluster.elect(1);
@@ -26,7 +26,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  test('a leader says fewer heartbeats while nothing happens, and nobody campaigns', () => {
+  test('an idle leader sends fewer heartbeats, and nobody campaigns', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const tuning = { electionTicks: 16, heartbeatTicks: 2, restingHeartbeatTicks: 4 };
       const cluster = new CoreCluster({ voters: [1, 2, 3], seed, tuning });
@@ -85,7 +85,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  test('is led again within two election timeouts, also when two ask at the same moment', () => {
+  test('has a leader again within two election timeouts, even if two nodes campaign at the same moment', () => {
     let together = 0;
     for (let seed = 1; seed <= 300; seed++) {
       const cluster = new CoreCluster({ voters: [1, 2, 3], seed });
@@ -114,7 +114,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  test('a reluctant node that lost the leader before the others did leaves them time to ask', () => {
+  test('a reluctant node that lost the leader before the others did leaves them time to campaign', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const cluster = new CoreCluster({ voters: [1, 2, 3], seed });
       cluster.elect(3);
@@ -127,7 +127,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  test('of two that ask at the same moment, one of an earlier term lets the other begin', () => {
+  test('of two nodes that campaign at the same moment, the one with the earlier term yields', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.drop(({ kind }) => kind === 'vote');
     cluster.elect(1);
@@ -201,7 +201,7 @@ describe('a cluster of three', () => {
     }
   });
 
-  test('a follower names the leader to whoever proposes there', () => {
+  test('a follower names the leader when it refuses a proposal', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(1);
     expect(cluster.node(2).propose('x')).toEqual({ kind: 'not-leader', leader: 1 });

@@ -25,7 +25,7 @@ describe('a member that breaks a rule', () => {
     ['a gap', [entry(3, 1)]],
     ['an entry of an earlier term after one of a later', [entry(2, 2), entry(3, 1)]],
     ['an entry of a term that has not begun', [entry(2, 9)]],
-  ])('gets no entries into a log that do not follow: %s', (_, entries) => {
+  ])('cannot append entries that do not follow the log: %s', (_, entries) => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(1);
     const follower = cluster.node(3);

@@ -10,7 +10,7 @@ function entryAt(index: number): Entry {
 }
 
 describe('applying entries', () => {
-  it('stops while what the state machine has not yet written is too much, and goes on after', async () => {
+  it('pauses while the state machine has too much unwritten data, and continues afterwards', async () => {
     const written = deferred<void>();
     const woken = deferred<void>();
     let full = true;

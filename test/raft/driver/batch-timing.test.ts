@@ -15,7 +15,7 @@ function batchTimingAt(load: number): BatchTiming {
 }
 
 describe('a batch of proposals', () => {
-  it('of one goes into the log after a turn that brought nothing', () => {
+  it('with one proposal is appended after an idle turn of the event loop', () => {
     for (const batchTiming of [batchTimingAt(0), batchTimingAt(1)]) {
       expect(batchTiming.waitsFor(gathered(1), nothing)).toBe('turn');
       expect(batchTiming.waitsFor(gathered(1), nothing)).toBeUndefined();
@@ -25,13 +25,13 @@ describe('a batch of proposals', () => {
     }
   });
 
-  it('asks for no turn while there is none', () => {
+  it('schedules no turn while it is empty', () => {
     const batchTiming = batchTimingAt(1);
     expect(batchTiming.waitsFor(gathered(0), nothing)).toBeUndefined();
     expect(batchTiming.waitsFor(gathered(0), writing(1))).toBeUndefined();
   });
 
-  it('stays open while the one before is written, and goes when that is done', () => {
+  it('stays open while the previous one is written, and is appended when that is done', () => {
     const batchTiming = batchTimingAt(0);
     for (let turn = 1; turn < 50; turn++) {
       expect(batchTiming.waitsFor(gathered(turn), writing(1))).toBe('write');
@@ -40,7 +40,7 @@ describe('a batch of proposals', () => {
     expect(batchTiming.waitsFor(gathered(50), committing(1))).toBeUndefined();
   });
 
-  it('stays open until the one before has its results where the processor is the limit', () => {
+  it('stays open until the previous one has its results if the processor is the limit', () => {
     const batchTiming = batchTimingAt(0.8);
     for (let turn = 1; turn < 50; turn++) {
       expect(batchTiming.waitsFor(gathered(turn), committing(1))).toBe('results');
@@ -59,26 +59,26 @@ describe('a batch of proposals', () => {
     }
   });
 
-  it('goes after a few turns, though each brings more', () => {
+  it('is appended after a few turns, even if each brings more', () => {
     const batchTiming = batchTimingAt(0);
     let turns = 1;
     while (batchTiming.waitsFor(gathered(turns), nothing) !== undefined) turns += 1;
     expect(turns).toBeLessThan(10);
   });
 
-  it('goes at once when it has as many bytes as one message takes', () => {
+  it('is appended at once when it has as many bytes as one message takes', () => {
     const batchTiming = batchTimingAt(1);
     expect(batchTiming.waitsFor(gathered(3, BYTES_MAX), writing(1))).toBeUndefined();
     expect(batchTiming.waitsFor(gathered(3, BYTES_MAX), nothing)).toBeUndefined();
   });
 });
 
-describe('news that could ride with the next batch', () => {
+describe('a commit index that could be sent with the next batch', () => {
   const send = (batchTiming: BatchTiming) => {
     while (batchTiming.waitsFor(gathered(1), nothing) !== undefined);
   };
 
-  it('waits for one, a tick at most, where the processor is the limit', () => {
+  it('waits for one, a tick at most, if the processor is the limit', () => {
     const batchTiming = batchTimingAt(1);
     expect(batchTiming.expectsMore).toBe(false);
     send(batchTiming);
@@ -87,7 +87,7 @@ describe('news that could ride with the next batch', () => {
     expect(batchTiming.expectsMore).toBe(false);
   });
 
-  it('goes at once elsewhere', () => {
+  it('is sent at once otherwise', () => {
     const batchTiming = batchTimingAt(0.3);
     send(batchTiming);
     expect(batchTiming.expectsMore).toBe(false);

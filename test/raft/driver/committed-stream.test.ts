@@ -6,7 +6,7 @@ import type { LogIndex } from '../../../src/raft/index.ts';
 
 const at = (index: number) => index as LogIndex;
 
-it('a snapshot that takes the state further shows nobody what the log holds uncommitted', async () => {
+it('a snapshot that advances the state exposes no uncommitted entries of the log', async () => {
   const read = async (from: number, to: number) =>
     Array.from({ length: to - from }, (_, more) => ({ index: from + more }));
   const committed = new CommittedLog({ read } as unknown as RaftLog, at(3));
@@ -30,7 +30,7 @@ it('a snapshot that takes the state further shows nobody what the log holds unco
   await following;
 });
 
-it('who reads when the log is closed hears that the node has stopped, not that entries are compacted', async () => {
+it('a reader of a closed log learns that the node has stopped, not that entries are compacted', async () => {
   const reading = deferred<never>();
   const committed = new CommittedLog({ read: () => reading.promise } as unknown as RaftLog, at(3));
   const next = committed.follow(at(1), new AbortController().signal).next();

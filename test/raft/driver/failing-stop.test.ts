@@ -5,7 +5,7 @@ import { type NodeId, startRaftNode } from '../../../src/raft/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
 import { reached } from '../../harness/peer-cluster.ts';
 
-it('a disk that fails while a node stops has it let go of nothing twice', async () => {
+it('a disk that fails while a node stops causes nothing to be released twice', async () => {
   let detached = 0;
   const write = deferred<() => void>();
   let isFailing = false;

@@ -40,7 +40,7 @@ function failingFrom(count: number): DiskOutcomes {
 }
 
 describe('the first start of a founder', () => {
-  it('is made up for by the next one, at whatever write it broke off', async () => {
+  it('is completed by the next one, at whatever write it was interrupted', async () => {
     let brokenOff = 0;
     for (let count = 1; ; count++) {
       const log = new SimulatedDisk();
@@ -93,7 +93,7 @@ describe('the first start of a founder', () => {
   });
 });
 
-it('a joiner whose first start broke off goes on to give no votes', async () => {
+it('a joiner whose first start was interrupted still gives no votes', async () => {
   const sidecar = new SimulatedDisk();
   await open(new SimulatedDisk().attach(failingFrom(1)), sidecar.attach()).catch(() => undefined);
   sidecar.killProcess();

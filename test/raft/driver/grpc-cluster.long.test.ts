@@ -82,7 +82,7 @@ describe('three nodes over mutual TLS', () => {
     expect(joiner.node.status().membership.voters).toEqual([1, 2]);
   });
 
-  it('send a node that was away for some megabytes what it missed, and not the whole state', async () => {
+  it('send a node that missed some megabytes only those entries, and not the whole state', async () => {
     await using cluster = await PeerCluster.create(fast);
     await startThree(cluster);
     const leader = await cluster.leader();
@@ -97,7 +97,7 @@ describe('three nodes over mutual TLS', () => {
     expect(again.node.status().firstIndex).toBe(1);
   });
 
-  it('do not hear a read replica that poses as their leader, though its certificate is theirs', async () => {
+  it('ignore a read replica that poses as their leader, although its certificate is from their CA', async () => {
     await using cluster = await PeerCluster.create(fast);
     const { port, node } = await cluster.start(1, { voters: [1] });
     await cluster.leader();
@@ -135,7 +135,7 @@ describe('three nodes over mutual TLS', () => {
     expect(node.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('remind a node whose whole disk was set back, and bring it up again', async () => {
+  it('remind a node whose whole disk was rolled back of its promises, and catch it up', async () => {
     await using cluster = await PeerCluster.create(fast);
     await startThree(cluster);
     const leader = await cluster.leader();
@@ -154,7 +154,7 @@ describe('three nodes over mutual TLS', () => {
     expect(old.node.status().lastIndex).toBeGreaterThanOrEqual(index);
   });
 
-  it('remind it of what it acknowledged to a leader that is gone', async () => {
+  it('remind such a node of what it acknowledged to a leader that is gone', async () => {
     await using cluster = await PeerCluster.create(fast);
     await startThree(cluster);
     const leader = await cluster.leader();
@@ -174,7 +174,7 @@ describe('three nodes over mutual TLS', () => {
     expect(found.role).toBe('recovering');
   });
 
-  it('need both of two: the one whose disk was emptied is told by the other what it forgot', async () => {
+  it('let one of two voters learn from the other what it forgot when its disk was emptied', async () => {
     await using cluster = await PeerCluster.create(fast);
     const both = { voters: [1, 2] };
     await Promise.all([1, 2].map((id) => cluster.start(id, both)));
@@ -194,7 +194,7 @@ describe('three nodes over mutual TLS', () => {
     expect(emptied.machine.digest).toBe(next.machine.digest);
   });
 
-  it('go on beside a node that comes back with a wiped disk under its old id', async () => {
+  it('continue beside a node that comes back with a wiped disk under its old id', async () => {
     await using cluster = await PeerCluster.create(fast);
     await startThree(cluster);
     const leader = await cluster.leader();

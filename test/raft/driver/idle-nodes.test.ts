@@ -86,7 +86,7 @@ async function threeVoters() {
   return { scheduler, processes, pass, leader: found, groups };
 }
 
-it('an idle leader looks up for its heartbeats, and its followers hardly ever', async () => {
+it('an idle leader wakes for its heartbeats, and its followers hardly ever wake', async () => {
   const { processes, pass, leader } = await threeVoters();
   for (const one of processes) one.timers = 0;
   await pass(10_000);
@@ -97,7 +97,7 @@ it('an idle leader looks up for its heartbeats, and its followers hardly ever', 
   expect(leader.raft?.leadingTerm).toBeDefined();
 });
 
-it('followers that sleep miss their leader as soon as others', async () => {
+it('sleeping followers notice a lost leader as soon as others do', async () => {
   const { scheduler, processes, pass, leader, groups } = await threeVoters();
   await pass(7_333);
   leader.time.end();
@@ -111,7 +111,7 @@ it('followers that sleep miss their leader as soon as others', async () => {
   expect(waitedMs).toBeLessThan(2 * ELECTION_TICKS * TICK_MS + 4 * TICK_MS);
 });
 
-it('an idle cluster takes a write as soon as a busy one', async () => {
+it('an idle cluster accepts a write as quickly as a busy one', async () => {
   const { scheduler, pass, leader } = await threeVoters();
   await pass(5_021);
   const askedAtMs = scheduler.nowMs;

@@ -3,7 +3,7 @@ import { IGNORED_MS } from '../../../src/raft/driver/ignored-peers.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
 import { founders, LoneDriver, voteRequest } from '../../harness/lone-driver.ts';
 
-it('a member that broke a rule is not heard for a while, or until it is a new process', async () => {
+it('a member that broke a rule is ignored for a while, or until it is a new process', async () => {
   const driver = new LoneDriver();
   await driver.start(founders);
   const heartbeat = { kind: 'heartbeat', from: 1, term: 1, commit: 0, context: 0 } as const;

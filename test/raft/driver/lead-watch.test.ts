@@ -33,7 +33,7 @@ function watched() {
 }
 const follower = { role: 'follower', term: 5, leader: 2 } as unknown as CoreStatus;
 
-it('who loses the lead says for how long it stood still, and what it did meanwhile', () => {
+it('a node that loses leadership logs how long it was paused, and what it did meanwhile', () => {
   const { said, tick, applyFor, collectFor, waitFor } = watched();
   tick({});
   applyFor(600);
@@ -57,7 +57,7 @@ it('who loses the lead says for how long it stood still, and what it did meanwhi
   ]);
 });
 
-it('a node that was cut off did not stand still, and what was long ago is no reason', () => {
+it('a node that was cut off is not reported as paused, and old pauses are not blamed', () => {
   const { said, tick } = watched();
   tick({}, 700);
   for (let ticks = 0; ticks < 120; ticks++) tick({});
@@ -74,7 +74,7 @@ it('a node that was cut off did not stand still, and what was long ago is no rea
   ]);
 });
 
-it('to hand the lead over is nothing to warn of', () => {
+it('handing leadership over causes no warning', () => {
   const { watch, said, tick } = watched();
   tick({});
   watch.beginTransfer();

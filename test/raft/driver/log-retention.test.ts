@@ -25,7 +25,7 @@ function retentionOf(more: object = {}) {
   return { retention, persisted, compacted };
 }
 
-it('a log asks the state to be durable as far as it was the time before, and lets go of no more', async () => {
+it('a log requests that the state is durable up to the previous mark, and compacts no further', async () => {
   const { retention, persisted, compacted } = retentionOf();
   for (const index of [10, 20, 30]) {
     retention.countApplied(99);
@@ -40,7 +40,7 @@ it('a log asks the state to be durable as far as it was the time before, and let
   expect(compacted).toEqual(persisted);
 });
 
-it('a log keeps what the one needs who is furthest behind, peer or replica, until it is let go', () => {
+it('a log retains the entries of the slowest peer or replica, until that releases them', () => {
   const core = { neededByPeers: 40 as LogIndex | undefined };
   const { retention } = retentionOf({ core });
   const neededAfter = () => retention.limits().neededAfter;

@@ -34,8 +34,8 @@ async function becomesLeader(driver: LoneDriver) {
   return proposed;
 }
 
-describe('a node without a vote, of which all voters are lost', () => {
-  test('that was a read replica leads with the state it has, and goes on from there', async () => {
+describe('a node without a vote, after all voters are lost,', () => {
+  test('leads with the state that it has if it was a read replica, and continues from there', async () => {
     const driver = new LoneDriver();
     const membership = { voters: lost, learners: [], removed: [] };
     driver.state = new DigestStorage({
@@ -54,7 +54,7 @@ describe('a node without a vote, of which all voters are lost', () => {
     await becomesLeader(driver);
   });
 
-  test('that was a learner keeps what its log holds beyond what it knew to be committed', async () => {
+  test('keeps the uncommitted entries of its log if it was a learner', async () => {
     const driver = new LoneDriver();
     const membership = { voters: lost, learners: ids(3), removed: [] };
     driver.state = new DigestStorage({

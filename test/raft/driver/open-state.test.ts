@@ -64,7 +64,7 @@ describe('a node that starts', () => {
     expect(await start({ leaseReads: true })).toBe(0);
   });
 
-  it('has the state durable before its log begins after it, when the log before is lost', async () => {
+  it('makes the state durable before a new log begins after it, if the previous log is lost', async () => {
     const [log, sidecar, state] = [new SimulatedDisk(), new SimulatedDisk(), new DigestStorage()];
     const membership = { voters: [node], learners: [], removed: [] };
     const open = () =>

@@ -8,7 +8,7 @@ const acknowledged = (from: number, term: number, index: number) =>
   ({ kind: 'append-response', from, term, index, reject: false }) as unknown as Message;
 const node = (id: number) => id as NodeId;
 
-it('a node is reminded of what its former processes said, and not of its own words', () => {
+it('a node is reminded of the promises of its previous processes, and not of its own', () => {
   const pledges = new Pledges('', () => {});
   expect(pledges.greeted(node(2), 7)).toEqual(NO_PLEDGE);
   pledges.heard(acknowledged(2, 3, 40));
@@ -21,7 +21,7 @@ it('a node is reminded of what its former processes said, and not of its own wor
   expect(pledges.greeted(node(2), 9)).toEqual({ votedIn: 4, ackedIn: 5, index: 12 });
 });
 
-it('what the leader passes on counts for the process that said it, in whatever order news of it comes', () => {
+it('pledges that the leader relays count for the process that made them, in any order of arrival', () => {
   const leader = new Pledges('', () => {});
   leader.greeted(node(2), 7);
   leader.heard(acknowledged(2, 3, 40));
@@ -40,7 +40,7 @@ it('what the leader passes on counts for the process that said it, in whatever o
   expect(fourth.greeted(node(2), 9)).toMatchObject({ ackedIn: 3, index: 41 });
 });
 
-it('what is written down is known after a restart, and asked for once for all that came', () => {
+it('stored pledges are known after a restart, and one write is requested for all that arrived', () => {
   let events = 0;
   const pledges = new Pledges('', () => {
     events += 1;
@@ -55,7 +55,7 @@ it('what is written down is known after a restart, and asked for once for all th
   expect(events).toBe(2);
 });
 
-it('of many peers as many as the mark has room for are written down, the latest first', () => {
+it('the pledges of as many peers as fit into the mark are stored, the latest first', () => {
   const pledges = new Pledges('', () => {});
   const manyYears = 4e12;
   for (let id = 1; id <= 20; id++) {

@@ -40,14 +40,14 @@ test('a proposal that is applied at its index and term gets the result of applyi
   await expect(outcome).resolves.toEqual({ index: 2, term: 1, result: 'done' });
 });
 
-test('a proposal at whose index another leader wrote was certainly not made', async () => {
+test('a proposal at whose index another leader wrote was certainly not applied', async () => {
   const { pending, outcome, applied } = leaderWithOne();
   pending.leadershipLost(term(2), false);
   pending.applied({ ...applied, term: term(2) }, 'another’s');
   await expect(outcome).rejects.toMatchObject({ code: 'raft.not-leader' });
 });
 
-test('a leader that is replaced still answers what it took, once the next one has committed it', async () => {
+test('a replaced leader still answers the proposals that it accepted, once the next one has committed them', async () => {
   const { pending, outcome, applied } = leaderWithOne();
   pending.leadershipLost(term(2), false);
   pending.tick();
@@ -55,7 +55,7 @@ test('a leader that is replaced still answers what it took, once the next one ha
   await expect(outcome).resolves.toMatchObject({ index: 2, result: 'done' });
 });
 
-test('nobody waits for a log that tells nothing in time, nor at a node that is cut off', async () => {
+test('a proposal does not wait forever for a silent log, or at a node that is cut off', async () => {
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs };
   const unknown = { code: 'raft.outcome-unknown' };

@@ -21,11 +21,11 @@ function begun({ isBusy }: { readonly isBusy: boolean }) {
   return { clock, rounds, core, contexts, readers, confirm };
 }
 
-it('a read waits for no round but its own where the processor has time', () => {
+it('a read waits only for its own round if the processor has time', () => {
   expect(begun({ isBusy: false }).contexts).toEqual([1, 2, 3, 4]);
 });
 
-it('reads share the next round where the processor is the limit', async () => {
+it('reads share the next round if the processor is the limit', async () => {
   const { rounds, core, contexts, readers, confirm } = begun({ isBusy: true });
   expect(contexts).toEqual([1]);
   expect(rounds.isDue).toBe(false);
@@ -39,7 +39,7 @@ it('reads share the next round where the processor is the limit', async () => {
   expect(await Promise.all(readers)).toEqual([index, index, index, index]);
 });
 
-it('a round that is lost, or has a long way, holds up the next for a moment only', async () => {
+it('a lost or slow round delays the next only for a moment', async () => {
   const { clock, rounds, core, contexts, readers, confirm } = begun({ isBusy: true });
   clock.nowMs += 20;
   rounds.flush(core, true);

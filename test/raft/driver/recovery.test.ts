@@ -57,7 +57,7 @@ it('a voter that lost its log gives no vote while a snapshot has brought it the 
   expect(await driver.hears(shorter, 'vote-response')).toEqual([]);
 });
 
-it('a voter that forgot everything proves nothing to a leader before enough others have told it of later ones', async () => {
+it('a voter that forgot everything confirms no leader before enough others have reported later terms', async () => {
   const driver = new LoneDriver();
   await driver.start(founders);
   const two = { ...appendOf(1, 1, ['one', 'two']), commit: 2 };
@@ -83,7 +83,7 @@ it('a voter that forgot everything proves nothing to a leader before enough othe
   expect(await driver.hears(later, 'heartbeat-response')).toMatchObject([{ context: 7 }]);
 });
 
-it('a voter that forgot even who votes gives its vote once it is told, and all others have answered', async () => {
+it('a voter that forgot even the membership votes once it has learned that, and all others have answered', async () => {
   const driver = new LoneDriver();
   await driver.start(founders);
   driver.kill();

@@ -37,7 +37,7 @@ async function setBack(): Promise<LoneDriver> {
 }
 
 describe('a voter that starts', () => {
-  it('takes part in nothing before the others have said what it is bound by', async () => {
+  it('takes part in nothing before the others have reported its earlier promises', async () => {
     const driver = await setBack();
     expect(driver.saidOf('read-index').map(({ to }) => to)).toEqual([1, 2]);
     expect(await driver.hears(voteRequest(2, 2, second), 'vote-response')).toEqual([]);
@@ -47,7 +47,7 @@ describe('a voter that starts', () => {
     expect(await driver.hears(appendOf(1, 1, ['one']), 'append-response')).toHaveLength(1);
   });
 
-  it('gives its vote to nobody who lacks what it once acknowledged, though its disk knows of nothing', async () => {
+  it('does not vote for a node that lacks what it once acknowledged, even if its own disk has lost that', async () => {
     const driver = await setBack();
     driver.isReminded(2, first, nothing);
     expect(driver.node.status().role).toBe('follower');
@@ -58,7 +58,7 @@ describe('a voter that starts', () => {
     expect(await driver.hears(voteRequest(1, 2, second), 'vote-response')).toMatchObject(granted);
   });
 
-  it('does not vote again in a term in which somebody has its vote', async () => {
+  it('does not vote again in a term in which it has voted', async () => {
     const driver = await setBack();
     driver.isReminded(2, first, nothing);
     const pledge = { votedIn: 4, ackedIn: 0, index: 0 };
@@ -82,7 +82,7 @@ describe('a voter that starts', () => {
     expect(forgotten).toEqual([]);
   });
 
-  it('elects nobody before a majority with it has answered, however long that takes', async () => {
+  it('elects nobody before a majority including itself has answered, however long that takes', async () => {
     const driver = await setBack();
     const { tickMs, electionTicks } = DEFAULT_TUNING;
     await driver.pass(10 * electionTicks * tickMs);
@@ -92,7 +92,7 @@ describe('a voter that starts', () => {
     expect(await driver.hears(transfer, 'vote-response')).toHaveLength(1);
   });
 
-  it('waits for nobody who is written off: the last one that is left goes on alone', async () => {
+  it('does not wait for voters that are written off, so the last one continues alone', async () => {
     const driver = await setBack();
     const { tickMs, electionTicks } = DEFAULT_TUNING;
     await driver.pass(10 * electionTicks * tickMs);
@@ -102,7 +102,7 @@ describe('a voter that starts', () => {
     expect(driver.node.status().role).toBe('leader');
   });
 
-  it('asks those who vote by now, when whom it knew is gone', () => {
+  it('queries the current voters if those that it knew are gone', () => {
     const rollbackCheck = new RollbackCheck({ ...unbound, voters: founders.voters });
     const after = [3, 4, 5] as NodeId[];
     for (let tick = 0; tick < 10 * unbound.ticks; tick++) rollbackCheck.tick(after);
@@ -112,7 +112,7 @@ describe('a voter that starts', () => {
     expect(rollbackCheck.mayElect).toBe(true);
   });
 
-  it('waits for one that does not answer: an election timeout for a leader, three for an election', async () => {
+  it('waits for a silent voter one election timeout to follow a leader, and three to vote', async () => {
     const driver = await setBack();
     driver.isReminded(2, first);
     const { tickMs, electionTicks } = DEFAULT_TUNING;

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../src/raft/index.ts';
 
 const ids = (...numbers: number[]) => numbers as NodeId[];
 
-test('a voter keeps ways to all others, and who has no vote keeps none', () => {
+test('a voter keeps connections to all others, and a node without a vote keeps none', () => {
   const prepared: NodeId[] = [];
   const link = { prepare: (to: NodeId) => void prepared.push(to) };
   const ways = new StandbyConnections(2 as NodeId, 3);

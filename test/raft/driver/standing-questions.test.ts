@@ -12,7 +12,7 @@ function questions() {
   return { standing, told, answer: (context: number) => standing.answered({ context, index }) };
 }
 
-it('an answer says how things were when its question was asked, or one before', () => {
+it('an answer reflects the state at the time of its own question or an earlier one', () => {
   const { standing, told, answer } = questions();
   standing.record(11, 100);
   standing.record(13, 300);
@@ -24,7 +24,7 @@ it('an answer says how things were when its question was asked, or one before', 
   expect(told).toEqual([100, 100, 300, 300]);
 });
 
-it('a heartbeat that was overtaken by another asks nothing', () => {
+it('a heartbeat that was overtaken by another starts no question', () => {
   const { standing, told, answer } = questions();
   standing.record(11, 100);
   standing.record(14, 101);
@@ -41,7 +41,7 @@ it('the questions to one leader are not answered by the next', () => {
   expect(told).toEqual([]);
 });
 
-it('heartbeats tell all nodes how far is committed, and a leader without its majority nobody', () => {
+it('heartbeats announce the commit index to all nodes, unless the leader has lost its majority', () => {
   const cluster = new CoreCluster({ voters: [1, 2, 3], learners: [4] });
   cluster.elect(1);
   cluster.run(2);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { NodeId } from '../../../src/raft/index.ts';
 import { LoneDriver } from '../../harness/lone-driver.ts';
 
-it('a leader that has stopped names nobody as leader: it would be sent its own requests for ever', async () => {
+it('a stopped leader names no leader, because it would be sent its own requests forever', async () => {
   const driver = new LoneDriver();
   await driver.start({ voters: [3 as NodeId], learners: [], removed: [] });
   await driver.pass(5_000);

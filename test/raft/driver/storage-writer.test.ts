@@ -90,7 +90,7 @@ async function openWriter(
 
 describe('the writer of a node’s storage', () => {
   it.each([true, false])(
-    'has it on disk that the node is recovering (%s) before it says so, whatever is being written',
+    'stores that the node is recovering (%s) before it announces that, whatever is being written',
     async (recovering) => {
       const { writer, submit, marksOnDisk, passMs } = await openWriter({ recovering: !recovering });
       submit(appends(entry(1, 1), entry(2, 1), entry(3, 1)));
@@ -104,7 +104,7 @@ describe('the writer of a node’s storage', () => {
     },
   );
 
-  it('lets go of the log before it writes on when it was asked twice, though it is never idle', async () => {
+  it('releases the log before it writes on if that was requested twice, even if it is never idle', async () => {
     let index = 0;
     const next = () => submit(appends(entry(++index, 1)));
     const { writer, submit, raftLog } = await openWriter(

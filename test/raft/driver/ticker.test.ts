@@ -45,14 +45,14 @@ function ticking() {
   return { ticker, toldAtMs, pass, rest };
 }
 
-it('quiet ticks pass without a word, and the next one comes when it would have', () => {
+it('quiet ticks pass without a callback, and the next one comes on time', () => {
   const { ticker, toldAtMs, pass } = ticking();
   ticker.arm(3);
   pass(10 * TICK_MS);
   expect(toldAtMs.slice(0, 2)).toEqual([200, 250]);
 });
 
-it('quiet ticks are taken once each, as they pass, and those that are left with the tick', () => {
+it('quiet ticks are counted once each as they pass, and the remaining ones with the next tick', () => {
   const { ticker, pass } = ticking();
   ticker.arm(5);
   pass(2.5 * TICK_MS);
@@ -61,7 +61,7 @@ it('quiet ticks are taken once each, as they pass, and those that are left with 
   expect([ticker.takePassed(), ticker.takeQuiet()]).toEqual([1, 2]);
 });
 
-it('a ticker that has to hurry goes on at the pace that it had', () => {
+it('a ticker that is woken early keeps its pace', () => {
   const { ticker, toldAtMs, pass } = ticking();
   ticker.arm(10);
   pass(2.2 * TICK_MS);
@@ -70,7 +70,7 @@ it('a ticker that has to hurry goes on at the pace that it had', () => {
   expect(toldAtMs).toEqual([150, 200]);
 });
 
-it('after a stall no more ticks count than were to be quiet, and one', () => {
+it('after a stall only the planned quiet ticks and one more are counted', () => {
   const { ticker, pass, toldAtMs } = ticking();
   ticker.arm(2);
   pass(2 * TICK_MS);

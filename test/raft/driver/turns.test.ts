@@ -25,7 +25,7 @@ async function untilIdle(asked: () => number): Promise<void> {
   }
 }
 
-it('a proposal takes no turn of the loop that finds nothing to do', async () => {
+it('a proposal causes no idle turn of the event loop', async () => {
   let turns = 0;
   let isTicking = true;
   const clock: Clock = {

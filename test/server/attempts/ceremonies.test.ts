@@ -79,7 +79,7 @@ describe('holders of shares', () => {
     return restarted.state() === 'unsealed';
   };
 
-  describe('make new ones', () => {
+  describe('create new shares', () => {
     const desk = (): RekeyControls & Disposable => {
       const stored = new Map<string, Uint8Array>();
       return new Rekey({
@@ -104,7 +104,7 @@ describe('holders of shares', () => {
       return rekey.submitShare(stranger, { share: shares[2] ?? '', nonce });
     };
 
-    it('which open after a restart, and the former ones do not', async () => {
+    it('which unseal after a restart, while the previous ones do not', async () => {
       using rekey = desk();
       const { nonce } = await rekey.start(admin, wish);
       expect(
@@ -127,7 +127,7 @@ describe('holders of shares', () => {
       expect(await opensWith(shares)).toBe(false);
     });
 
-    it('which count only once they were brought back, where that is asked for', async () => {
+    it('which take effect only after they are confirmed, if that is required', async () => {
       using rekey = desk();
       const { nonce } = await rekey.start(admin, { ...wish, requireVerification: true });
       const { newShares = [], verificationNonce = '' } = await agree(rekey, nonce);
@@ -149,7 +149,7 @@ describe('holders of shares', () => {
       expect(await opensWith(newShares)).toBe(true);
     });
 
-    it('though no stranger can begin, or end what they began', async () => {
+    it('in an attempt that no unauthenticated client can start or cancel', async () => {
       using rekey = desk();
       const denied = { code: 'auth.permission-denied' };
       await expect(rekey.start(stranger, wish)).rejects.toMatchObject(denied);
@@ -168,7 +168,7 @@ describe('holders of shares', () => {
       expect(await rekey.status()).toMatchObject({ started: false });
     });
 
-    it('not with another nonce, and not for ever', async () => {
+    it('only with the right nonce, and within a time limit', async () => {
       using rekey = desk();
       await rekey.start(admin, wish);
       await expect(agree(rekey, 'other')).rejects.toThrow('The nonce does not belong');
@@ -210,7 +210,7 @@ describe('holders of shares', () => {
     });
   });
 
-  describe('give a root token', () => {
+  describe('create a root token', () => {
     const made: string[] = [];
     const desk = (isOpenToAll = false): RootAttemptControls & Disposable =>
       new RootAttempt({
@@ -228,7 +228,7 @@ describe('holders of shares', () => {
         .map((byte, at) => byte ^ pad.charCodeAt(at))
         .toString();
 
-    it('which strangers may begin and give up only where the configuration says so', async () => {
+    it('in an attempt that unauthenticated clients may start and cancel only if the configuration allows it', async () => {
       const asked = { otp: '', pgpKey: new Uint8Array(), share: '' };
       using closed = desk();
       await expect(closed.start(stranger, asked)).rejects.toThrow('requires a token');
@@ -241,7 +241,7 @@ describe('holders of shares', () => {
       ['of their own', 'BMjzW3wAsEzINXCM05Wbas3u9zSl'],
       ['of the older length', 'RSMGkAqBH5WnVLrDTbZ+UQ=='],
       ['that is made for them', ''],
-    ])('to who has the one-time pad %s', async (_, otp) => {
+    ])('for the caller who has the one-time pad %s', async (_, otp) => {
       using desk1 = desk();
       const begun = await desk1.start(admin, { otp, pgpKey: new Uint8Array(), share: '' });
       const nonce = begun.nonce ?? '';
@@ -261,7 +261,7 @@ describe('holders of shares', () => {
       expect(await desk1.status()).toMatchObject({ started: false });
     });
 
-    it('and to no stranger, nor with a pad that covers too little', async () => {
+    it('but not for an unauthenticated client, or with a pad that is too short', async () => {
       using desk1 = desk();
       const asked = { otp: '', pgpKey: new Uint8Array(), share: '' };
       await expect(desk1.start(stranger, asked)).rejects.toMatchObject({

@@ -83,8 +83,8 @@ async function cluster() {
 
 const refused = { code: 'audit.head-refused' };
 
-describe('a head that a node asks to have committed', () => {
-  it('is refused when it is wrong, and the good one before it stays', async () => {
+describe('a head that a node submits', () => {
+  it('is refused if it is invalid, and the previous valid one stays', async () => {
     await using at = await cluster();
     await at.keeper.accept(2, head(10));
     const good = await at.kept();
@@ -114,7 +114,7 @@ describe('a head that a node asks to have committed', () => {
     expect(newestOf(await at.kept())?.head.sequence).toBe(11);
   });
 
-  it('costs nothing when it is committed already, and is not of another sink', async () => {
+  it('costs nothing if it is already committed, and is not confused with that of another sink', async () => {
     await using at = await cluster();
     await at.keeper.accept(2, head(10));
     const stored = await at.kept();
@@ -124,7 +124,7 @@ describe('a head that a node asks to have committed', () => {
     expect((await at.kept()).length).toBe(2 * stored.length);
   });
 
-  it('does not push out the first of its hour and its day, however many come', async () => {
+  it('does not evict the first of its hour and its day, however many come', async () => {
     await using at = await cluster();
     await at.keeper.accept(2, head(1));
     at.time.nowMs += 3 * 3_600_000;
@@ -141,8 +141,8 @@ describe('a head that a node asks to have committed', () => {
   });
 });
 
-describe('a head that the log brings', () => {
-  it('is told by every node when it is wrong, whoever had it committed', async () => {
+describe('a head in the log', () => {
+  it('is reported by every node if it is invalid, whoever committed it', async () => {
     await using at = await cluster();
     await at.keeper.accept(2, head(10));
     using _watch = await at.watch();
@@ -167,7 +167,7 @@ describe('a head that the log brings', () => {
     expect(at.wrong.count).toBe(3);
   });
 
-  it('is missed by every node when somebody takes it away, one by one or all at once', async () => {
+  it('is reported by every node if it is deleted, alone or with all others', async () => {
     await using at = await cluster();
     for (const sequence of [10, 20, 30]) await at.keeper.accept(2, head(sequence));
     using _watch = await at.watch();
@@ -204,7 +204,7 @@ describe('a head that the log brings', () => {
 });
 
 describe('the key that signs the heads', () => {
-  it('is made once, and never replaced because it could not be read', async () => {
+  it('is created once, and never replaced because it could not be read', async () => {
     const folder = temporaryFolder();
     using first = await auditSeed(folder);
     using again = await auditSeed(folder);

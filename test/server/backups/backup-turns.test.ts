@@ -45,7 +45,7 @@ async function cluster() {
   };
 }
 
-it('one node has the turn at a time, whoever leads, until it is done or gone', async () => {
+it('only one node makes a backup at a time, whoever leads, until it is done or gone', async () => {
   await using made = await cluster();
   const { leader, time, outcome, state } = made;
   const first = leader(1);
@@ -78,7 +78,7 @@ it('one node has the turn at a time, whoever leads, until it is done or gone', a
   expect(await second.begin(1, EVERY_MS)).toBe(3);
 });
 
-it('one that somebody asked for is due at once, and after the one that is being made', async () => {
+it('a requested backup is due at once, or after the one that is running', async () => {
   await using made = await cluster();
   const { leader, outcome, records } = made;
   const turns = leader(1);
@@ -94,7 +94,7 @@ it('one that somebody asked for is due at once, and after the one that is being 
   expect(await turns.begin(3, EVERY_MS)).toBe(3);
 });
 
-it('the leader leaves it to the others, unless none comes', async () => {
+it('the leader leaves backups to the other nodes, unless none takes them on', async () => {
   await using made = await cluster();
   const { leader, time } = made;
   const turns = leader(1);
@@ -105,7 +105,7 @@ it('the leader leaves it to the others, unless none comes', async () => {
   expect(await alone.leader(1, 1).begin(1, EVERY_MS)).toBe(1);
 });
 
-it('one that failed is tried again soon, then ever later, and does not hide what was proved', async () => {
+it('a failed backup is retried with growing pauses, and does not hide the last proved one', async () => {
   await using made = await cluster();
   const { leader, time, outcome, state } = made;
   const turns = leader(1);

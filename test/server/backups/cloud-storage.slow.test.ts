@@ -117,7 +117,7 @@ const isList = ({ query }: StoreQuestion) => query.has('prefix');
 describe.each([
   ['Google Cloud Storage', googleGround, 'gs'],
   ['Azure Blob Storage', azureGround, 'az'],
-] as const)('a depot in %s', (service, ground, scheme) => {
+] as const)('backup storage in %s', (service, ground, scheme) => {
   it('stores files of all sizes, lists those of its folder in several pages, and removes them', async () => {
     const { store, depot } = await ground(2);
     const own = await depot('backups/a folder/ä');
@@ -137,7 +137,7 @@ describe.each([
     expect([...store.files.keys()]).toEqual(['f-above']);
   });
 
-  it('leaves nothing of a file that was cut short, and tidies up after a process that was killed', async () => {
+  it('leaves nothing of an interrupted file, and cleans up after a killed process', async () => {
     const { store, depot } = await ground();
     const own = await depot();
     const broken = new Error('the source ended');
@@ -167,7 +167,7 @@ describe.each([
     expect([store.unfinished(), [...store.files.keys()]]).toEqual([[], ['cut-whole']]);
   });
 
-  it('goes on after a busy, slow or broken store, without a fault in the file', async () => {
+  it('continues after a busy, slow or broken store, without damaging the file', async () => {
     const { store, depot } = await ground();
     const own = await depot();
     const faults: (readonly [(question: StoreQuestion) => boolean, StoreFault])[] = [
@@ -187,7 +187,7 @@ describe.each([
     expect(store.unfinished()).toEqual([]);
   });
 
-  it('never takes half a page of a list for the whole', async () => {
+  it('never mistakes half a page of a list for the whole', async () => {
     const { store, depot } = await ground(2);
     const own = await depot();
     for (const name of ['a', 'b', 'c']) await own.write(name, bytesOf(1), signal);
@@ -197,7 +197,7 @@ describe.each([
     }
   });
 
-  it('says what is wrong, and repeats neither credentials nor what the store says', async () => {
+  it("says what is wrong, and quotes neither credentials nor the store's message", async () => {
     const { store, depot } = await ground();
     const other = await depot('backups', { who: 'other' });
     const errors = [

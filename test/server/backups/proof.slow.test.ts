@@ -9,7 +9,7 @@ import { backedUpState } from './fixture.ts';
 const RECORDS = 2_000;
 const signal = new CancelSource();
 
-it('a process of its own restores a backup, opens every secret of it, and leaves nothing behind', async () => {
+it('a separate process restores a backup, decrypts every secret in it, and leaves nothing behind', async () => {
   await using state = await backedUpState(RECORDS);
   const order = await state.take();
   // Later records don't belong to the backup.
@@ -18,7 +18,7 @@ it('a process of its own restores a backup, opens every secret of it, and leaves
   expect(existsSync(order.folder)).toBe(false);
 });
 
-it('whatever byte is changed, added or lost, and another backup in its place, is damage', async () => {
+it('any changed, added or lost byte counts as damage, and so does a swapped backup', async () => {
   await using state = await backedUpState(50);
   const first = await state.take();
   const path = join(state.depot.address, first.name);
@@ -46,7 +46,7 @@ it('whatever byte is changed, added or lost, and another backup in its place, is
   expect(await attempt(whole)).toMatchObject({ kind: 'proved', opened: 50 });
 });
 
-it('says that it could not try where there is no room, no copy, or nobody who waits', async () => {
+it('a proof reports that it could not run if there is no space, no copy, or no waiting caller', async () => {
   await using state = await backedUpState(3);
   const order = await state.take();
   const expected = { ...order.expected, bytes: 2 ** 50 };

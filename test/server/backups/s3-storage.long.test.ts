@@ -53,14 +53,14 @@ async function depotAt(server: S3Server, to = 's3://backups', changes = {}) {
   );
 }
 
-describe.runIf(s3Installed)('a depot in an S3 store', () => {
+describe.runIf(s3Installed)('backup storage in S3', () => {
   let server: S3Server;
   beforeAll(async () => {
     server = await withBucket(await S3Server.start());
   });
   afterAll(() => server[Symbol.asyncDispose]());
 
-  it('takes small files and large ones in parts, lists what is in its folder, and removes it', async () => {
+  it('stores small files and large ones in parts, lists its folder, and removes files', async () => {
     const depot = await depotAt(server, 's3://backups/a folder/ä');
     const sizes = { 'f-empty': 0, 'f-large': 40 * MIB + 5, 'f-small': 100 };
     for (const [name, size] of Object.entries(sizes)) {
@@ -75,7 +75,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     expect(await depot.list('', signal)).toEqual([]);
   });
 
-  it('shows nothing of a file that was cut short, and tidies away its parts', async () => {
+  it('shows nothing of an interrupted file, and removes its parts', async () => {
     const depot = await depotAt(server);
     const broken = new Error('the source ended');
     const cut = bytesOf(60 * MIB, (at) => {
@@ -105,7 +105,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     ['takes no parts of different sizes', { wantsEqualParts: true }],
     ['says at the end of a good answer that it failed', { completing: 'fails-late' }],
     ['breaks off before it has said that the file is there', { completing: 'unheard' }],
-  ] as const)('keeps a large file in a store that %s', async (_, rules) => {
+  ] as const)('stores a large file in a store that %s', async (_, rules) => {
     await using store = await particularStore(server, rules);
     const s3 = { endpoint: store.endpoint };
     const depot = await openBackupStorage(
@@ -123,7 +123,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     await depot.remove('particular', signal);
   });
 
-  it('refuses other credentials, and tells of them in no error', async () => {
+  it('refuses other credentials, and shows them in no error', async () => {
     const guess = 'a-secret-that-is-wrong';
     const errors: unknown[] = [];
     for (const changes of [
@@ -148,7 +148,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     );
   });
 
-  it('goes on after a store that restarts, and says so when it stays away', async () => {
+  it('continues after a store restarts, and reports one that stays down', async () => {
     const depot = await depotAt(server);
     const restarted = bytesOf(50 * MIB, async (at) => {
       if (at !== 40 * MIB) return;
@@ -196,7 +196,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
 describe('the credentials of an S3 store', () => {
   const secret = 'wJalr/+=K7MDENG';
 
-  it('come from a file as people save it, under the heading that is asked for', async () => {
+  it('come from a file as people save it, under the requested profile', async () => {
     const path = join(temporaryFolder(), 'credentials');
     const text = `[default]\r\naws_access_key_id = one\r\naws_secret_access_key=1\r\n\r\n[ Backups ]\r\nAWS_Access_Key_Id=two\r\naws_secret_access_key = ${secret}\r\n`;
     writeFileSync(path, Buffer.from(`\ufeff${text}`, 'utf16le'), { mode: 0o600 });
@@ -212,14 +212,14 @@ describe('the credentials of an S3 store', () => {
     await expect(s3Settings('s3://bucket', config, {})).rejects.toThrow('others may read it');
   });
 
-  it('are asked of nobody when there are none', async () => {
+  it('are not requested from anywhere if none are configured', async () => {
     const environment = { AWS_SHARED_CREDENTIALS_FILE: join(temporaryFolder(), 'none') };
     await expect(s3Settings('s3://bucket', {}, environment)).rejects.toBeInstanceOf(
       StrongroomError,
     );
   });
 
-  it('do not belong into the endpoint, whose text is in no error', async () => {
+  it('are refused in the endpoint, whose text appears in no error', async () => {
     const environment = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
     const endpoint = `https://user:${secret}@example.org`;
     const failed = await s3Settings('s3://bucket', { endpoint }, environment).catch(String);

@@ -15,7 +15,7 @@ function backup(day: string, state: StoredBackup['state'] = 'proved'): StoredBac
 const daysOf = (backups: readonly StoredBackup[]) =>
   backups.map(({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 13));
 
-it('keeps all of a day, the last of each day for a month, and the last of each month for a year', () => {
+it('retention keeps all backups for a day, the last of each day for a month, and the last of each month for a year', () => {
   const startMs = Date.parse('2025-01-01T00:30:00Z');
   const endMs = Date.parse('2026-06-15T12:31:00Z');
   let stored: readonly StoredBackup[] = [];
@@ -33,7 +33,7 @@ it('keeps all of a day, the last of each day for a month, and the last of each m
   expect(found.filter((day) => day.startsWith('2026-05'))).toHaveLength(17);
 });
 
-it('never gives up the last proved one, however old, and none that could not be tried for one that was not', () => {
+it('retention never removes the last proved backup, or an untested one in favour of a failed one', () => {
   const nowMs = Date.parse('2030-01-10T12:00:00Z');
   const backups = [
     backup('2020-01-01T00:00:00Z'),

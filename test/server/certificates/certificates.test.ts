@@ -120,7 +120,7 @@ describe('certificates', () => {
     );
   });
 
-  it('say whether their node is a voter or a read replica, where nodes of all versions read over it', async () => {
+  it('say whether their node is a voter or a read replica, in a field that all versions tolerate', async () => {
     const ca = await createClusterCa({ clusterId, clock: at(now), random });
     const { csrPem } = await createCertificateRequest({ name: 'node-7' });
     const names = hostNamesOf(['localhost:1']);
@@ -157,7 +157,7 @@ describe('certificates', () => {
     );
   });
 
-  it('are not made for wildcards or odd names', async () => {
+  it('are not issued for wildcards or odd names', async () => {
     const ca = await createClusterCa({ clusterId, clock: at(now), random });
     const { csrPem } = await createCertificateRequest({ name: 'x' });
     for (const bad of ['*.example.org', 'a b', 'x\0y', '', 'a'.repeat(300), '-a', 'a,URI:x']) {
@@ -234,14 +234,14 @@ describe('node names', () => {
   });
 });
 
-test('a certificate for one name of loopback is for each of them', () => {
+test('a certificate for one loopback name is valid for all of them', () => {
   const loopback = { dnsNames: ['localhost'], ips: ['127.0.0.1', '::1'] };
   expect(hostNamesOf(['127.0.0.1:8200'])).toEqual(loopback);
   expect(hostNamesOf(['vault.example:8200'])).toEqual({ dnsNames: ['vault.example'], ips: [] });
 });
 
 describe('the TLS folder', () => {
-  it('gives back what was saved, readable by its owner only', async () => {
+  it('returns what was saved, and is readable by its owner only', async () => {
     const dataDir = temporaryFolder();
     expect(await loadNodeTls(dataDir)).toBeUndefined();
     const { tls } = await makeNode();
@@ -290,7 +290,7 @@ describe('fetchPinnedCa', () => {
     ).rejects.toMatchObject({ code: 'cluster.join-refused' });
   });
 
-  it('says that nobody answers', async () => {
+  it('reports that nobody answers', async () => {
     const { tls } = await makeNode();
     const listening = await serve(tls);
     await listening[Symbol.asyncDispose]();

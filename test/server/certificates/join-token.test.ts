@@ -22,7 +22,7 @@ const make = (seed = 1, more: { name?: string; ttlMs?: number } = {}) =>
 const asker = { keyFingerprint: 'k1', name: 'node-2' };
 
 describe('a join token', () => {
-  it('brings its id, the CA to trust and its end through its text', () => {
+  it('carries its id, the CA to trust and its expiry in its text', () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1000, max: 1e9 }), (seed, ttlMs) => {
         const { text, record } = make(seed, { ttlMs });
@@ -35,14 +35,14 @@ describe('a join token', () => {
     );
   });
 
-  it('is not kept: the record has neither its text nor its secret', () => {
+  it('is not stored: the record has neither its text nor its secret', () => {
     const { text, record } = make();
     const stored = JSON.stringify(record);
     expect(stored).not.toContain(text);
     expect(stored).not.toContain(Buffer.from(parseJoinToken(text).secret).toString('hex'));
   });
 
-  it('opens once; the same asker may ask again, another may not', () => {
+  it('works once, and only the same requester may repeat its request', () => {
     const { text, record } = make();
     const token = parseJoinToken(text);
     expect(checkJoinToken(record, token, asker, nowMs)).toBe('fresh');
@@ -53,7 +53,7 @@ describe('a join token', () => {
     );
   });
 
-  it('expires by the record that was kept, whatever the token says', () => {
+  it('expires as its stored record says, whatever the token says', () => {
     const { text, record } = make();
     const token = { ...parseJoinToken(text), expiresAtMs: nowMs * 2 };
     expect(checkJoinToken(record, token, asker, nowMs + 59_999)).toBe('fresh');
@@ -78,14 +78,14 @@ describe('a join token', () => {
     expect(wrongSecret).toMatch(/Cannot join/);
   });
 
-  it('made for a name opens for that name only', () => {
+  it('for a name works for that name only', () => {
     const { text, record } = make(1, { name: 'node-3' });
     const token = parseJoinToken(text);
     expect(() => checkJoinToken(record, token, asker, nowMs)).toThrow(/node-3/);
     expect(checkJoinToken(record, token, { ...asker, name: 'node-3' }, nowMs)).toBe('fresh');
   });
 
-  it('with any character changed is refused before it is sent, and not repeated in the error', () => {
+  it('with any character changed is refused before it is sent, and not quoted in the error', () => {
     const { text } = make();
     fc.assert(
       fc.property(

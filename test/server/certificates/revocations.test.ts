@@ -29,7 +29,7 @@ function revokeWith(digest: string) {
 }
 
 it.each(['sha256', 'sha1'])(
-  'a revocation list that its authority signed with %s counts, as PEM and as base 64',
+  'a revocation list that its authority signed with %s is accepted, as PEM and as base64',
   async (digest) => {
     const { read, list } = revokeWith(digest);
     const stranger = revokeWith(digest);
@@ -45,7 +45,7 @@ it.each(['sha256', 'sha1'])(
   },
 );
 
-it('a certificate or any other text is no revocation list', async () => {
+it('a certificate or any other text is refused as a revocation list', async () => {
   const { read } = revokeWith('sha256');
   const { der } = await read('ca.pem');
   for (const text of ['', 'no list', Buffer.from(der).toString('base64')])

@@ -30,7 +30,7 @@ const membership = { voters: [1 as NodeId], learners: [], removed: [] };
 const random = new SystemRandom();
 const clock = systemClock;
 
-describe('the door of the cluster', () => {
+describe('the admission of nodes', () => {
   let store: Store;
   let barrier: Barrier;
   let records: SystemRecords;
@@ -87,19 +87,19 @@ describe('the door of the cluster', () => {
     };
   };
 
-  it('lets a node in again whose answer was lost, as the same member', async () => {
+  it('admits a node again whose answer was lost, as the same member', async () => {
     const request = await asked();
     const { member } = await admission.join(request);
     expect((await admission.join(request)).member).toEqual(member);
   });
 
-  it('lets one of two in that have one name and come at the same moment', async () => {
+  it('admits only one of two nodes that join with the same name at the same moment', async () => {
     const requests = [await asked(1), await asked(3)];
     const joined = await Promise.allSettled(requests.map((request) => admission.join(request)));
     expect(joined.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
   });
 
-  it('does not open again to a node that was removed, by the token and key that it still has', async () => {
+  it('refuses a removed node that still has its token and key', async () => {
     const request = await asked();
     const { member } = await admission.join(request);
     await expect.poll(() => members.get(member.node)).toBeDefined();

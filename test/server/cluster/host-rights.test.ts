@@ -59,7 +59,7 @@ test("a port of its own on another member's host gives no right to that host", a
   ]);
 });
 
-test('a node that joins shows at its addresses that it has the key of its request', async () => {
+test('a joining node proves at its addresses that it has the key of its request', async () => {
   const { privateKeyPem } = await createCertificateRequest({ name: 'n' });
   const [port = 0, free = 0] = await freePorts(2);
   {

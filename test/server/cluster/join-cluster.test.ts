@@ -35,7 +35,7 @@ function joining(ways: { readonly addresses: readonly string[]; readonly caFile?
   );
 }
 
-it('a node that joins asks the next address when nobody answers at the first', async () => {
+it('a joining node tries the next address if the first does not answer', async () => {
   const config = joining({ addresses: dead });
   const { log, lines } = recordingLogger();
   const stopping = new AbortController();
@@ -51,7 +51,7 @@ it('a node that joins asks the next address when nobody answers at the first', a
   expect(lines.map((line) => dead.findIndex((one) => line.includes(one)))).toEqual([0, 1]);
 });
 
-it('a node that ended before it had its answer is known by its key when it asks again', async () => {
+it('a node that exited before it got its answer is recognised by its key when it joins again', async () => {
   await using api = await ApiFixture.start();
   const caFile = join(temporaryFolder(), 'ca.pem');
   writeFileSync(caFile, api.identity.ca);

@@ -34,7 +34,7 @@ function tokens() {
   return { all, make, kept, clock };
 }
 
-test('join tokens are listed until they end, ten minutes if nothing else is said', async () => {
+test('join tokens are listed until they expire, after ten minutes by default', async () => {
   const { all, make, clock } = tokens();
   const short = await make(0, 'n4');
   const long = await make(2 * HOUR_MS);
@@ -46,7 +46,7 @@ test('join tokens are listed until they end, ten minutes if nothing else is said
   expect((await all.list()).map(({ id }) => id)).toEqual([long.id]);
 });
 
-test('a join token that is withdrawn is gone, and to withdraw it again is no error', async () => {
+test('a revoked join token is gone, and revoking it again succeeds', async () => {
   const { all, make, kept } = tokens();
   const { id } = await make();
   await all.withdraw(id);
@@ -55,7 +55,7 @@ test('a join token that is withdrawn is gone, and to withdraw it again is no err
   await expect(all.withdraw('members/1')).rejects.toMatchObject({ code: 'request.invalid' });
 });
 
-test('a used join token is listed no more, and forgotten once no lost answer can be asked for', async () => {
+test('a used join token is no longer listed, and is forgotten once no retry can need it', async () => {
   const { all, make, kept, clock } = tokens();
   const { id } = await make(24 * HOUR_MS);
   const ended = await make();
@@ -71,7 +71,7 @@ test('a used join token is listed no more, and forgotten once no lost answer can
   expect(kept.size).toBe(0);
 });
 
-test('a join token without a region is for that of the oldest member', async () => {
+test('a join token without a region is for the region of the oldest member', async () => {
   const { all, make, kept } = tokens();
   const member = { name: 'n', kind: 'voter', apiAddress: 'a:1', peerAddress: 'a:2' } as const;
   const rest = { metricsAddress: '', version: '' };

@@ -50,7 +50,7 @@ class Records implements Pick<SystemRecords, 'get' | 'write'> {
   }
 }
 
-it('a member that has moved is noted where it is', async () => {
+it('the new address of a member that has moved is recorded', async () => {
   const records = new Records();
   records.put(memberRecord(3), encodeMember(member));
   await recordAddresses(records, 3, moved, signal);
@@ -61,7 +61,7 @@ it('a member that has moved is noted where it is', async () => {
 it.each([
   ['removed', 'removed'],
   ['demoted', { ...member, kind: 'learner' }],
-] as const)('a member that is %s while it tells where it is stays so', async (_, change) => {
+] as const)('a member that is %s while it reports its address stays so', async (_, change) => {
   const records = new Records();
   records.put(memberRecord(3), encodeMember(member));
   records.meanwhile = change;

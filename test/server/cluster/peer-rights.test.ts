@@ -43,6 +43,6 @@ test.each(kinds)('a %s that is unsealed does the work of its role', (kind) => {
   expect(refused).toEqual(kind === 'replica' ? ['raft', 'digests'] : []);
 });
 
-test('a node that is not a member may nothing, whatever it shows', () => {
+test('a node that is not a member may do nothing, whatever it presents', () => {
   expect(all.filter((access) => hasRight(undefined, access, true))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { requirePlainNames, requirePlainNode } from '../../../src/server/cluster
 const bad = ['a\nb', 'é', 'A', '-', 'x'.repeat(65), '\u001b[31m'];
 
 describe('a join token', () => {
-  it('is made for no name or region that tables, logs and labels could not show', () => {
+  it('is refused for a name or region that tables, logs and labels could not show', () => {
     for (const text of bad) {
       expect(() => requirePlainNames({ region: text, name: '' })).toThrow(/node or region/);
       expect(() => requirePlainNames({ region: 'eu', name: text })).toThrow(/node or region/);

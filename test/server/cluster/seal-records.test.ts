@@ -50,7 +50,7 @@ describe('the records of the seal on a follower', () => {
     expect(records.read('seal/a')).toEqual(utf8Bytes('1'));
   });
 
-  it('show what was in the way of a write that conflicts', async () => {
+  it("show the record that caused a write's conflict", async () => {
     const { leader, records } = follower();
     await leader.write(new Map([['seal/a', utf8Bytes('of another node')]]));
     const write = records.write(
@@ -61,7 +61,7 @@ describe('the records of the seal on a follower', () => {
     expect(records.read('seal/a')).toEqual(utf8Bytes('of another node'));
   });
 
-  it('keep no claim of a login that was quicker than the copy, as kept other nodes sealed for 60 s', async () => {
+  it('keep no claim of a login that finished before the copy caught up, which once kept other nodes sealed for 60 s', async () => {
     const { leader, records } = follower();
     const random = new SystemRandom();
     const guard = new ClusterPinGuard({

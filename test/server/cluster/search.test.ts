@@ -42,14 +42,14 @@ function searchFor(
   return { search, members };
 }
 
-test('one member that is reached leads to those that are elsewhere than recorded', async () => {
+test('one reachable member leads to those that have moved', async () => {
   const { search, members } = searchFor([at(2, 'n2:2'), at(3, 'new:2')], {});
   await search.round();
   expect(members.peerAddressOf(3)).toBe('new:2');
   expect(members.peerAddressOf(2)).toBe('n2:2');
 });
 
-test('when none is where it was, an API address leads to them, and not where it lies', async () => {
+test('if all members have moved, an API address leads to them, unless it lies', async () => {
   const { search, members } = searchFor([at(2, 'new:2'), at(3, 'new:3')], {
     contacts: ['vault:1', 'liar:1'],
     locate: async (address) =>
@@ -60,7 +60,7 @@ test('when none is where it was, an API address leads to them, and not where it 
   expect(members.peerAddressOf(3)).toBe('new:3');
 });
 
-test('a member that was off when this one moved is told where it is once it is back', async () => {
+test('a member that was down when this one moved learns its new address once it is back', async () => {
   const clock = new ManualClock();
   const real = [at(2, 'n2:2')];
   const shown: number[] = [];

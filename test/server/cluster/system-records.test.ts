@@ -6,7 +6,7 @@ import { commit, open } from '../../store/harness.ts';
 
 const { signal } = new AbortController();
 
-it('an update of several records is refused whole when one of them changed on its way', async () => {
+it('an update of several records is refused as a whole if one of them changed meanwhile', async () => {
   await using store = await open(join(temporaryFolder(), 'state'));
   let meanwhile: () => Promise<unknown> = () => Promise.resolve();
   const records = new SystemRecords(store, async (transaction) => {

@@ -30,7 +30,7 @@ function refusal(config: unknown): string {
 const hsm = { name: 'hsm', kind: 'pkcs11', module: '/m.so', token: 'root' };
 
 describe('node configuration', () => {
-  it('has the profile of older servers only where others cannot reach it, or where it says so', () => {
+  it('allows the profile of older servers only if others cannot reach the node, or if it says so explicitly', () => {
     const profile = { name: 'vault-compat' };
     expect(parse(minimal).profile).toBeUndefined();
     expect(parse({ ...minimal, profile }).profile).toEqual({
@@ -82,19 +82,19 @@ describe('node configuration', () => {
     ).toContain('"seal.slots.0.tokn" is unknown, did you mean "token"?');
   });
 
-  it('lists what is known when nothing is near', () => {
+  it('lists the known fields if none is similar', () => {
     expect(refusal({ ...minimal, metrics: { listen: 'a:1', zebra: 1 } })).toContain(
       'known here: listen, advertise',
     );
   });
 
-  it('never takes a PIN in the configuration itself, nor repeats it', () => {
+  it('never accepts a PIN in the configuration itself, and does not quote it', () => {
     const message = refusal({ ...minimal, seal: { slots: [{ ...hsm, pin: '314159' }] } });
     expect(message).toContain('pinF');
     expect(message).not.toContain('314159');
   });
 
-  it('wants exactly one source of the PIN', () => {
+  it('requires exactly one source of the PIN', () => {
     expect(refusal({ ...minimal, seal: { slots: [hsm] } })).toContain('exactly one of pinFile');
     expect(
       refusal({ ...minimal, seal: { slots: [{ ...hsm, pinFile: 'p', pinFd: 3 }] } }),
@@ -151,7 +151,7 @@ describe('node configuration', () => {
     expect(message).toMatch(/"name".*"bogus"|"bogus".*"name"/);
   });
 
-  it('says where in the file each wrong field stands', () => {
+  it('gives the position in the file of each wrong field', () => {
     const text = [
       'name: n1',
       'kind: vooter',
@@ -167,7 +167,7 @@ describe('node configuration', () => {
     expect(wrong).toThrow(/"dataDir" is missing[;]/);
   });
 
-  it('takes the addresses of others without a join token, which only a node that joins needs', () => {
+  it('accepts the addresses of others without a join token, which only a joining node needs', () => {
     const { join: ways } = parseNodeConfig(
       JSON.stringify({ ...minimal, join: { addresses: ['10.0.0.2:8300'] } }),
       'x',
@@ -175,7 +175,7 @@ describe('node configuration', () => {
     expect(ways?.tokenFile).toBe('join-token');
   });
 
-  it('says in plain words what stands in the wrong place, and whose file it is', () => {
+  it('says in plain words which value is misplaced, and in which file', () => {
     expect(refusal({ ...minimal, name: [7] })).toMatch(/"name" is a list instead of a text/);
     expect(() => parseNodeConfig('just words', 'x')).toThrow(
       'it is a text instead of names with values',
@@ -241,7 +241,7 @@ describe('node configuration', () => {
     expect(config.audit.files[0]?.path).toBe('/var/audit.log');
   });
 
-  it('takes "~/" for the home folder, as whoever writes it does', () => {
+  it('reads "~/" as the home folder', () => {
     const file = join(temporaryFolder(), 'node.yaml');
     writeFileSync(file, JSON.stringify({ ...minimal, dataDir: '~/vault' }));
     expect(readNodeConfig(file).dataDir).toBe(join(homedir(), 'vault'));

@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('a data directory', () => {
-  it('is made with the folders above it, for its owner alone, and may be there', async () => {
+  it('is created with its parent folders, for its owner alone, and may already exist', async () => {
     const path = join(folder, 'a', 'b');
     await makeNamedFolder(path, 'data directory');
     await makeNamedFolder(path, 'data directory');

@@ -5,7 +5,7 @@ import { barrierOf } from '../../barrier/fixture.ts';
 
 beforeAll(loadSodium);
 
-it('the hash of a name is that of its text, however often it is asked for, and goes with its key', () => {
+it('the hash of a name is that of its text on every call, and changes with the key', () => {
   using key = new AuditKey();
   using first = barrierOf(1);
   using second = barrierOf(2);

@@ -63,7 +63,7 @@ afterAll(async () => {
   await v[Symbol.asyncDispose]();
 });
 
-test('"who read this?" finds all that was asked of one secret, however its path is typed', async () => {
+test('"who read this?" finds all requests for one secret, however its path is typed', async () => {
   const found = ['kv.getMetadata', 'kv.delete', 'kv.get'];
   for (const path of ['secret/app/db', '/secret/data/app/db', 'secret/metadata/app/db/']) {
     expect([path, await operations({ path })]).toEqual([path, found]);
@@ -72,7 +72,7 @@ test('"who read this?" finds all that was asked of one secret, however its path 
   expect(await operations({ path: 'secret/app' })).toEqual([]);
 });
 
-test('a person is found by name, accessor and token, with what was refused to her', async () => {
+test('a person is found by name, accessor and token, including their refused requests', async () => {
   const { records = [] } = await search({ who: 'token-ana' });
   expect(records).toMatchObject([
     { operation: 'kv.delete', error: 'auth.permission-denied', displayName: 'token-ana' },
@@ -84,7 +84,7 @@ test('a person is found by name, accessor and token, with what was refused to he
   expect(await operations({ who: 'token-ana', path: 'secret/app/db' })).toHaveLength(2);
 });
 
-test('pages go on where the former one ended, over the rotated file', async () => {
+test('each page continues after the previous one, across a rotated file', async () => {
   const pages = [];
   let before = 0;
   do {
@@ -95,7 +95,7 @@ test('pages go on where the former one ended, over the rotated file', async () =
   expect(pages).toEqual([8, 6, 4, 2]);
 });
 
-test('reads, changes and refusals can be searched alone', async () => {
+test('reads, changes and refusals can be searched separately', async () => {
   await using vault = await startVault({
     searchAudit: (_, request, isWanted) => findRecords(path, request, hash, isWanted),
   });
@@ -109,14 +109,14 @@ test('reads, changes and refusals can be searched alone', async () => {
   expect(await vault.codeOf('audit.search', { only: 'all' })).toBe('request.invalid');
 });
 
-test('only what came in the wanted time is told', async () => {
+test('only records of the requested time are returned', async () => {
   const nowMs = v.clock.wallMs();
   expect(await operations({ fromMs: nowMs + 1 })).toEqual([]);
   expect(await operations({ untilMs: nowMs - 3_600_000 })).toEqual([]);
   expect(await operations({ fromMs: nowMs - 3_600_000, untilMs: nowMs + 1 })).toHaveLength(4);
 });
 
-test('a person is found by all that she logs in by, with logins that failed, and a refusal by its id', async () => {
+test('a person is found by all their logins, including failed ones, and a refusal by its id', async () => {
   const secret = { mount: 'secret', path: 'app/db' };
   await v.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
   await v.call('userpass.putUser', { mount: 'userpass', user: 'eva', password: 'right' });
@@ -148,7 +148,7 @@ test('a person is found by all that she logs in by, with logins that failed, and
   expect(await found({ correlationId: id })).toEqual([denied]);
 });
 
-test('a person is found by the name that she logs in by, with all that she did, in an emergency too', async () => {
+test('a person is found by their login name, with everything that they did, in an emergency too', async () => {
   const file = folder.path('people.log');
   await using vault = await startVault({
     plugins: [userpass(), emergency()],

@@ -17,7 +17,7 @@ function portAfterRemoval() {
   } as unknown as ClusterControlsParts);
 }
 
-test('a removal that was made is told as made to who asks again, and a stranger is none', async () => {
+test('repeating a completed removal succeeds, and removing an unknown node does not', async () => {
   const port = portAfterRemoval();
   await expect(port.remove(context, { node: 4 })).resolves.toEqual({});
   await expect(port.remove(context, { node: 5 })).rejects.toMatchObject({

@@ -60,14 +60,14 @@ describe('the seal of a cluster', () => {
     return own;
   };
 
-  it('lifts no seal that nobody has set, and blames no token for it', async () => {
+  it('does not lift a manual seal that nobody has set, and blames no token for it', async () => {
     const own = seal(2, ['a']);
     const port = createSealControls({ seal: own, reports } as unknown as SealControlsParts);
     const lift = { share: '', reset: false, auto: true };
     await expect(port.unseal(context, lift)).rejects.toMatchObject({ code: 'request.invalid' });
   });
 
-  it('lets no stranger drop the shares that custodians have given', async () => {
+  it('lets no unauthenticated client discard the shares that custodians have submitted', async () => {
     const people = { kind: 'shamir' as const, name: 'people' };
     const first = nodeSeal(records, [people], { nodeId: 1 });
     seals.push(first);
@@ -94,7 +94,7 @@ describe('the seal of a cluster', () => {
     expect(await unseal(shares[0], true)).toBe(1);
   });
 
-  it('knows since when the first epoch seals, also in clusters that did not note it', async () => {
+  it('knows when the first epoch began, even in clusters that did not record it', async () => {
     const foundedAtMs = Date.UTC(2026, 1, 3);
     const stored = {
       get: (name: string) => {
@@ -134,7 +134,7 @@ describe('the seal of a cluster', () => {
     ]);
   });
 
-  it('asks the other nodes once for all who want the status meanwhile', async () => {
+  it('queries the other nodes once for all concurrent status requests', async () => {
     let rounds = 0;
     const seen = createSealControls({
       seal: await leader(),
@@ -154,7 +154,7 @@ describe('the seal of a cluster', () => {
     await first;
   });
 
-  it('keeps a slot while a node that answers opens by no other', async () => {
+  it('keeps a slot while a reachable node can unseal with no other', async () => {
     const own = await leader();
     const other = seal(2, ['old']);
     await other.unseal();
@@ -169,7 +169,7 @@ describe('the seal of a cluster', () => {
     expect(own.status().slots).toMatchObject([{ name: 'new' }]);
   });
 
-  it('keeps a slot while a node opens the seal-wrapped mounts by no other, also if shares unseal it', async () => {
+  it('keeps a slot while a node opens the seal-wrapped mounts with no other, even if shares unseal it', async () => {
     const own = await leader();
     await own.addSlot({ kind: 'shamir', name: 'people' }, { shares: 3, threshold: 2 });
     const other = seal(2, ['old']);
@@ -187,7 +187,7 @@ describe('the seal of a cluster', () => {
     expect(own.status().slots).toHaveLength(2);
   });
 
-  it('forgets refused PINs of a slot that there is, and of no other', async () => {
+  it('forgets refused PINs only for an existing slot', async () => {
     const own = await leader();
     records.contents.set('seal/pin/new', random.bytes(4));
     await expect(port(own).forgetRejectedPins(context, { slot: 'nwe' })).rejects.toMatchObject({
@@ -197,7 +197,7 @@ describe('the seal of a cluster', () => {
     expect(records.read('seal/pin/new')).toBeUndefined();
   });
 
-  it('makes no shares for a slot that has none', async () => {
+  it('creates no shares for a slot that has none', async () => {
     const own = await leader();
     const before = records.read('seal/slots/new');
     await expect(own.rotateKek('new', { shares: 3, threshold: 2 })).rejects.toMatchObject({
@@ -206,7 +206,7 @@ describe('the seal of a cluster', () => {
     expect(records.read('seal/slots/new')).toEqual(before);
   });
 
-  describe('whose founding was cut short', () => {
+  describe('whose founding was interrupted', () => {
     const counts = {
       shares: 3,
       threshold: 2,
@@ -241,7 +241,7 @@ describe('the seal of a cluster', () => {
       return seals.at(-1) as Seal;
     };
 
-    it('gives the first token, and shares that open, to who asks again, once', async () => {
+    it('returns the first token and working shares once to a repeated request', async () => {
       const port = founding(withShares(1), 1);
       await expect(port.init(context, counts)).rejects.toThrow('The disk is full');
       const { rootToken, shares } = await port.init(context, counts);
@@ -253,7 +253,7 @@ describe('the seal of a cluster', () => {
       expect(restarted.status().slots).toMatchObject([{ name: 'people' }]);
     });
 
-    it('gives one of two askers the token together with its shares', async () => {
+    it('gives the token together with its shares to one of two requesters', async () => {
       let second: Promise<unknown> | undefined;
       const port = founding(withShares(1), 0, () => {
         second = port.init(context, counts);
@@ -266,7 +266,7 @@ describe('the seal of a cluster', () => {
       expect(restarted.state()).toBe('unsealed');
     });
 
-    it('makes no token for an asker who is gone', async () => {
+    it('creates no token for a requester who is gone', async () => {
       const port = founding(withShares(1), 0);
       const gone = { signal: AbortSignal.abort(new Error('gone')) } as never;
       await expect(port.init(gone, counts)).rejects.toThrow('gone');

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { describeConfig } from '../../../src/server/controls/describe-config.ts';
 import { parseNodeConfig } from '../../../src/server/index.ts';
 
-it('tells of a configuration nothing that is secret, or leads to a secret', () => {
+it('the reported configuration has nothing that is secret or leads to a secret', () => {
   const canary = (name: string) => `canary-${name}`;
   const config = parseNodeConfig(
     JSON.stringify({

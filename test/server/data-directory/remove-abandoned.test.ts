@@ -5,7 +5,7 @@ import { removeAbandoned } from '../../../src/server/data-directory/remove-aband
 import { lockDirectory } from '../../../src/store/index.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
-it('removes the data of servers that were killed, and of no other', async () => {
+it('the data of killed servers is removed, and that of no other', async () => {
   const temporary = temporaryFolder();
   const made = (name: string, isHeld = true) => {
     const lock = join(temporary, name, 'data', 'lock');

@@ -27,7 +27,7 @@ const codeOf = (act: () => void) => {
   return undefined;
 };
 
-it('what adds data is refused while too few of the voters have room, though the leader has', async () => {
+it('writes that add data are refused while too few voters have space, even if the leader has', async () => {
   await using space = await watchHere();
   expect(codeOf(() => space.require())).toBeUndefined();
   space.others = { lack: 'too few voters have space on their disks', without: () => undefined };
@@ -39,7 +39,7 @@ it('what adds data is refused while too few of the voters have room, though the 
   });
 });
 
-it('a snapshot is refused before it is restored where a voter has no room for it', async () => {
+it('a snapshot is refused before it is restored if a voter has no space for it', async () => {
   await using space = await watchHere();
   expect(codeOf(() => space.requireForRestore(1_000))).toBeUndefined();
   expect(codeOf(() => space.requireForRestore(2 ** 50))).toMatchObject({

@@ -60,14 +60,14 @@ function node(state: SealState = 'waiting') {
 const full = [{ name: 'file', isHealthy: false }];
 
 describe('a leader that is sealed', () => {
-  it('hands over to the open voter that has the most', async () => {
+  it('hands over to the unsealed voter with the longest log', async () => {
     const { others, handedTo, lookAfterGrace } = node();
     others.push(report(1, 'waiting', 9), report(2, 'unsealed', 7), report(3, 'unsealed', 8));
     await lookAfterGrace();
     expect(handedTo).toEqual([3]);
   });
 
-  it('gives itself a moment to open first', async () => {
+  it('waits a moment to unseal first', async () => {
     const { self, others, handedTo, look } = node();
     others.push(report(2, 'unsealed'));
     await look();
@@ -81,7 +81,7 @@ describe('a leader that is sealed', () => {
     expect(handedTo).toEqual([]);
   });
 
-  it('hands over to no replica, no sealed voter and none that is not well', async () => {
+  it('hands over to no replica, no sealed voter and no unhealthy one', async () => {
     const { others, handedTo, lookAfterGrace } = node();
     others.push(report(4, 'unsealed', 99), report(2, 'sealed'), undefined);
     others.push({ ...report(3, 'unsealed'), healthy: false });
@@ -121,14 +121,14 @@ describe('a leader that does not open the seal-wrapped mounts', () => {
     await look();
   };
 
-  it('hands over to a voter that does, though another has more', async () => {
+  it('hands over to a voter that does, even if another has a longer log', async () => {
     const leader = node('unsealed');
     leader.others.push(closed(report(2, 'unsealed', 9)), report(3, 'unsealed', 7));
     await lookLater(leader);
     expect(leader.handedTo).toEqual([3]);
   });
 
-  it('leads on while nobody does, and holds up no election', async () => {
+  it('keeps leading while no voter does, and delays no election', async () => {
     const leader = node('unsealed');
     leader.others.push(closed(report(2, 'unsealed')), report(3, 'waiting'));
     await lookLater(leader);
@@ -146,7 +146,7 @@ describe('a leader whose audit log cannot be written', () => {
     expect(handedTo).toEqual([2]);
   });
 
-  it('goes on leading while one sink takes its records, or one recovers at once', async () => {
+  it('keeps leading while one sink accepts its records, or one recovers at once', async () => {
     const { self, others, handedTo, look, lookAfterGrace } = node('unsealed');
     others.push(report(2, 'unsealed'));
     self.sinks = [...full, { name: 'second', isHealthy: true }];
@@ -161,7 +161,7 @@ describe('a leader whose audit log cannot be written', () => {
     expect(handedTo).toEqual([]);
   });
 
-  it('hands over when only files are left that do not sync, where one is to', async () => {
+  it('hands over if syncing is required and only files that do not sync are left', async () => {
     const { self, others, handedTo, lookAfterGrace } = node('unsealed');
     others.push(report(2, 'unsealed'));
     self.sinks = [
@@ -172,7 +172,7 @@ describe('a leader whose audit log cannot be written', () => {
     expect(handedTo).toEqual([2]);
   });
 
-  it('goes on leading when no other voter is better off', async () => {
+  it('keeps leading if no other voter is better off', async () => {
     const { self, others, handedTo, lookAfterGrace } = node('unsealed');
     self.sinks = full;
     others.push({ ...report(2, 'unsealed'), healthy: false }, report(3, 'waiting'), undefined);
@@ -180,7 +180,7 @@ describe('a leader whose audit log cannot be written', () => {
     expect(handedTo).toEqual([]);
   });
 
-  it('lets others go first in elections until it is well, also while it follows', async () => {
+  it('lets others go first in elections until it is healthy, also while it follows', async () => {
     const { self, reluctance, look, lookAfterGrace } = node('unsealed');
     self.role = 'follower';
     await look();

@@ -84,7 +84,7 @@ describe('a voter with a newer build than the leader', () => {
     expect(await watch(2 * MINUTE_MS)).toBe(1);
   });
 
-  it('leaves it to another such voter with a lower number, and to none that is sealed', async () => {
+  it('defers to another such voter with a lower id, unless that is sealed', async () => {
     const third = node();
     third.self.node = 3;
     expect(await third.watch(MINUTE_MS)).toBe(0);

@@ -29,7 +29,7 @@ function leaderOf(voters: readonly number[] | undefined) {
   return { state, bytes, room };
 }
 
-it('a leader goes on while a majority has room, and says who has not when it is none', async () => {
+it('a leader continues while a majority has space, and otherwise names the full voters', async () => {
   const { state, room } = leaderOf([1, 2, 3]);
   state.lacks.set(2, FULL);
   await room.check(never);
@@ -42,7 +42,7 @@ it('a leader goes on while a majority has room, and says who has not when it is 
   expect(room.lack).toBeUndefined();
 });
 
-it('who is away cannot take an entry, so the one that is full would have to', async () => {
+it('an unreachable voter cannot accept an entry, so the full one would have to', async () => {
   const { state, room } = leaderOf([1, 2, 3]);
   state.lacks.set(2, FULL);
   state.silent.add(3);
@@ -59,7 +59,7 @@ it('who is away cannot take an entry, so the one that is full would have to', as
   expect(room.lack).toContain('of node 2, ');
 });
 
-it('a node that is away is not taken for full, nor are others asked by who does not lead', async () => {
+it('an unreachable node does not count as full, and only the leader queries the others', async () => {
   const { state, room } = leaderOf([1, 2, 3]);
   state.silent = new Set([2, 3]);
   await room.check(never);
@@ -70,7 +70,7 @@ it('a node that is away is not taken for full, nor are others asked by who does 
   expect(follower.room.lack).toBeUndefined();
 });
 
-it('the voter with the least room is named for what does not fit', async () => {
+it('the voter with the least space is named if something does not fit', async () => {
   const { bytes, room } = leaderOf([1, 2, 3]);
   bytes.set(2, 500).set(3, 400);
   await room.check(never);

@@ -10,7 +10,7 @@ const status = (appliedIndex: number, sourceCommit: number): ReplicaStatus => ({
   sourceCommit,
 });
 
-test('a state that is made anew has caught up with its source, and with where the own log begins', () => {
+test('a rebuilt state has caught up once it reaches both its source and the start of its own log', () => {
   expect(hasCaughtUp(status(99, 100), 50)).toBe(false);
   expect(hasCaughtUp(status(100, 100), 50)).toBe(true);
   expect(hasCaughtUp(status(100, 100), 101)).toBe(true);
@@ -18,17 +18,17 @@ test('a state that is made anew has caught up with its source, and with where th
 });
 
 // A replica that was killed. It has all entries that it knows of, but these are old.
-test('a source that is further behind than the own log goes back is not enough', () => {
+test("a source that is behind the start of the node's own log is not enough", () => {
   expect(hasCaughtUp(status(100, 100), 102)).toBe(false);
   expect(hasCaughtUp(status(0, 0), 1)).toBe(false);
 });
 
-test('nothing is caught up before the source has spoken', () => {
+test('nothing counts as caught up before the source has answered', () => {
   expect(hasCaughtUp({ ...status(100, 100), state: 'connecting' }, 50)).toBe(false);
   expect(hasCaughtUp({ ...status(100, 100), state: 'snapshot' }, 50)).toBe(false);
 });
 
-test('a state is made anew from a read replica only when no other node can be reached', () => {
+test('a state is rebuilt from a read replica only if no other node can be reached', () => {
   const members = (['replica', 'voter', 'replica', 'learner'] as const).map((kind, node) => ({
     node,
     kind,

@@ -13,7 +13,7 @@ const otherValue = (directory: string) =>
   alterRecord(directory, key, (record) => ({ ...record, value: utf8Bytes('altered') }));
 
 describe('comparing the states of voters', () => {
-  it('writes nothing to the log while all have the same', async () => {
+  it('writes nothing to the log while all are equal', async () => {
     await using nodes = await compared(3);
     nodes.commit({ writes: [put('a', '1')] });
     const { revision } = nodes.store(1);
@@ -24,7 +24,7 @@ describe('comparing the states of voters', () => {
 
   for (const wrong of [1, 3]) {
     const who = wrong === 1 ? 'the leader itself' : 'a follower';
-    it(`takes out the one of three that differs, ${who}, and only that one`, async () => {
+    it(`takes only the one of three that differs out of service, ${who}`, async () => {
       await using nodes = await compared(3);
       nodes.commit({ writes: [put('b', '1')] });
       nodes.commit({ writes: [put('a', '1')] });
@@ -41,7 +41,7 @@ describe('comparing the states of voters', () => {
     });
   }
 
-  it('takes nobody out for what only a minority of all voters says', async () => {
+  it('takes no node out of service on the word of a minority of all voters', async () => {
     await using nodes = await compared(3, { silent: [2] });
     nodes.commit({ writes: [put('b', '1')] });
     nodes.commit({ writes: [put('a', '1')] });
@@ -57,7 +57,7 @@ describe('comparing the states of voters', () => {
     expect(nodes.out.size).toBe(0);
   });
 
-  it('takes out the one of two that cannot read its own state', async () => {
+  it('takes the one of two that cannot read its own state out of service', async () => {
     await using nodes = await compared(2);
     nodes.commit({ writes: [put('b', '1'), put('c', '1')] });
     nodes.commit({ writes: [put('a', '1')] });
@@ -73,7 +73,7 @@ describe('comparing the states of voters', () => {
 });
 
 describe('reading the whole state on a schedule', () => {
-  it('finds a record that was altered with its checksum, which no write ever meets', async () => {
+  it('finds a record that was altered with its checksum, which no write ever touches', async () => {
     await using nodes = await compared(3, { verifyEveryMs: 1 });
     nodes.commit({ writes: [put('a', '1'), put('b', '1')] });
     await nodes.restart((directoryOf) => otherValue(directoryOf(2)));
@@ -89,7 +89,7 @@ describe('reading the whole state on a schedule', () => {
     });
   });
 
-  it('finds a damaged record that no reader ever meets', async () => {
+  it('finds a damaged record that nobody ever reads', async () => {
     await using nodes = await compared(1, { verifyEveryMs: 1 });
     nodes.commit({ writes: [put('a', '1'), put('b', '1')] });
     await nodes.restart((directoryOf) => alterRecord(directoryOf(1), key, undefined));
@@ -97,7 +97,7 @@ describe('reading the whole state on a schedule', () => {
     await expect.poll(() => nodes.out.get(1), poll).toMatchObject({ code: 'store.corrupt' });
   });
 
-  it('is begun when it is due, and not before', async () => {
+  it('begins when it is due, and not before', async () => {
     await using nodes = await compared(3, { verifyEveryMs: 3_600_000 });
     nodes.commit({ writes: [put('a', '1')] });
     const { revision } = nodes.store(1);

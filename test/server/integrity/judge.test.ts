@@ -13,7 +13,7 @@ describe('when the digests of voters differ', () => {
     expect(judge(5, two)).toEqual({ kind: 'tie' });
   });
 
-  it('nobody is said to be wrong when there are as many on each side', () => {
+  it('no voter is judged wrong if both sides have the same size', () => {
     const halves = new Map([
       [1, 'a'],
       [2, 'b'],
@@ -23,7 +23,7 @@ describe('when the digests of voters differ', () => {
     expect(judge(3, new Map([...halves, [3, 'c']]))).toEqual({ kind: 'tie' });
   });
 
-  it('one digest alone differs from nothing', () => {
+  it('a single digest is no disagreement', () => {
     expect(judge(3, new Map([[2, 'b']]))).toEqual({ kind: 'agree', voters: 1 });
     expect(judge(3, new Map())).toEqual({ kind: 'agree', voters: 0 });
   });

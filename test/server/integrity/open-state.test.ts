@@ -20,7 +20,7 @@ const tablesIn = async (dataDir: string) =>
     .filter((name) => !/LOG/.test(name))
     .sort();
 
-it('keeps a state that is in use, or that the disk refuses to open, as it is', async () => {
+it('a state that is in use, or that the disk refuses to open, is left unchanged', async () => {
   await using directory = await tempDirectory();
   const dataDir = directory.path;
   const lock = join(dataDir, 'state', 'state-1', 'LOCK');

@@ -13,8 +13,8 @@ import { tempDirectory } from '../../store/harness.ts';
 const corrupt = new StrongroomError('store.corrupt', 'The state is damaged');
 const at = (nowMs: number) => ({ ...systemClock, wallMs: () => nowMs });
 
-describe('making a state anew', () => {
-  it('is a cure for a state that is damaged or differs, and for nothing else', async () => {
+describe('rebuilding a state', () => {
+  it('is done for a state that is damaged or differs, and for nothing else', async () => {
     await using directory = await tempDirectory();
     const failed = new StrongroomError('raft.disk-failed', 'The disk refused a write');
     expect(await wantRebuild(directory.path, failed, systemClock)).toBe(false);
@@ -33,7 +33,7 @@ describe('making a state anew', () => {
     expect(await wantRebuild(directory.path, corrupt, at(61 * 60_000))).toBe(true);
   });
 
-  it('keeps what was put aside until what took its place has caught up', async () => {
+  it('keeps the old state until its replacement has caught up', async () => {
     await using directory = await tempDirectory();
     const { path } = directory;
     const putAside = async (content: string) => {

@@ -124,7 +124,7 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
   expect(describeCertificate(renewed).identity?.node).toBe(member.node);
 });
 
-it('an epoch stays as long as anything is under it, also what cannot be opened', async () => {
+it('an epoch stays as long as any record uses it, even one that cannot be decrypted', async () => {
   const value = keyring.barrier()?.sealValue(place, utf8Bytes('kept')) ?? new Uint8Array();
   const key = keyring.barrier()?.sealLocation(place) ?? new Uint8Array();
   const damaged = Uint8Array.from(value);

@@ -4,7 +4,7 @@ import { compilerInstalled, FaultyModule } from '../../harness/faulty-module.ts'
 import { SoftHsm, softHsmInstalled, tokenOptions } from '../../harness/softhsm.ts';
 
 test.skipIf(!softHsmInstalled || !compilerInstalled)(
-  'a key that somebody made meanwhile is found, also where the HSM does not show it to who runs',
+  'a key that was created meanwhile is found, even if the HSM hides it from running processes',
   async () => {
     using hsm = new SoftHsm();
     const played = new FaultyModule(await hsm.makeToken('keys'), hsm.directory, 'cached');

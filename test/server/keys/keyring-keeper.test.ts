@@ -41,7 +41,7 @@ const emptyStore = () =>
   });
 
 // Regression: one old epoch always stayed in the keyring, so all stored data was read again and again.
-it('what is stored is swept after a rotation until nothing old is found, and epochs go when they have rested', async () => {
+it('records are swept after a rotation until no old ones are left, and unused epochs are dropped after a delay', async () => {
   const clock = new ManualClock();
   const [random, log] = [new SystemRandom(), quietLogger];
   await using store = await emptyStore();
@@ -74,7 +74,7 @@ it('what is stored is swept after a rotation until nothing old is found, and epo
   expect(keeper.needsSweep()).toBe(true);
 });
 
-it('a rotated root is no fault of the keyring, and a keyring of no known root is', async () => {
+it('a rotated root does not make the keyring invalid, but an unknown root does', async () => {
   const { log, lines } = recordingLogger();
   const random = new SystemRandom();
   await using store = await emptyStore();
@@ -106,7 +106,7 @@ it('a rotated root is no fault of the keyring, and a keyring of no known root is
 });
 
 // Each change writes the whole keyring, and all running writes have to start again.
-it('namespaces that are made at the same time get their keys by one change of the keyring', async () => {
+it('namespaces that are created at the same time get their keys in one change of the keyring', async () => {
   const [random, log] = [new SystemRandom(), quietLogger];
   await using store = await emptyStore();
   const records = await openRecords(store);

@@ -85,7 +85,7 @@ it('the first seal-wrapped mount waits until every node runs a release that know
   expect(epochs).toEqual([4, 4]);
 });
 
-it('from then on no older release joins', async () => {
+it('after the first seal-wrapped mount, no older release joins', async () => {
   requireReadsAll(records, 0);
   await wrapFirst();
   requireReadsAll(records, 2);
@@ -94,7 +94,7 @@ it('from then on no older release joins', async () => {
   );
 });
 
-it('from then on no older release starts with the data directory', async () => {
+it('after the first seal-wrapped mount, no older release starts with the data directory', async () => {
   const dataDir = temporaryFolder();
   const identity: Identity = {
     clusterId: CLUSTER_ID,

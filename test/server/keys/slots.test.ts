@@ -21,7 +21,7 @@ async function typed(name: string, ask: AskPin): Promise<string> {
 }
 
 describe('a PIN that is typed', () => {
-  it('is asked for once, though the node begins again', async () => {
+  it('is requested once, even if the node restarts', async () => {
     const questions: string[] = [];
     const ask: AskPin = async (question) => {
       questions.push(question);
@@ -32,7 +32,7 @@ describe('a PIN that is typed', () => {
     expect(questions).toEqual(['PIN of seal slot "once": ']);
   });
 
-  it('is asked for at one slot after the other: there is one terminal', async () => {
+  it('is requested for one slot after the other, because there is one terminal', async () => {
     let asking = 0;
     let most = 0;
     const ask: AskPin = async (question) => {
@@ -46,7 +46,7 @@ describe('a PIN that is typed', () => {
     expect(most).toBe(1);
   });
 
-  it('says so when there is no terminal, or nothing was typed', async () => {
+  it('gives a clear error if there is no terminal, or nothing was typed', async () => {
     for (const [answer, why] of [
       [undefined, 'no terminal'],
       ['', 'nothing was typed'],

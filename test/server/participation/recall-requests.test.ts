@@ -48,7 +48,7 @@ async function startVoter(folder: string) {
   return { store, raft };
 }
 
-it('a voter that is started again knows from its log what its last process was sent', async () => {
+it('a restarted voter knows from its log which requests its last process received', async () => {
   const folder = temporaryFolder();
   const first = await startVoter(folder);
   await reached(first.raft, ({ role }) => role === 'leader');
@@ -76,7 +76,7 @@ it('a voter that is started again knows from its log what its last process was s
   await store[Symbol.asyncDispose]();
 });
 
-it('what another leader may have replaced in the last minute is looked through, too', async () => {
+it('entries that another leader may have replaced in the last minute are searched too', async () => {
   const folder = temporaryFolder();
   const { store, raft } = await startVoter(folder);
   await reached(raft, ({ role }) => role === 'leader');

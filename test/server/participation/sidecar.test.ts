@@ -7,7 +7,7 @@ import { openIdentity } from '../../../src/server/open-identity.ts';
 import { quietLogger } from '../../../src/telemetry/index.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
-it('a new node does not join beside the notes of the one that was there', async () => {
+it('a new node does not join beside the leftover files of a previous one', async () => {
   const [dataDir, sidecarDir] = [temporaryFolder(), temporaryFolder()];
   const config = parseNodeConfig(
     JSON.stringify({

@@ -21,8 +21,8 @@ const members = [
   place(7, 'north', 'replica'),
 ];
 
-describe('whom a replica follows', () => {
-  it('the first of a region draws from voters, the others from the first', () => {
+describe("the order of a replica's sources", () => {
+  it('has the first replica of a region follow voters, and the others follow the first', () => {
     expect(new Set(nodesOf(sourceOrder(place(4, 'west', 'replica'), members, [])))).toEqual(
       new Set([1, 2, 3]),
     );
@@ -32,24 +32,24 @@ describe('whom a replica follows', () => {
     ]);
   });
 
-  it('a voter of the same region comes before those of others', () => {
+  it('puts a voter of the same region before those of others', () => {
     expect(nodesOf(sourceOrder(place(7, 'north', 'replica'), members, []))[0]).toBe(3);
   });
 
-  it('relays of several regions do not all draw from the same voter', () => {
+  it('spreads the relays of several regions over different voters', () => {
     const firsts = [10, 11, 12].map(
       (node) => sourceOrder(place(node, `far-${node}`, 'replica'), members, [])[0]?.node,
     );
     expect(new Set(firsts).size).toBe(3);
   });
 
-  it('what is configured comes first, in its order, also from another region', () => {
+  it('puts configured sources first, in their order, even from another region', () => {
     const upstreams = ['node-7:8201', 'node-2:8201', 'nowhere:1'];
     const self = place(8, 'west', 'replica');
     expect(nodesOf(sourceOrder(self, members, upstreams)).slice(0, 3)).toEqual([7, 2, 4]);
   });
 
-  it('never goes in a circle, and always ends with voters, whatever is configured', () => {
+  it('never has a cycle, and always ends with voters, whatever is configured', () => {
     const kind = fc.constantFrom<Place['kind']>('replica', 'voter');
     const region = fc.constantFrom('east', 'west', 'north');
     const cluster = fc.array(fc.record({ kind, region }), { minLength: 1, maxLength: 12 });

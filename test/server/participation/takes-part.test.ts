@@ -10,7 +10,7 @@ it('a read replica takes no part in Raft', () => {
   expect(takesPart({ kind: 'learner' }, undefined)).toBe(true);
 });
 
-it('one that was promoted while this node was off may lead already', () => {
+it('a replica that was promoted while this node was down may already lead', () => {
   expect(takesPart({ kind: 'replica' }, 'voter')).toBe(true);
 });
 
@@ -29,7 +29,7 @@ describe('a read replica that is unsealed', () => {
   const shownBy = (keys = unsealed(), challenge = 'a') =>
     keys.of({ as: 'asked', node: 4, to: 5, challenge })() ?? new Uint8Array();
 
-  it('takes the log from another one only while that shows that it is unsealed, too', () => {
+  it('accepts the log from another replica only while that proves that it is unsealed too', () => {
     expect(mayFeed({ ...source, keyProof: shownBy() }, replica, own)).toBe(true);
     expect(mayFeed(source, replica, own)).toBe(false);
     expect(mayFeed({ ...source, keyProof: shownBy(unsealed(2)) }, replica, own)).toBe(false);
@@ -37,11 +37,11 @@ describe('a read replica that is unsealed', () => {
     expect(mayFeed({ ...source, keyProof: shownBy(unsealed(), 'b') }, replica, own)).toBe(false);
   });
 
-  it('takes it from whoever writes it', () => {
+  it('accepts the log from any node that writes it', () => {
     expect(mayFeed({ ...source, role: 'voter' }, { kind: 'voter' }, own)).toBe(true);
   });
 
-  it('took it from anybody while it was sealed itself', () => {
+  it('accepted the log from any node while it was sealed itself', () => {
     const keys = unsealed();
     keys.use(undefined);
     expect(mayFeed(source, replica, { node: 5, keys })).toBe(true);

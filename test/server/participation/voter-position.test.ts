@@ -52,19 +52,19 @@ function voter(more: Partial<RaftStatus> = {}, stalenessMs = 400) {
   return { standing, state };
 }
 
-describe('where a voter stands', () => {
-  it('is well while its state is confirmed every second', () => {
+describe("a voter's position", () => {
+  it('is healthy while its state is confirmed every second', () => {
     const { standing, state } = voter();
     state.nowMs += 3_600_000;
     expect(standing.position()).toMatchObject({ healthy: true, reason: '', lagMs: 0, commit: 7 });
   });
 
-  it('asks how far is committed only while heartbeats do not say it', () => {
+  it('queries the commit index only while heartbeats do not carry it', () => {
     expect(voter().state.probes).toBe(0);
     expect(voter({}, 1_001).state.probes).toBe(1);
   });
 
-  it('is behind when it gets no more entries, though it knows its leader and of nothing it lacks', () => {
+  it('is behind when it gets no more entries, even if it knows its leader and of no missing entry', () => {
     const { standing, state } = voter();
     Object.assign(state, { nowMs: 80_000, stalenessMs: BOUND_MS, confirmedIndex: 107 });
     expect(standing.position()).toMatchObject({ healthy: true, lagMs: BOUND_MS, commit: 107 });
@@ -78,7 +78,7 @@ describe('where a voter stands', () => {
     });
   });
 
-  it('is not well when nobody answers what is committed', () => {
+  it('is unhealthy when nobody reports the commit index', () => {
     const { standing, state } = voter();
     Object.assign(state, { nowMs: 80_000, stalenessMs: 25_000 });
     expect(standing.position()).toMatchObject({ healthy: false, lagMs: 25_000 });
@@ -87,7 +87,7 @@ describe('where a voter stands', () => {
     );
   });
 
-  it('has the time to ask after its start, and no longer', () => {
+  it('has a limited grace period after the start', () => {
     const { standing, state } = voter();
     state.stalenessMs = Number.POSITIVE_INFINITY;
     // Operators who restart one voter after the other read the reason, and wait.
@@ -105,7 +105,7 @@ describe('where a voter stands', () => {
     [{ role: 'stopped' }, /has stopped/],
     [{ leader: undefined }, /no leader/],
     [{ leader: undefined, isCutOff: true }, /no majority/],
-  ] as const)('says why it is not well: %o', (more, reason) => {
+  ] as const)('says why it is unhealthy: %o', (more, reason) => {
     expect(voter(more).standing.position()).toMatchObject({ healthy: false });
     expect(voter(more).standing.position().reason).toMatch(reason);
   });

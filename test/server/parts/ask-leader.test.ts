@@ -9,7 +9,7 @@ const replica = {
   anotherWay: (tried: ReadonlySet<number>) => [1, 2, 3].find((voter) => !tried.has(voter)),
 };
 
-it('a voter that is cut off is passed over for the next one', async () => {
+it('a voter that is cut off is skipped for the next one', async () => {
   const asked: number[] = [];
   const answer = await forwardToLeader(replica, { first: 2, self: 9 }, async (node) => {
     asked.push(node);
@@ -20,7 +20,7 @@ it('a voter that is cut off is passed over for the next one', async () => {
   expect(asked).toEqual([2, 1, 3]);
 });
 
-it('each is asked once, and what the last one said is what counts', async () => {
+it('each voter is tried once, and the last answer counts', async () => {
   let asked = 0;
   const answer = forwardToLeader(replica, { first: 1, self: 9 }, async () => {
     asked += 1;
@@ -30,7 +30,7 @@ it('each is asked once, and what the last one said is what counts', async () => 
   expect(asked).toBe(3);
 });
 
-it('what may have been done is left to the caller, who has the request id', async () => {
+it('a request with an unknown outcome is left to the caller, who has the request id', async () => {
   let asked = 0;
   const answer = forwardToLeader(replica, { first: 1, self: 9 }, async () => {
     asked += 1;

@@ -38,7 +38,7 @@ async function formerLeader() {
   };
 }
 
-it('what a silent former leader was asked is free to be asked of the next one', async () => {
+it('a request to a silent former leader may be sent to the next one', async () => {
   await using former = await formerLeader();
   former.watch({ leader: node(1) });
   former.proxy.set({ kind: 'stall' });
@@ -46,7 +46,7 @@ it('what a silent former leader was asked is free to be asked of the next one', 
   expect(await former.write).toMatchObject({ code: 'replication.outcome-unknown' });
 });
 
-it('a former leader that answers keeps what it works on', async () => {
+it('a former leader that still answers keeps its requests', async () => {
   await using former = await formerLeader();
   former.watch({ leader: node(1) });
   former.watch({ leader: node(3) });

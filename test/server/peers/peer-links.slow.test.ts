@@ -31,8 +31,8 @@ const portOf = (address: string) => Number(address.split(':').at(-1));
 const failureOf = (work: Promise<unknown>) => work.catch((error: unknown) => error);
 const report = { node: 1, leader: 1, role: 'leader' } as NodeReport;
 
-describe.each<Release>(['this', 'former'])('what is asked of a node of %s release', (release) => {
-  it('is answered many at once, in any order, each to its caller', async () => {
+describe.each<Release>(['this', 'former'])('a request to a node of %s release', (release) => {
+  it('is answered concurrently with others, in any order, each to its caller', async () => {
     const gates = new Map<string, () => void>();
     const handle = answering(async (question) => {
       if (question.startsWith('late'))
@@ -47,7 +47,7 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
     expect(await Promise.all(late)).toEqual(late.map((_, i) => `answer to late ${i}`));
   });
 
-  it('fails with the code that it failed with there, and what has no code stays there', async () => {
+  it('fails with the remote error code, and errors without a code are not passed on', async () => {
     const handle = answering((question) => {
       if (question !== 'coded') throw new Error('the secret is x');
       throw new StrongroomError('raft.not-leader', 'It does not lead', { details: { leader: 3 } });
@@ -71,7 +71,7 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
     expect(await failureOf(caller.request(1, unknown))).toMatchObject({ code: 'request.invalid' });
   });
 
-  it('is called off when its caller gives up', async () => {
+  it('is cancelled when its caller gives up', async () => {
     const cancelled = deferred<unknown>();
     const arrived = deferred<void>();
     const handle = answering((_, signal) => {
@@ -107,7 +107,7 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
     });
   });
 
-  it('is read from members alone', async () => {
+  it('is accepted only from members', async () => {
     let handled = 0;
     let isMember = true;
     const handle = answering(async () => String(++handled));
@@ -129,7 +129,7 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
   });
 });
 
-describe('what a node says of a client', () => {
+describe("a node's report about a client", () => {
   const request = {
     operation: 'kv.put',
     payload: { mount: 'secret', path: 'a', data: Buffer.from('b') },
@@ -165,11 +165,11 @@ describe('what a node says of a client', () => {
     return heard.promise;
   }
 
-  it('is believed while it shows that it is unsealed', async () => {
+  it('is trusted while the node proves that it is unsealed', async () => {
     expect(await handedOn(unsealed())).toMatchObject({ ...request, ...seen });
   });
 
-  it('has the name that the client gives itself, but for nodes that would refuse it', async () => {
+  it('has the name that the client sends, except for nodes that would refuse it', async () => {
     expect(await handedOn(undefined)).toMatchObject({ consumer });
     expect(await handedOn(unsealed(), 'former')).not.toHaveProperty('consumer');
   });
@@ -178,14 +178,14 @@ describe('what a node says of a client', () => {
     ['is sealed', undefined, 'this'],
     ['has the keys of another cluster', unsealed(2), 'this'],
     ['speaks as the first releases did', unsealed(), 'former'],
-  ] as const)('is not believed when it %s', async (_, keys, release) => {
+  ] as const)('is not trusted when it %s', async (_, keys, release) => {
     const asked = await handedOn(keys, release);
     expect(asked).toMatchObject({ ...request, remoteAddress: 'node-2/192.0.2.1:5' });
     expect(asked).not.toHaveProperty('clientCertificates');
     expect(asked).not.toHaveProperty('wrapMs');
   });
 
-  it('is believed again as soon as it is unsealed, and no more once it is sealed', async () => {
+  it('is trusted again as soon as the node is unsealed, and no longer once it is sealed', async () => {
     const addresses: string[] = [];
     const handle = async ({ remoteAddress }: { readonly remoteAddress: string }) => {
       addresses.push(remoteAddress);
@@ -206,7 +206,7 @@ describe('what a node says of a client', () => {
     ]);
   });
 
-  it('may be what a refusal rests on, and then the client is sent to another node', async () => {
+  it('may cause a refusal, and the client is then sent to another node', async () => {
     const handle = () =>
       Promise.reject(new StrongroomError('auth.permission-denied', 'Only wrapped'));
     const calls = new PeerCalls(linksTo(await answeringNode({ handle })));
@@ -250,7 +250,7 @@ describe('a node that was picked out', () => {
   });
 });
 
-describe('the ways to other nodes', () => {
+describe('the links to other nodes', () => {
   const echo = answering(async (question) => question);
 
   it('notice a peer that is silently cut off', async () => {
@@ -288,7 +288,7 @@ describe('the ways to other nodes', () => {
     expect(await answer).toBe('write');
   });
 
-  it('are there again once the other side is back', async () => {
+  it('are restored once the other side is back', async () => {
     await using proxy = await TcpProxy.listen({
       port: portOf(await answeringNode({ handle: echo })),
     });
@@ -300,7 +300,7 @@ describe('the ways to other nodes', () => {
     await expect.poll(() => ask(links, 'after').catch(() => '')).toBe('after');
   });
 
-  it('are made though it takes longer than callers wait, as between nodes whose processors are all taken', async () => {
+  it('are established even if that takes longer than callers wait, as between overloaded nodes', async () => {
     const port = portOf(await answeringNode({ handle: echo }));
     await using front = await startSilentFront(port, 0, 150);
     const links = linksTo(`127.0.0.1:${front.port}`, { connectTimeoutMs: 100 });
@@ -310,7 +310,7 @@ describe('the ways to other nodes', () => {
     await expect.poll(() => ask(links, 'late').catch(() => '')).toBe('late');
   });
 
-  it('are tried again as soon as a knock is answered, and wait for nothing from before', async () => {
+  it('are retried as soon as a probe is answered, without waiting for earlier attempts', async () => {
     const port = portOf(await answeringNode({ handle: echo }));
     await using front = await startSilentFront(port, 3);
     const reports: OnBack[] = [];
@@ -346,7 +346,7 @@ describe('the ways to other nodes', () => {
     expect(await ask(links, 'after')).toBe('after');
   });
 
-  it('keep no more for a node that takes nothing than they have room for', async () => {
+  it('buffer only a limited amount for a node that reads nothing', async () => {
     await using front = await startSilentFront(1, Number.POSITIVE_INFINITY);
     const links = linksTo(`127.0.0.1:${front.port}`);
     const long = 'x'.repeat(15 * 1024 * 1024);
@@ -356,7 +356,7 @@ describe('the ways to other nodes', () => {
     expect(await asked[0]).toMatchObject({ code: 'replication.unreachable' });
   });
 
-  it('tell a failure that only a later release has a code for', async () => {
+  it('report a failure whose code only a later release knows', async () => {
     const { path, request, response } = methods['pipeline.open'];
     const port = new PeerPort({ tls: one, clock: systemClock });
     port.answer(path, (call) => {
@@ -374,7 +374,7 @@ describe('the ways to other nodes', () => {
     });
   });
 
-  it('warn once of a node that stays away, and not of one that is only restarted', async () => {
+  it('warn once about a node that stays down, and not about one that is only restarted', async () => {
     const said: string[] = [];
     const note = (level: string) => (fields: object, message: string) =>
       void said.push(`${level}: ${message} ${Object.keys(fields).join()}`);
@@ -395,7 +395,7 @@ describe('the ways to other nodes', () => {
     ]);
   });
 
-  it('say that nothing was done when nobody listens or the node is not known', async () => {
+  it('report that nothing was done if nobody listens or the node is unknown', async () => {
     const links = linksTo('127.0.0.1:1');
     const unreachable = { code: 'replication.unreachable' };
     expect(await failureOf(ask(links, 'x'))).toMatchObject(unreachable);

@@ -68,7 +68,7 @@ const failureOf = (client: Client, path: string) =>
     client.makeUnaryRequest(path, same, same, Buffer.alloc(0), resolve);
   });
 
-test('a peer is known by the node in its certificate, wherever it is reached, and by nothing else', async () => {
+test('a peer is identified only by the node id in its certificate, wherever it is reached', async () => {
   const { address } = await openPort();
   const call = (whom: { readonly clusterId: string; readonly node: number }) =>
     failureOf(clientOf(address, two, whom), '/a/b');
@@ -79,7 +79,7 @@ test('a peer is known by the node in its certificate, wherever it is reached, an
   expect(await call({ clusterId: 'f'.repeat(32), node: 1 })).toMatchObject(refused);
 });
 
-test('messages go both ways for as long as the caller speaks', async () => {
+test('messages flow both ways for as long as the caller keeps sending', async () => {
   const { address } = await openPort();
   const call = clientOf(address, two).makeBidiStreamRequest('/test/Echo', same, same);
   const heard: number[] = [];
@@ -92,7 +92,7 @@ test('messages go both ways for as long as the caller speaks', async () => {
   expect(heard).toEqual([1, 1, 0, 0, large.length, large.length]);
 });
 
-test('a node that was removed loses its connections, and is told why when it comes back', async () => {
+test('a removed node loses its connections, and learns why when it comes back', async () => {
   const { address, members, records } = await openPort();
   const call = clientOf(address, two).makeBidiStreamRequest('/test/Echo', same, same);
   call.write(Buffer.from('a'));
@@ -108,7 +108,7 @@ test('a node that was removed loses its connections, and is told why when it com
   expect(refused?.metadata.get(NOTICE_HEADER)).toEqual(['{"atMs":1}']);
 });
 
-test('a renewed certificate is shown from the next connection on', async () => {
+test('a renewed certificate is used from the next connection on', async () => {
   const { address, port } = await openPort();
   port.renew(await tlsOf(3));
   const now = await failureOf(clientOf(address, two, { clusterId, node: 3 }), '/a/b');
@@ -134,7 +134,7 @@ test('a node far away may have megabytes on their way to another', async () => {
   expect(session.state.remoteWindowSize).toBeGreaterThanOrEqual(4 * 1024 * 1024);
 });
 
-test('a call that comes before its answer is there waits for it, and one that nobody answers is refused', async () => {
+test('a call that arrives before its handler is ready waits for it, and one without a handler is refused', async () => {
   const { port, address } = await openPort();
   const complete = port.holdEarlyCalls();
   const client = clientOf(address, two);

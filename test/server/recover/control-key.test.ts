@@ -5,7 +5,7 @@ import { SystemRandom } from '../../../src/lib/index.ts';
 import { ControlKey, readControlKey } from '../../../src/server/recover/control-key.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
-test('only who can read the data directory has the key, and a start makes another one', async () => {
+test('only readers of the data directory have the control key, and each start creates a new one', async () => {
   const folder = temporaryFolder();
   const random = new SystemRandom();
   const former = await ControlKey.make(folder, random);

@@ -11,7 +11,7 @@ import {
 const clusterId = '0f'.repeat(16);
 const ended = { clusterId, node: 2 };
 
-test('a node believes only its own CA, and only what is said of itself', async () => {
+test('a node trusts only end notices that its own CA has signed for itself', async () => {
   const random = new SeededRandom(1);
   const ca = await createClusterCa({ clusterId, clock: systemClock, random });
   const other = await createClusterCa({ clusterId, clock: systemClock, random });

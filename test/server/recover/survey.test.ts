@@ -34,7 +34,7 @@ function look(
 const three = { 1: 'voter', 2: 'voter', 3: 'voter', 4: 'replica' } as const;
 const five = { 1: 'voter', 2: 'voter', 3: 'voter', 4: 'voter', 5: 'voter' } as const;
 
-describe('who may write off the rest', () => {
+describe('the other voters may be written off by', () => {
   test('the last voter', () => {
     const found = look(3, three, { 3: { index: 9 }, 4: { index: 12 } });
     expect(found.refusal).toBeUndefined();
@@ -52,7 +52,7 @@ describe('who may write off the rest', () => {
     expect(look(3, three, { 1: { index: 9 }, 3: { index: 9 } }).refusal).toContain('a majority');
   });
 
-  test('of two voters the one that knows more: a later term, then a longer log', () => {
+  test('the one of two voters that knows more: a later term, then a longer log', () => {
     const answers = { 4: { index: 20, term: 3 }, 5: { index: 12, term: 4 } };
     expect(look(4, five, answers).refusal).toContain('node 5 (n5, n5:1) has more data');
     expect(look(5, five, answers).refusal).toBeUndefined();
@@ -60,7 +60,7 @@ describe('who may write off the rest', () => {
     expect(look(4, five, { 4: { index: 21 }, 5: { index: 21 } }).refusal).toBeUndefined();
   });
 
-  test('no read replica as long as a voter is left, and then the one that has most', () => {
+  test('a read replica only if no voter is left, and then the one with the most data', () => {
     const kinds = { ...three, 5: 'replica' } as const;
     const left = { 4: { index: 12, term: 0 }, 5: { index: 13, term: 0 } };
     expect(look(4, kinds, { ...left, 3: { index: 2 } }).refusal).toContain('ask node 3');
@@ -70,7 +70,7 @@ describe('who may write off the rest', () => {
     expect(found.nodes.map(({ node }) => node)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  test('not one whose own disk was lost, nor beside one that can agree to nothing', () => {
+  test('no node whose own disk was lost, nor one beside a node that can agree to nothing', () => {
     const lost = { index: 2, role: 'recovering' };
     expect(look(3, three, { 3: lost }).refusal).toContain('its own disk');
     expect(look(4, five, { 4: { index: 9 }, 5: lost }).refusal).toContain('stop it');

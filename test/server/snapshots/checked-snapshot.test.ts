@@ -9,7 +9,7 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(all);
 }
 
-it('a copy of a snapshot is the same to the byte, and has no end where the snapshot is damaged', async () => {
+it('a copy of a snapshot is identical, and lacks its end if the snapshot is damaged', async () => {
   await using directory = await tempDirectory();
   await using store = await open(directory.path);
   // More than the check buffers before it waits for its consumer.

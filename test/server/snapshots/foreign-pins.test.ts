@@ -22,7 +22,7 @@ import { SoftHsm, softHsmInstalled, tokenOptions } from '../../harness/softhsm.t
 const WRONG = '999999';
 
 it.skipIf(!softHsmInstalled)(
-  "a restore gives a token no PIN that it has refused to the node's own seal",
+  "a restore presents no PIN that the token has already refused for the node's own seal",
   async () => {
     using hsm = new SoftHsm();
     const token = await hsm.makeToken('alpha');

@@ -9,7 +9,7 @@ async function* parts(bytes: Uint8Array) {
   yield await Promise.resolve(bytes);
 }
 
-it('a snapshot of a newer release is told apart from a damaged one, whichever format has changed', async () => {
+it('a snapshot of a newer release is distinguished from a damaged one, whichever format has changed', async () => {
   await using directory = await tempDirectory();
   await using store = await open(directory.path);
   commit(store, { writes: [put('a', 'one')] });

@@ -20,8 +20,8 @@ async function batched(sizes: readonly number[]) {
   return batches.map((batch) => batch.map(({ value }) => value.length));
 }
 
-describe('what is restored comes in transactions that an entry takes', () => {
-  it('also where the largest secrets stand between small ones', async () => {
+describe('a restore uses transactions that fit into a log entry', () => {
+  it('even if the largest secrets lie between small ones', async () => {
     const small = BATCH_BYTES_MAX - 100;
     const large = MIB + 16 * 1024;
     expect(await batched([small, large, 1, large, large, small])).toEqual([
@@ -34,14 +34,14 @@ describe('what is restored comes in transactions that an entry takes', () => {
     ]);
   });
 
-  it('many to one, up to its size and no further', async () => {
+  it('with as many records each as fit', async () => {
     const half = BATCH_BYTES_MAX / 2 - 35;
     expect(await batched([half, half, half])).toEqual([[half, half], [half]]);
     expect(await batched([half, half + 1])).toEqual([[half], [half + 1]]);
     expect(await batched([])).toEqual([]);
   });
 
-  it('however small they are', async () => {
+  it('however small the records are', async () => {
     const batches = await batched(Array.from({ length: 40_000 }, () => 0));
     expect(batches.flat()).toHaveLength(40_000);
     expect(batches.length).toBeGreaterThan(2);

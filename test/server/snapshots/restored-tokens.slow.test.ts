@@ -121,7 +121,7 @@ describe('a snapshot that is restored', () => {
     expect(await alive(parent, child, tenant, late)).toEqual([false, false, false, false]);
   });
 
-  it('gives no uses back that were taken', async () => {
+  it('does not restore the consumed uses of a token', async () => {
     const limited = await made({ numUses: 2 });
     const file = await saved();
     await fixture.call('token.lookupSelf', {}, { token: limited });
@@ -129,7 +129,7 @@ describe('a snapshot that is restored', () => {
     expect(await isAlive(limited)).toBe(false);
   });
 
-  describe('with what is good once', () => {
+  describe('with single-use credentials', () => {
     const mount = 'approle';
     const role = 'web';
     const secretId = async (payload: object = {}) => {
@@ -180,7 +180,7 @@ describe('a snapshot that is restored', () => {
       expect([await opens(opened), await opens(waiting)]).toEqual(['request.invalid', 'ok']);
     });
 
-    it('brings nothing back either where there are more mounts than an entry of the log can name', async () => {
+    it('brings nothing back even if there are more mounts than a log entry can name', async () => {
       emptyRanges = Array.from({ length: 11_000 }, (_, at) => {
         const namespace = Buffer.alloc(16, 0xff);
         namespace.writeUInt32BE(at, 4);
@@ -197,7 +197,7 @@ describe('a snapshot that is restored', () => {
       expect(await entersBy(await secretId())).toBe('ok');
     });
 
-    it('brings all of it back when that is asked for', async () => {
+    it('brings all of them back on request', async () => {
       const used = await secretId({ numUses: 1 });
       const opened = await wrapped();
       const file = await saved();
@@ -270,7 +270,7 @@ describe('a snapshot that is restored', () => {
     ]);
   });
 
-  it('brings every token of the file back when that is asked for', async () => {
+  it('brings every token of the file back on request', async () => {
     const revoked = await made();
     const limited = await made({ numUses: 2 });
     const file = await saved();
@@ -279,7 +279,7 @@ describe('a snapshot that is restored', () => {
     expect(await alive(revoked, limited)).toEqual([true, true]);
   });
 
-  it('is refused while it comes when there is no room for it, and nothing is changed', async () => {
+  it('is refused during the upload if there is no space for it, and nothing is changed', async () => {
     const file = await saved();
     roomBytes = file.length - 1;
     const { revision } = fixture.store;
@@ -300,7 +300,7 @@ describe('a snapshot that is restored', () => {
     expect(await alive(late, fixture.rootToken)).toEqual([false, true]);
   });
 
-  it('brings no revoked token back wherever it is cut short and run again', async () => {
+  it('brings no revoked token back, wherever it is interrupted and run again', async () => {
     await fixture.call('namespace.create', { path: 'tenant' });
     const inTenant = { namespace: 'tenant' };
     const asked = { policies: ['default'] };
@@ -330,7 +330,7 @@ describe('a snapshot that is restored', () => {
     [{}, [true, false, false]],
     [{ reviveTokens: true }, [true, true, true]],
   ])(
-    'goes on after it was cut short with the rights that it began with: %o',
+    'continues after an interruption with the rights that it began with: %o',
     async (begun, may) => {
       const token = fixture.rootToken;
       const file = await saved();

@@ -44,8 +44,8 @@ async function verdictOn(bytes: Uint8Array): Promise<string> {
   );
 }
 
-describe('a snapshot file that is looked at without a cluster', () => {
-  it('is told whose it is when it is whole', async () => {
+describe('a snapshot file that is inspected without a cluster', () => {
+  it('names its cluster if it is intact', async () => {
     expect(await verdictOn(file)).toBe('ok c');
   });
 
@@ -64,7 +64,7 @@ describe('a snapshot file that is looked at without a cluster', () => {
     expect(await verdictOn(Buffer.concat([file, Buffer.of(0)]))).toBe('store.snapshot-invalid');
   });
 
-  it('is the same in an archive, as HTTP has it, and is missed when that was cut off', async () => {
+  it('is the same in an archive, as HTTP sends it, and is reported missing if that was cut off', async () => {
     async function* parts() {
       yield file;
     }

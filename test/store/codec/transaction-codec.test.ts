@@ -53,7 +53,7 @@ function decodeOrRefuse(encoded: Uint8Array): Transaction | 'refused' {
 }
 
 describe('the transaction codec', () => {
-  it('gives back every transaction as it was', () => {
+  it('decodes every transaction to what was encoded', () => {
     fc.assert(
       fc.property(transaction, (tx) => {
         expect(decodeTransaction(encodeTransaction(tx))).toEqual(tx);
@@ -73,7 +73,7 @@ describe('the transaction codec', () => {
     );
   });
 
-  it('refuses anything that is cut short or has something after it', () => {
+  it('refuses truncated input and trailing bytes', () => {
     fc.assert(
       fc.property(transaction, fc.nat(), (tx, cut) => {
         const whole = encodeTransaction(tx);
@@ -95,7 +95,7 @@ describe('the transaction codec', () => {
     );
   });
 
-  it('names the bound that a transaction is over', () => {
+  it('names the limit that a transaction exceeds', () => {
     const over = (tx: Partial<Transaction>) => () =>
       encodeTransaction({ reads: [], writes: [], ...tx });
     const longKey = new Uint8Array(transactionLimits.keyBytesMax + 1);

@@ -94,7 +94,7 @@ describe('damage to the state on disk', () => {
     expect(count(verdicts, 'whole')).toBeGreaterThan(10);
   });
 
-  it('by a flipped bit in the last writes is told, though nothing is missing from what is left', async () => {
+  it('by a flipped bit in the last writes is reported, although what is left is complete', async () => {
     await using directory = await tempDirectory();
     const live = await build(directory.path);
     const damaged = await copyOf(directory.path, 'damaged');

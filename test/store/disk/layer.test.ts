@@ -40,8 +40,8 @@ function namesIn(layer: Layer, start: string, end: string): readonly string[] {
 
 const plain = (bytes: Uint8Array | undefined) => bytes && [...bytes];
 
-describe('A layer of the state', () => {
-  it('tells of each key what it held at any revision, and its newest for the disk', () => {
+describe('a layer of the state', () => {
+  it("returns each key's value at any revision, and its newest for the disk", () => {
     fc.assert(
       fc.property(changes, fc.nat(), (all, chance) => {
         const layer = new Layer();
@@ -74,7 +74,7 @@ describe('A layer of the state', () => {
     );
   });
 
-  it('tells what a range holds, however often it is asked while more comes', () => {
+  it('returns the contents of a range, however often it is read during writes', () => {
     const layer = new Layer();
     for (let i = 0; i < 60; i++) {
       layer.put(`\x03${i % 40}`, i + 1, new Uint8Array([i]));
@@ -89,7 +89,7 @@ describe('A layer of the state', () => {
     }
   });
 
-  it('rests again and again while it looks for a range among many keys, and takes up what comes meanwhile', () => {
+  it('yields repeatedly while it searches many keys for a range, and includes later writes', () => {
     const layer = new Layer();
     for (let i = 0; i < 50_000; i++) layer.put(`\x03${(i * 7_919) % 50_000}`, 1, undefined);
     let [rests, more] = [0, 50_000];
@@ -116,7 +116,7 @@ describe('A layer of the state', () => {
     }
   });
 
-  it('leaves its memory to others only when the last user has let go of it', () => {
+  it('releases its memory only when its last user has released it', () => {
     const spares: Buffer[] = [];
     const fill = (byte: number) => {
       const layer = new Layer(undefined, spares);

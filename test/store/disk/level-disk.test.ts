@@ -37,7 +37,7 @@ test('a write-ahead file holds no more batches than the journal has numbers for'
   await again.disk.close();
 });
 
-test('a large write is sorted before the database closes, so that the next start has not to do it', async () => {
+test('a large write is compacted before the database closes, so that the next start need not do it', async () => {
   await using directory = await tempDirectory();
   const location = join(directory.path, 'state');
   const { disk } = await LevelDisk.open(location);
@@ -53,7 +53,7 @@ test('a large write is sorted before the database closes, so that the next start
   await again.disk.close();
 });
 
-test('a long read keeps no file that was sorted into others since, and still sees all as it was', async () => {
+test('a long read pins no file that was compacted since, and still sees the old state', async () => {
   await using directory = await tempDirectory();
   const location = join(directory.path, 'state');
   const { disk } = await LevelDisk.open(location);

@@ -4,7 +4,7 @@ import { OrderedNames } from '../../../src/store/disk/ordered-names.ts';
 
 const name = fc.string({ unit: fc.constantFrom('a', 'b', '\x00', '\xff'), maxLength: 6 });
 
-test('a range holds the names that lie in it, however many came since they were put in order', () => {
+test('a range holds the names that lie in it, however many were added since the last sort', () => {
   const steps = fc.array(fc.record({ added: fc.array(name), start: name, end: name }));
   fc.assert(
     fc.property(fc.array(name), steps, (first, later) => {

@@ -71,7 +71,7 @@ async function expectAll(view: PhysicalView, state: State): Promise<void> {
   expect(count).toBe([...state.values()].filter((bytes) => bytes !== undefined).length);
 }
 
-it('The tables hold what was put last, and views what was there, however often the layers change', async () => {
+it('the tables hold the last value, and views their own, however often the layers change', async () => {
   await using directory = await tempDirectory();
   let index = 0;
   await using tables = await openTables(directory.path, () => index);
@@ -105,43 +105,40 @@ it('The tables hold what was put last, and views what was there, however often t
 it.each([
   ['beside what is on disk', 7],
   ['behind it', 1],
-])(
-  'A pass over everything lets others go first, however much is in memory: %s',
-  async (_, factor) => {
-    const keys = 30_000;
-    await using directory = await tempDirectory();
-    let index = 0;
-    const never = Number.MAX_SAFE_INTEGER;
-    const limits = { layerBytes: never, layerKeys: never, layerAgeMs: 2 ** 30 };
-    await using tables = await openTables(directory.path, () => index, limits);
-    const name = (number: number) => `\x03${String(number).padStart(6, '0')}`;
-    const put = (number: number) => tables.put(name(number), ++index, Buffer.of(1));
-    for (let number = 0; number < 2_000; number++) put(number * factor);
-    await tables.flush(index);
-    for (let number = 2_000; number < keys; number++) put((number * factor) % keys);
-    let [turns, inThisTurn, most, found] = [0, 0, 0, 0];
-    let isOver = false;
-    const turn = () => {
-      turns++;
-      inThisTurn = 0;
-      if (!isOver) setImmediate(turn);
-    };
-    setImmediate(turn);
-    using view = tables.view(index);
-    const pageSize = 500;
-    for await (const page of view.pages({
-      start: keyBytes('\x03'),
-      end: keyBytes('\x04'),
-      pageSize,
-    })) {
-      found += page.length;
-      inThisTurn += page.length;
-      most = Math.max(most, inThisTurn);
-    }
-    isOver = true;
-    expect(found).toBe(keys);
-    expect(most).toBeLessThanOrEqual(3 * pageSize);
-    // Before the first page, the names are collected and sorted, thousands per turn.
-    expect(turns).toBeGreaterThan(keys / pageSize + keys / 8_192 + keys / 4_096);
-  },
-);
+])('a full scan yields to other work, however much is in memory: %s', async (_, factor) => {
+  const keys = 30_000;
+  await using directory = await tempDirectory();
+  let index = 0;
+  const never = Number.MAX_SAFE_INTEGER;
+  const limits = { layerBytes: never, layerKeys: never, layerAgeMs: 2 ** 30 };
+  await using tables = await openTables(directory.path, () => index, limits);
+  const name = (number: number) => `\x03${String(number).padStart(6, '0')}`;
+  const put = (number: number) => tables.put(name(number), ++index, Buffer.of(1));
+  for (let number = 0; number < 2_000; number++) put(number * factor);
+  await tables.flush(index);
+  for (let number = 2_000; number < keys; number++) put((number * factor) % keys);
+  let [turns, inThisTurn, most, found] = [0, 0, 0, 0];
+  let isOver = false;
+  const turn = () => {
+    turns++;
+    inThisTurn = 0;
+    if (!isOver) setImmediate(turn);
+  };
+  setImmediate(turn);
+  using view = tables.view(index);
+  const pageSize = 500;
+  for await (const page of view.pages({
+    start: keyBytes('\x03'),
+    end: keyBytes('\x04'),
+    pageSize,
+  })) {
+    found += page.length;
+    inThisTurn += page.length;
+    most = Math.max(most, inThisTurn);
+  }
+  isOver = true;
+  expect(found).toBe(keys);
+  expect(most).toBeLessThanOrEqual(3 * pageSize);
+  // Before the first page, the names are collected and sorted, thousands per turn.
+  expect(turns).toBeGreaterThan(keys / pageSize + keys / 8_192 + keys / 4_096);
+});

@@ -19,8 +19,8 @@ const step: fc.Arbitrary<Step> = fc.record({
 
 const name = (key: number) => `${'*'.repeat(40)}${key}`;
 
-describe('The cache of values', () => {
-  test('gives what was written or read last, or nothing, whatever its size', () => {
+describe('the cache of values', () => {
+  test('returns the last written or read value, or nothing, whatever its size', () => {
     // The small caches overwrite their few blocks again and again.
     const sizes = fc.constantFrom(0, 10, 500, 2048, 8192, 32_768, MIB);
     fc.assert(
@@ -56,7 +56,7 @@ describe('The cache of values', () => {
     expect(cache.get(name(1))).toBeUndefined();
   });
 
-  test('gives copies: what was read stays as it was when the value is written over', () => {
+  test('returns copies, which stay unchanged when the value is overwritten', () => {
     const cache = new ValueCache(MIB);
     cache.cacheRead(name(1), 1, Uint8Array.of(1, 1), cache.writes);
     const found = cache.get(name(1));
@@ -65,7 +65,7 @@ describe('The cache of values', () => {
     expect([...(cache.get(name(1))?.bytes ?? [])]).toEqual([2, 2]);
   });
 
-  test('keeps what is in use, while others come that are read once', () => {
+  test('keeps values in use while others are read only once', () => {
     const cache = new ValueCache(4 * MIB);
     const value = new Uint8Array(400);
     let missed = 0;

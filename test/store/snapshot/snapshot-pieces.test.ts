@@ -15,7 +15,7 @@ async function* each<T>(items: readonly T[]): AsyncGenerator<T> {
   yield* await Promise.resolve(items);
 }
 
-it('a snapshot comes out of its pieces to the byte, and what did not change comes in the same ones', async () => {
+it('a snapshot is reassembled exactly from its pieces, and unchanged data gives the same pieces', async () => {
   await using directory = await tempDirectory();
   await using store = await open(directory.path);
   const random = new SeededRandom(1);

@@ -90,7 +90,7 @@ describe('a snapshot', () => {
     expect(hex(target.digest().digest)).toBe(hex(source.digest().digest));
   });
 
-  it('is of one moment, whatever is written while it is read', async () => {
+  it('shows one moment, whatever is written while it is read', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path);
     fill(store);
@@ -163,7 +163,7 @@ describe('a snapshot', () => {
     });
   });
 
-  it('tells caches and watchers, and leaves open views readable', async () => {
+  it('notifies caches and watchers, and leaves open views readable', async () => {
     await using stores = await filledAndEmpty();
     const { target, meta, chunks } = stores;
     commit(target, { writes: [put('old', '1')] });
@@ -185,7 +185,7 @@ describe('a snapshot', () => {
     expect(view.get(utf8Bytes('a'))).toBeUndefined();
   });
 
-  it('that cannot take its place says so at once, though its records are being read', async () => {
+  it('that cannot be installed fails at once, even while its records are being read', async () => {
     await using directories = {
       a: await tempDirectory(),
       b: await tempDirectory(),
@@ -225,7 +225,7 @@ describe('a snapshot', () => {
     });
   });
 
-  it('left half-made by a crash, before or after the switch, does no harm', async () => {
+  it('that a crash left half installed, before or after the switch, does no harm', async () => {
     await using directories = {
       a: await tempDirectory(),
       b: await tempDirectory(),

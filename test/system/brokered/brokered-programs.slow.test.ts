@@ -167,7 +167,7 @@ describe.runIf(hasBubblewrap())('with a broker', () => {
     await expect.poll(logins).toEqual([]);
   });
 
-  it('reaches no other host, unless the user allows it', async () => {
+  it('a program reaches no other host, unless the user allows it', async () => {
     const script = 'curl -sS https://other.example/ || true';
     const blocked = await brokered(script);
     expect(blocked.err).toMatch(/403|blocks other hosts/);

@@ -43,7 +43,7 @@ function exporting() {
   return { exporter, asked, answers, later, told };
 }
 
-it('gathers spans for a second, and sends what was refused for a moment again', async () => {
+it('spans are batched for a second, and sent again after a temporary refusal', async () => {
   const { exporter, asked, answers, later, told } = exporting();
   expect(await told()).toEqual(['sent"} 0', 'dropped"} 0']);
   answers.push({ status: 503 }, { code: 'ECONNREFUSED' });
@@ -57,7 +57,7 @@ it('gathers spans for a second, and sends what was refused for a moment again', 
   expect(await told()).toEqual(['sent"} 3', 'dropped"} 0']);
 });
 
-it('drops what is refused for good, and what is too much, instead of waiting', async () => {
+it('spans are dropped after a permanent refusal or an overflow, instead of waiting', async () => {
   const { exporter, asked, answers, later, told } = exporting();
   answers.push({ status: 400 });
   exporter.add(many(10_000));

@@ -29,7 +29,7 @@ const traceId = 'a'.repeat(32);
 const parentOf = (flags: string) => `00-${traceId}-${'b'.repeat(16)}-${flags}`;
 
 describe('a trace', () => {
-  it('is kept when its request was slow or failed by the vault, and not for what a client did wrong', async () => {
+  it("is kept if its request was slow or failed because of the vault, and not for a client's error", async () => {
     const { ask, kept } = tracing();
     await ask(10);
     await ask(10, new StrongroomError('auth.permission-denied', 'No'));
@@ -41,7 +41,7 @@ describe('a trace', () => {
     expect(JSON.stringify(kept)).not.toContain('marked');
   });
 
-  it('goes on where the caller has begun it, and is kept when he keeps his part', async () => {
+  it("continues the caller's trace, and is kept if the caller keeps their part", async () => {
     const { ask, kept } = tracing();
     await ask(10, undefined, parentOf('00'));
     expect(kept).toEqual([]);
@@ -49,7 +49,7 @@ describe('a trace', () => {
     expect(kept[0]?.[0]).toMatchObject({ traceId, parentId: 'b'.repeat(16), name: 'kv.get' });
   });
 
-  it('is one of at most a hundred a second, whoever asks for more', async () => {
+  it('is one of at most a hundred a second, whoever requests more', async () => {
     const { ask, kept, clock } = tracing({ share: 1 });
     for (let count = 0; count < 150; count++) await ask(0);
     expect(kept).toHaveLength(100);
@@ -93,7 +93,7 @@ describe('a trace', () => {
     expect(leader.kept).toHaveLength(1);
   });
 
-  it('has the part of a node that goes on when nobody waits for it any more', async () => {
+  it('includes the part of a node that continues after its caller has left', async () => {
     const { tracer, ask, kept } = tracing();
     tracer.keepParts([traceId]);
     await tracer.run('kv.put', parentOf('00'), async () => undefined, true);
@@ -103,7 +103,7 @@ describe('a trace', () => {
     expect(kept).toHaveLength(1);
   });
 
-  it('waits for its first node no longer than that needs, and not in any number', async () => {
+  it('waits for its first node only as long as needed, and only in limited numbers', async () => {
     const { tracer, kept, clock } = tracing();
     const idOf = (at: number) => at.toString(16).padStart(32, '0');
     const part = (at: number) =>
@@ -189,7 +189,7 @@ describe('a trace', () => {
   });
 });
 
-it('traceparent is read as it is written, and what is none leads nowhere and harms nobody', () => {
+it('traceparent is read as it is written, and an invalid one is ignored', () => {
   const parent = readTraceParent(parentOf('01'));
   expect(parent).toEqual({ traceId, spanId: 'b'.repeat(16), isSampled: true });
   expect(parent && writeTraceParent(parent)).toBe(parentOf('01'));

@@ -36,17 +36,17 @@ async function restAfter(
   return restedMs;
 }
 
-describe('what ends by itself', () => {
-  it('gives way to requests, and hardly rests when there are none', async () => {
+describe('background expiry', () => {
+  it('yields to requests, and hardly pauses when there are none', async () => {
     expect(await restAfter(0)).toBeLessThanOrEqual(12);
     expect(await restAfter(1)).toBeGreaterThanOrEqual(70);
   });
 
-  it('does not fall behind for ever on a node that is always busy', async () => {
+  it('does not fall behind forever on a node that is always busy', async () => {
     expect(await restAfter(1, 3_600_000)).toBeLessThanOrEqual(12);
   });
 
-  it('waits longer where it only takes room, and less with each minute that it is late', async () => {
+  it('waits longer for records that only use space, and less with each minute that it is late', async () => {
     const minutes = [0, 1, 2, 4, 10];
     const rests: number[] = [];
     for (const late of minutes) rests.push(await restAfter(1, late * 60_000, patiently));
@@ -56,7 +56,7 @@ describe('what ends by itself', () => {
     expect(await restAfter(0, 0, patiently)).toBeLessThanOrEqual(12);
   });
 
-  it('does little in one turn of the event loop, however much goes on at once', async () => {
+  it('does little in one turn of the event loop, however much runs at once', async () => {
     const clock = new SteppedClock();
     const pace = new Pace(clock, promptly);
     let turn = 0;
@@ -81,7 +81,7 @@ describe('what ends by itself', () => {
     expect(Math.max(...inTurn.values())).toBeLessThanOrEqual(4);
   });
 
-  it('goes on though others take long in each turn', async () => {
+  it('continues even if other work takes long in each turn', async () => {
     const clock = new SteppedClock();
     const pace = new Pace(clock, promptly);
     let done = 0;

@@ -31,8 +31,8 @@ async function expectAllEnded(v: VaultFixture): Promise<void> {
   await secondsUntil(v, async () => (await v.store.expired(v.clock.nowMs, 1)).length === 0);
 }
 
-describe('what has ended', () => {
-  it('goes to the engine that keeps it, by its path, and only when its time has come', async () => {
+describe('an expired record', () => {
+  it('goes to its engine with its path, and only when it is due', async () => {
     const shown: string[] = [];
     const engine = reminders((c, path) => {
       shown.push(`${c.mount.path}: ${path.join('/')}`);
@@ -49,14 +49,14 @@ describe('what has ended', () => {
     expect((await v.call('reminders.get', { mount: 'reminders', path: 'soon' }))['text']).toBe('');
   });
 
-  it('is worked off to the last record, however much there is', async () => {
+  it('is processed however many there are', async () => {
     await using v = await startWith(reminders());
     for (let at = 0; at < 1_100; at++) await remind(v, 'reminders', `${at}`);
     v.vault.start();
     await expectAllEnded(v);
   });
 
-  it('at the same time shares entries of the log, as long as each is quickly done with', async () => {
+  it('shares a log entry with others that expire at the same time, as long as each is quick', async () => {
     await using v = await startWith(reminders());
     for (let at = 0; at < 1_000; at++) await remind(v, 'reminders', `${at}`);
     const before = v.store.revision;
@@ -65,7 +65,7 @@ describe('what has ended', () => {
     expect(v.store.revision - before).toBeLessThan(100);
   });
 
-  it('shares no entry with what cannot be ended', async () => {
+  it('shares no log entry with one that cannot be ended', async () => {
     const engine = reminders((c, path) =>
       c.transact((storage) => {
         storage.delete(c.mount.area(7), path);
@@ -81,7 +81,7 @@ describe('what has ended', () => {
     expect(await textOf('stuck')).not.toBe('');
   });
 
-  it('and cannot be ended is tried again after ever longer pauses, and keeps nothing else', async () => {
+  it('that cannot be ended is retried with growing pauses, and blocks no other', async () => {
     const tries: number[] = [];
     const broken = reminders(() => {
       tries.push(v.clock.nowMs / SECOND);
@@ -98,7 +98,7 @@ describe('what has ended', () => {
       expect(at - (tries[index] ?? 0)).toBeGreaterThanOrEqual(2 ** index);
   });
 
-  it('and takes for ever to end keeps nothing else', async () => {
+  it('that takes forever to end blocks no other', async () => {
     let begun = 0;
     const slow = reminders(() => {
       begun++;
@@ -119,7 +119,7 @@ describe('what has ended', () => {
     expect(begun).toBeLessThan(10);
   });
 
-  it('is settled once, though an attempt that was given up goes on', async () => {
+  it('is settled once, even if an abandoned attempt continues', async () => {
     let goOn = () => {};
     const isLate = new Promise<void>((resolve) => {
       goOn = resolve;
@@ -158,7 +158,7 @@ describe('what has ended', () => {
     expect(left['text']).toBe('water the plants');
   });
 
-  it('while another node led is ended by the next', async () => {
+  it('from the term of another leader is ended by the next', async () => {
     let isBroken = true;
     const engine = reminders((c, path) =>
       isBroken
@@ -186,7 +186,7 @@ describe('what has ended', () => {
     await expectAllEnded(v);
   });
 
-  it('waits while the state is being restored, and is ended after that', async () => {
+  it('waits while the state is being restored, and is ended afterwards', async () => {
     await using v = await startWith(reminders());
     await remind(v, 'reminders', 'a');
     v.set.sealed = true;

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Lane } from '../../../src/vault/duties/lane.ts';
 import { SteppedClock } from '../../harness/vault.ts';
 
-it('a record that was done with is not taken up again because a look had found it before', async () => {
+it('a finished record is not processed again because an earlier scan had found it', async () => {
   const clock = new SteppedClock();
   const done: string[] = [];
   const lane = new Lane({
@@ -28,7 +28,7 @@ it('a record that was done with is not taken up again because a look had found i
   expect(done).toEqual(['review', 'other', 'review']);
 });
 
-it('with fair turns, whoever has many records that take long leaves room for others', () => {
+it('with fair scheduling, an owner with many slow records leaves capacity for others', () => {
   const begun: string[] = [];
   const lane = new Lane({
     clock: new SteppedClock(),
@@ -48,7 +48,7 @@ it('with fair turns, whoever has many records that take long leaves room for oth
   expect(begun).toEqual(['a1', 'a2', 'b1', 'b2']);
 });
 
-it('with fair turns, the next is of whoever has the fewest under way', async () => {
+it('with fair scheduling, the next record is that of the owner with the fewest under way', async () => {
   const ends = new Map<string, () => void>();
   const lane = new Lane({
     clock: new SteppedClock(),

@@ -50,7 +50,7 @@ async function untilKeysAreKnown(v: VaultFixture): Promise<void> {
 const nothingIsDue = async (v: VaultFixture) =>
   (await v.store.expired(v.clock.nowMs, 1)).length === 0;
 
-describe('tokens that end by the hundred', () => {
+describe('tokens that expire by the hundred', () => {
   it('are all removed, many in one entry of the log', async () => {
     await using v = await startVault();
     const before = await storedTokens(v);
@@ -102,8 +102,8 @@ describe('tokens that end by the hundred', () => {
   });
 });
 
-describe('what hangs on tokens that wait for their turn', () => {
-  it('is found though nothing is removed', async () => {
+describe('the dependents of tokens that wait for their removal', () => {
+  it('are found although nothing is removed yet', async () => {
     await using v = await startVault();
     const tokens = await makeTokens(v, MANY);
     const parent = tokens.at(-1) ?? '';

@@ -59,7 +59,7 @@ describe('a ceiling', () => {
     expect([await read('reports/may'), await read('payroll/may')]).toEqual(['ok', DENIED]);
   });
 
-  it('gives nothing: the own policies must allow the request, too', async () => {
+  it("grants nothing, because the agent's own policies must allow the request too", async () => {
     await within('reports', 'may-make-tokens');
     const { token: weak } = await v.call('token.create', { policies: ['default'] }, { token });
     expect(await read('reports/may', weak)).toBe(DENIED);
@@ -105,7 +105,7 @@ describe('a ceiling', () => {
     expect(await read('payroll/may', (await login(name)).token)).toBe('ok');
   });
 
-  it('without policies of its own leaves alone what the agent does for nobody', async () => {
+  it('without policies of its own does not limit what the agent does for itself', async () => {
     await register();
     expect(await read('payroll/may')).toBe('ok');
   });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { startVault } from '../../harness/vault.ts';
 
 it.each(['Group', 'Entity'])(
-  'whoever may change some by name changes no other %s by its id',
+  'a caller who may change some by name cannot change another %s by its id',
   async (kind) => {
     await using v = await startVault();
     const { id } = await v.call(`identity.put${kind}ByName`, { name: 'admins' });

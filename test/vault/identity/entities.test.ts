@@ -49,7 +49,7 @@ const may = async (token: string, path: string) =>
   (await http.ask(`GET /v1/${path}`, undefined, withToken(token))).status !== 403;
 
 describe('an entity', () => {
-  it('is made, found by id and by name in any case, changed and forgotten', async () => {
+  it('is created, found by id and by name in any case, changed and deleted', async () => {
     const body = { name: who, metadata: { team: 'db' }, policies: ['Reader'] };
     const created = await post('entity', body);
     expect(created).toMatchObject({ status: 200, json: { data: { name: who, aliases: null } } });
@@ -89,7 +89,7 @@ describe('an entity', () => {
     expect(await may(nobodys, `identity/entity/id/${id}`)).toBe(false);
   });
 
-  it('shares its name with no other, and is not made by an id', async () => {
+  it('has a unique name, and cannot be created with a chosen id', async () => {
     const id = await made('entity', { name: who });
     await made('entity', { name: `${who}-other` });
     const taken = await post(`entity/id/${id}`, { name: `${who}-OTHER` });
@@ -98,7 +98,7 @@ describe('an entity', () => {
     expect((await post('entity', { id: 'nobody', name: 'x' })).status).toBe(400);
   });
 
-  it('has policies that count at once, for every token that there is, and no longer than that', async () => {
+  it('has policies that apply at once to all its tokens, and end at once', async () => {
     await policy('seers', 'identity/entity/id');
     const { client_token: token, entity_id: id } = await login(who);
     expect(await may(token, 'identity/entity/id?list=true')).toBe(false);
@@ -125,14 +125,14 @@ describe('an entity', () => {
     expect(await may(token, 'auth/token/lookup-self')).toBe(true);
   });
 
-  it('that is forgotten takes its tokens with it, and who comes again is somebody else', async () => {
+  it('that is deleted takes its tokens with it, and the next login creates a new one', async () => {
     const { client_token: token, entity_id: id } = await login(who);
     await http.ask(`DELETE /v1/identity/entity/id/${id}`);
     expect(await may(token, 'auth/token/lookup-self')).toBe(false);
     expect((await login(who)).entity_id).not.toBe(id);
   });
 
-  it('gives nobody root, however that is written, nor does a group', async () => {
+  it('never grants root, however that is spelled, nor does a group', async () => {
     for (const kind of ['entity', 'group'])
       for (const name of ['root', 'ROOT', ' rOOt ', 'root,a'])
         expect(await post(kind, { name: `${who}-r`, policies: name })).toMatchObject({
@@ -141,7 +141,7 @@ describe('an entity', () => {
     expect((await post('entity', { name: who, policies: [' Root'] })).text).toContain('root');
   });
 
-  it('is read with whatever is not of the right kind refused, and the vault lives', async () => {
+  it('refuses fields of the wrong type without crashing the vault', async () => {
     for (const kind of ['entity', 'group', 'entity-alias', 'group-alias', 'lookup/entity'])
       for (const value of [null, [], {}, [null], { a: { b: 1 } }, 7, 'a/b', '..'])
         for (const field of ['id', 'name', 'policies', 'metadata', 'canonical_id'])
@@ -150,7 +150,7 @@ describe('an entity', () => {
 });
 
 describe('an alias', () => {
-  it('leads whoever logs in to the entity that it belongs to, in the spelling of its auth method', async () => {
+  it('maps a login to its entity, in the spelling of its auth method', async () => {
     const id = await made('entity', { name: who });
     const alias = { name: ` ${who.toUpperCase()} `, canonical_id: id };
     const { json } = await post('entity-alias', {
@@ -190,7 +190,7 @@ describe('an alias', () => {
     expect(await refused({ ...right, name: `${who}-b` })).toContain('already has an alias');
   });
 
-  it('hands on what an entity may do only by who has rights over both', async () => {
+  it('can be moved to another entity only by a caller with rights over both', async () => {
     const admin = await made('entity', { name: who });
     await http.ask('PUT /v1/sys/policies/acl/aliases', {
       policy:
@@ -228,7 +228,7 @@ describe('entities that are merged', () => {
     expect((await http.ask('LIST /v1/identity/entity/id')).json.data.keys).not.toContain(from);
   });
 
-  it('do not come by the same auth method twice', async () => {
+  it('cannot have two aliases in the same auth method', async () => {
     const [a, b] = [await login(`${who}-a`), await login(`${who}-b`)];
     const merge = { from_entity_ids: [a.entity_id], to_entity_id: b.entity_id };
     const { status, text } = await post('entity/merge', merge);
@@ -236,7 +236,7 @@ describe('entities that are merged', () => {
     expect((await login(`${who}-a`)).entity_id).toBe(a.entity_id);
   });
 
-  it('come by the one of two logins that somebody keeps', async () => {
+  it('keep the one of two aliases that the caller chooses', async () => {
     const [a, b] = [await login(`${who}-a`), await login(`${who}-b`)];
     const aliasOf = async (id: string) => (await get(`entity/id/${id}`)).aliases[0].id as string;
     const [ofA, ofB] = [await aliasOf(a.entity_id), await aliasOf(b.entity_id)];
@@ -250,7 +250,7 @@ describe('entities that are merged', () => {
     expect((await login(`${who}-b`)).entity_id).not.toBe(b.entity_id);
   });
 
-  it('are changed and forgotten under the id that stays, and by no rule for another', async () => {
+  it('are changed and deleted under the remaining id, and not by a rule for another', async () => {
     const [from, to] = [await made('entity', {}), await made('entity', { name: who })];
     await post('entity/merge', { from_entity_ids: [from], to_entity_id: to });
     await http.ask('PUT /v1/sys/policies/acl/former', {
@@ -269,7 +269,7 @@ describe('entities that are merged', () => {
 });
 
 describe('a list', () => {
-  it('tells of each entity, group and alias what it is to which auth method', async () => {
+  it('shows the auth methods and aliases of each entity, group and alias', async () => {
     const { riddle: mount_accessor } = accessors;
     const { entity_id: entity } = await login(who);
     const named = { mount_accessor, mount_path: 'auth/riddle/', mount_type: 'riddle' };
@@ -323,7 +323,7 @@ describe('a group', () => {
     expect(await may(token, 'identity/group/id?list=true')).toBe(false);
   });
 
-  it('is in no circle with others, nor nested without an end', async () => {
+  it('cannot be in a cycle, or nested without limit', async () => {
     const ids: string[] = [];
     for (let at = 0; at < 3; at++)
       ids.push(await made('group', { name: `${who}-${at}`, member_group_ids: ids.slice(-1) }));
@@ -344,7 +344,7 @@ describe('a group', () => {
     expect(statuses.at(-1)).toBe(400);
   });
 
-  it('refers to nobody who is not there, or lives in another namespace', async () => {
+  it('cannot refer to missing members, or to those of another namespace', async () => {
     await http.ask('POST /v1/sys/namespaces/elsewhere', {});
     const there = { 'x-vault-namespace': 'elsewhere' };
     const foreign = (await post('entity', { name: who }, there)).json.data.id;
@@ -363,7 +363,7 @@ describe('a group', () => {
     expect(await http.ask(`GET /v1/identity/entity/id/${foreign}`)).toMatchObject({ status: 404 });
   });
 
-  it('that an auth method tells of has the members that it names at each login, and no others', async () => {
+  it('that an auth method reports has exactly the members that it names at each login', async () => {
     await policy('outside', 'identity/group/name');
     const id = await made('group', { name: who, type: 'external', policies: 'outside' });
     expect((await post(`group/id/${id}`, { type: 'internal' })).text).toContain(

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { EntityRecord, GroupRecord } from '../../../src/vault/identity/identity-records.ts';
 import { identityOf } from '../../../src/vault/identity/known-identity.ts';
 
-it('nobody is root by what is stored of him or of his groups, however it came there', () => {
+it('no stored entity or group can make anybody root, however it was stored', () => {
   const group = { id: 'g', name: 'g', policies: ['ROOT', 'b'], metadata: {}, parents: [] };
   const entity = {
     id: 'e',

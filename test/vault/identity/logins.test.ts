@@ -13,8 +13,8 @@ afterAll(() => http[Symbol.asyncDispose]());
 
 const nobody = { 'x-vault-token': '' };
 
-describe('who logs in', () => {
-  it('is one entity, however the name is written and though two logins are the first', async () => {
+describe('a user who logs in', () => {
+  it('is one entity, however the name is spelled, even with two concurrent first logins', async () => {
     await http.ask('POST /v1/auth/userpass/users/bob', { password: 'right' });
     const logins = await Promise.all(
       ['bob', 'Bob', 'BOB'].map((name) =>
@@ -29,7 +29,7 @@ describe('who logs in', () => {
     expect(json.data.entity_id).toBe([...entities][0]);
   });
 
-  it('is thrown out by his name, and nobody with him', async () => {
+  it('is offboarded by name, without affecting anybody else', async () => {
     const tokens: Record<string, string> = {};
     for (const name of ['carl', 'carla']) {
       await http.ask(`POST /v1/auth/userpass/users/${name}`, { password: 'right' });
@@ -50,7 +50,7 @@ describe('who logs in', () => {
     expect((await look('carla')).status).toBe(403);
   });
 
-  it('is thrown out by his name with a token of an earlier release, too', async () => {
+  it('is offboarded by name even with a token of an earlier release', async () => {
     await http.ask('POST /v1/auth/userpass/users/dana', { password: 'right' });
     const login = await http.ask('POST /v1/auth/userpass/login/dana', { password: 'right' });
     const headers = { 'x-vault-token': String(login.json.auth.client_token) };
@@ -60,7 +60,7 @@ describe('who logs in', () => {
     expect((await http.ask('GET /v1/auth/token/lookup-self', undefined, headers)).status).toBe(403);
   });
 
-  it('is known by the role, where a program comes by one', async () => {
+  it('is known by the role if a program logs in with one', async () => {
     await http.ask('POST /v1/auth/approle/role/web', {
       bind_secret_id: false,
       secret_id_bound_cidrs: '127.0.0.0/8',
@@ -95,7 +95,7 @@ describe('who logs in', () => {
     expect([await write('blue', red), await write('red', blue)]).toEqual([403, 403]);
   });
 
-  it('stands behind the tokens that are made with the one that he got', async () => {
+  it('is also the entity of the child tokens of their token', async () => {
     await http.ask('PUT /v1/sys/policies/acl/maker', {
       policy: 'path "auth/token/create" { capabilities = ["update"] }',
     });

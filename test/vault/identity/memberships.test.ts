@@ -56,7 +56,7 @@ async function person(name: string, at = 'riddle') {
 const members = async (group: string) =>
   (await http.ask(`GET /v1/identity/group/id/${group}`)).json.data.member_entity_ids ?? [];
 
-it('counts for all tokens of a person, until a renewal finds that he has left', async () => {
+it('a reported membership applies to all tokens of a person, until a renewal finds that they have left', async () => {
   const { other, group, id } = await person('ana');
   const token = await solved();
   expect([await mayList(token), await mayList(other), await members(group)]).toEqual([
@@ -76,7 +76,7 @@ it('counts for all tokens of a person, until a renewal finds that he has left', 
   expect((await renew(token)).json.auth.policies).toEqual(['default', 'listers']);
 });
 
-it('ends with a login that names no groups', async () => {
+it('a reported membership ends with a login that names no groups', async () => {
   const { other } = await person('bob');
   await solved();
   expect(await mayList(other)).toBe(true);
@@ -85,7 +85,7 @@ it('ends with a login that names no groups', async () => {
   expect(await mayList(other)).toBe(false);
 });
 
-it('goes with the alias that it was said of, when that is deleted or moved', async () => {
+it('a reported membership ends when its alias is deleted or moved', async () => {
   const { other, alias, group } = await person('cleo');
   await solved();
   await http.ask(`DELETE /v1/identity/entity-alias/id/${alias}`);
@@ -101,7 +101,7 @@ it('goes with the alias that it was said of, when that is deleted or moved', asy
   expect(await mayList(dora.other)).toBe(false);
 });
 
-it('goes with the auth method that said it', async () => {
+it('a reported membership ends with the auth method that reported it', async () => {
   await enable('passing', 'riddle');
   const { other, group } = await person('emil', 'passing');
   await solved('passing');
@@ -111,7 +111,7 @@ it('goes with the auth method that said it', async () => {
   expect((await http.ask(`GET /v1/identity/group/id/${group}`)).json.data.alias).toEqual({});
 });
 
-it('goes with the alias that a merge leaves out, and comes along with the others', async () => {
+it('a merge drops the memberships of a dropped alias, and keeps those of the others', async () => {
   const frieda = await person('frieda');
   await solved();
   const gustav = await person('gustav');
@@ -126,7 +126,7 @@ it('goes with the alias that a merge leaves out, and comes along with the others
   expect([await mayList(gustav.other), await mayList(frieda.other)]).toEqual([false, false]);
 });
 
-it('brings nobody back who is disabled, by a merge or by an alias that moves', async () => {
+it('a disabled entity is not enabled again by a merge or by a moved alias', async () => {
   const leaver = await person('hans');
   const other = await made('entity', { name: 'ida' });
   await post(`identity/entity/id/${leaver.id}`, { disabled: true });

@@ -39,8 +39,8 @@ beforeEach(async () => {
   await http.ask(`POST /v1/identity/entity/id/${entity}`, { policies: 'own' });
 });
 
-describe('a second factor of one’s own', () => {
-  it('counts once a code of it was typed, and asks for the next one at the login', async () => {
+describe("a user's own second factor", () => {
+  it('takes effect once one of its codes was entered, and is required at the next login', async () => {
     const rule = { mfa_method_ids: [method_id], identity_entity_ids: [entity] };
     const shown = async () => (await own('GET ')).json.data.methods;
     const about = { id: method_id, name: '', issuer: 'Strongroom' };
@@ -68,7 +68,7 @@ describe('a second factor of one’s own', () => {
     expect(await isApproverFor()).toBe(false);
   });
 
-  it('that nobody proves in ten minutes is gone, and one that is there is not replaced', async () => {
+  it('is discarded unless it is confirmed in ten minutes, and does not replace an existing one', async () => {
     const late = await offered();
     http.vault.clock.nowMs += 10 * 60_000;
     const answer = await own('POST /prove', { method_id, code: code(late) });
@@ -79,7 +79,7 @@ describe('a second factor of one’s own', () => {
     expect(again).toMatchObject({ status: 400, text: expect.stringContaining('remove it first') });
   });
 
-  it('is removed by a code of it alone, which nobody guesses with a stolen token', async () => {
+  it('is removed only with one of its codes, which a stolen token cannot guess', async () => {
     const key = await offered();
     await own('POST /prove', { method_id, code: code(key) });
     http.vault.clock.nowMs += 2 * STEP_MS;
@@ -92,7 +92,7 @@ describe('a second factor of one’s own', () => {
     expect((await remove(code(key))).status).toBe(404);
   });
 
-  it('is nobody’s where no person stands behind the token', async () => {
+  it('is refused for a token without an entity', async () => {
     const answer = await http.ask('GET /v1/identity/mfa/own');
     expect(answer).toMatchObject({ status: 400, text: expect.stringContaining('log in first') });
   });

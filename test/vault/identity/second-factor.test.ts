@@ -62,7 +62,7 @@ describe('a second factor', () => {
     expect((await sent(`${methodId}:passcode=${right}`)).status).toBe(403);
   });
 
-  it('is waited for by a login that is no token, and opens that login once', async () => {
+  it('completes a pending login once, which is not a token itself', async () => {
     const { status, json } = await login();
     expect(status).toBe(200);
     expect(json.auth).toMatchObject({ client_token: '', accessor: '', policies: [] });
@@ -81,7 +81,7 @@ describe('a second factor', () => {
     expect((await validate(id, code(1))).status).toBe(403);
   });
 
-  it('of a used step counts never again, with a blank, for another login, or on two nodes at once', async () => {
+  it('of a used step is never accepted again: with a space, for another login, or on two nodes at once', async () => {
     const ids = [await waiting(), await waiting()];
     const used = code();
     const answers = await Promise.all(ids.map((id) => validate(id, used)));
@@ -95,7 +95,7 @@ describe('a second factor', () => {
     expect((await validate(id, code(1))).status).toBe(200);
   });
 
-  it('is guessed a few times, then nobody is listened to, from whatever address and login', async () => {
+  it('is locked after a few wrong guesses, from any address and login', async () => {
     const first = await waiting();
     for (let at = 0; at < 5; at++) expect((await validate(first, '000000')).status).toBe(403);
     const paused = await validate(await waiting(), code());
@@ -104,7 +104,7 @@ describe('a second factor', () => {
     expect((await validate(await waiting(), code())).status).toBe(200);
   });
 
-  it('of somebody else opens nothing, nor does one of another method', async () => {
+  it('of somebody else is refused, as is one of another method', async () => {
     const mine = await waiting();
     const theirs = key;
     const other = await root('POST /v1/identity/mfa/method/totp', { issuer: 'Other' });
@@ -127,7 +127,7 @@ describe('a second factor', () => {
     expect((await validate(late, code())).status).toBe(403);
   });
 
-  it('is asked for by auth method, type and group too, after a restart as before', async () => {
+  it('is also required by auth method, type and group, before and after a restart', async () => {
     const groupId = (
       await root('POST /v1/identity/group', { name: who, member_entity_ids: [entity] })
     ).json.data.id;
@@ -157,7 +157,7 @@ describe('a second factor', () => {
     expect((await login()).json.auth.mfa_requirement).not.toBeNull();
   });
 
-  it('has a key that is shown once, and that nobody replaces for himself', async () => {
+  it('has a key that is shown once, and that users cannot replace themselves', async () => {
     const { json } = await validate(await waiting(), code());
     await root('PUT /v1/sys/policies/acl/keys', {
       policy: 'path "identity/mfa/method/totp/generate" { capabilities = ["update"] }',
@@ -176,7 +176,7 @@ describe('a second factor', () => {
       expect(text).not.toContain(secret);
   });
 
-  it('is asked for by methods of which each has its name alone', async () => {
+  it('has methods with unique names', async () => {
     const put = (path: string, body: object) =>
       root(`POST /v1/identity/mfa/method/totp${path}`, { issuer: 'vault', ...body });
     const { method_id: phone } = (await put('', { method_name: 'phone' })).json.data;
@@ -187,11 +187,11 @@ describe('a second factor', () => {
     expect((await put(`/${watch}`, { method_name: 'watch' })).status).toBe(204);
   });
 
-  it('is said to be missing, to programs that would take an empty token for one', async () => {
+  it('is reported as missing to programs that would mistake an empty token for a real one', async () => {
     expect((await login()).json.warnings[0]).toContain('subject to MFA validation');
   });
 
-  it('is asked for by a method that stays while a rule names it', async () => {
+  it('has a method that cannot be deleted while a rule names it', async () => {
     const { status, text } = await http.ask(`DELETE /v1/identity/mfa/method/totp/${methodId}`);
     expect({ status, text }).toMatchObject({ status: 400, text: expect.stringContaining('names') });
   });

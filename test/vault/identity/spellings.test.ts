@@ -36,14 +36,14 @@ async function entityOf(name: string, claim = 'email'): Promise<string> {
   return json.auth.entity_id;
 }
 
-it('knows somebody by his mail address in any case of its letters, and by other names as they are', async () => {
+it('an e-mail address identifies a person in any letter case, and other names only exactly', async () => {
   const ana = await entityOf('Ana@Shop.example');
   expect(await entityOf('ana@shop.example')).toBe(ana);
   expect(await entityOf('ANA@shop.EXAMPLE')).toBe(ana);
   expect(await entityOf('Xy1', 'sub')).not.toBe(await entityOf('xY1', 'sub'));
 });
 
-it('finds whom an administrator has entered in another case, and enters nobody twice', async () => {
+it('a person whom an administrator has entered in another letter case is found, and not entered twice', async () => {
   const alias = { name: 'BEN@shop.example', mount_accessor: mount.accessor };
   const { json } = await http.ask('POST /v1/identity/entity-alias', alias);
   expect(await entityOf('ben@shop.example')).toBe(json.data.canonical_id);
@@ -67,14 +67,14 @@ async function asFormerly(name: string): Promise<void> {
   });
 }
 
-it('goes on finding whom it knew when the case of letters counted', async () => {
+it('people who were stored when letter case mattered are still found', async () => {
   const cleo = await entityOf('Cleo@shop.example');
   await asFormerly('Cleo@shop.example');
   expect(await entityOf('Cleo@shop.example')).toBe(cleo);
   expect(await entityOf('cleo@shop.example')).toBe(cleo);
 });
 
-it('keeps somebody out in every spelling whom it knew when the case of letters counted', async () => {
+it('a disabled person who was stored when letter case mattered is refused in every spelling', async () => {
   const disable = async (id: string) =>
     expect((await http.ask(`POST /v1/identity/entity/id/${id}`, { disabled: true })).status).toBe(
       204,

@@ -34,7 +34,7 @@ function upset(v: VaultFixture, random: SeededRandom): void {
 
 // Two nodes get requests in turn, and both process expired leases. This is more than Raft ever allows.
 it.each([1, 2, 3, 4])(
-  'no lease is forgotten and none runs on, whatever breaks off (seed %i)',
+  'no lease is forgotten and none outlives its end, whatever is interrupted (seed %i)',
   async (seed) => {
     const random = new SeededRandom(seed);
     const folder = new AccountFolder(join(temporaryFolder(), 'accounts'));

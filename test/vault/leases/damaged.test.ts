@@ -105,7 +105,7 @@ async function damageNewest(before: readonly StoredEntry[]): Promise<void> {
   await damage(systemKind.token, v.barrier()?.openLocation(made.key).path.at(-1) ?? '');
 }
 
-it('a lease that cannot be read keeps no other, nor its engine, and is told of until somebody forgets it', async () => {
+it('an unreadable lease blocks neither others nor its engine, and is reported until it is dropped by force', async () => {
   const ids = [await give(), await give(), await give(), await give()];
   const leaseId = ids[1] ?? '';
   await damageLease(leaseId);
@@ -146,7 +146,7 @@ it('a lease that cannot be read keeps no other, nor its engine, and is told of u
   await until(() => failing === 0);
 });
 
-it('a namespace goes with a lease that cannot be read', async () => {
+it('a namespace with an unreadable lease can be deleted', async () => {
   await v.call('namespace.create', { path: 'team' });
   const there = { namespace: 'team' };
   await v.call('namespace.mount', { path: 'accounts', type: 'accounts' }, there);
@@ -159,7 +159,7 @@ it('a namespace goes with a lease that cannot be read', async () => {
   expect(warnings).toContain('Cannot read the record of a lease: its credentials may still exist');
 });
 
-it('a lease that the next leader can read is taken back by it', async () => {
+it('a lease that the next leader can read is revoked by it', async () => {
   const [leaseId] = [await give(), await give()];
   const mend = await damageLease(leaseId);
   v.vault.start();
@@ -173,7 +173,7 @@ it('a lease that the next leader can read is taken back by it', async () => {
   await until(async () => (await stuck()).length === 0);
 });
 
-it('a token that cannot be read ends with what hangs on it: with its parent, by prefix, at its time', async () => {
+it('an unreadable token ends with its dependents: with its parent, by prefix, and at its expiry', async () => {
   v.vault.start();
   for (const end of [
     (parent: string) => v.call('token.revoke', { token: parent }),

@@ -8,7 +8,7 @@ const LEASES = 2_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-it('2,000 logins that end while their database is away for an hour keep nobody from a secret, and all end', async () => {
+it("2,000 logins that expire during an hour's outage of their database block no reads, and all end", async () => {
   const database = { isAway: true, tries: 0, ended: new Set<string>() };
   const loans: Plugin = {
     kind: 'secrets',

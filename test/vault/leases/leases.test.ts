@@ -44,7 +44,7 @@ const left = async () => (await folder.names()).length;
 const found = async (leaseId: string) => v.codeOf('lease.lookup', { leaseId });
 
 describe('a lease', () => {
-  it('is named after what was asked for, and told with how long it lasts', async () => {
+  it('is named after the requested path, and returned with its duration', async () => {
     const { leaseId, leaseTtlMs, username } = await give();
     expect(leaseId).toMatch(/^accounts\/creds\/app\/[A-Za-z0-9]{24}$/);
     expect(leaseTtlMs).toBe(HOUR);
@@ -56,7 +56,7 @@ describe('a lease', () => {
     });
   });
 
-  it('ends when its time is over, and what it gave is taken back', async () => {
+  it('ends when it expires, and its credentials are revoked', async () => {
     const { leaseId } = await give();
     v.vault.start();
     v.clock.advance(HOUR - 1000);
@@ -65,7 +65,7 @@ describe('a lease', () => {
     await until(async () => (await found(leaseId)) === 'lease.not-found');
   });
 
-  it('lasts longer by renewals, outside too, yet never past its longest time', async () => {
+  it('is extended by renewals, at the server too, but never past its maximum', async () => {
     const { leaseId } = await give();
     v.clock.advance(HOUR / 2);
     expect(await v.call('lease.renew', { leaseId })).toMatchObject({ leaseTtlMs: HOUR });
@@ -104,14 +104,14 @@ describe('a lease', () => {
     await until(async () => (await left()) === 0);
   });
 
-  it('is taken back by its id at once, and twice is as good as once', async () => {
+  it('is revoked by its id at once, and a second revocation changes nothing', async () => {
     const { leaseId } = await give();
     await v.call('lease.revoke', { leaseId });
     expect(await left()).toBe(0);
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('ok');
   });
 
-  it('goes with its engine to another path, and answers to its id all the same', async () => {
+  it('moves with its engine to another path, and keeps its id', async () => {
     const { leaseId } = await give();
     await v.call('namespace.remount', { from: 'accounts', to: 'team/accounts' });
     expect(await v.codeOf('lease.renew', { leaseId })).toBe('ok');
@@ -119,7 +119,7 @@ describe('a lease', () => {
     expect(await left()).toBe(0);
   });
 
-  it('is nothing in another namespace, by whatever operation', async () => {
+  it('is invisible in another namespace, to every operation', async () => {
     const { leaseId } = await give();
     await v.call('namespace.create', { path: 'other' });
     const there = { namespace: 'other' };
@@ -131,7 +131,7 @@ describe('a lease', () => {
     expect(await left()).toBe(1);
   });
 
-  it('is not given for the last use of a token, with which it would end at once', async () => {
+  it('is not issued for the last use of a token, with which it would end at once', async () => {
     const token = await v.tokenWith(MAY_ASK, { numUses: 2 });
     await give(token);
     await expect(give(token)).rejects.toMatchObject({ code: 'request.invalid' });
@@ -160,7 +160,7 @@ describe('leases below a path', () => {
     expect(await v.call('lease.count')).toMatchObject({ leases: 1 });
   });
 
-  it('are counted by their engine, and no more once that is gone', async () => {
+  it('are counted by their engine, and no longer once that is gone', async () => {
     await v.call('namespace.mount', { path: 'more/accounts', type: 'accounts' });
     for (const mount of ['accounts', 'more/accounts', 'more/accounts'])
       await v.call('accounts.give', { mount, role: 'app' });
@@ -182,7 +182,7 @@ describe('leases below a path', () => {
     });
   });
 
-  it('end the tokens that were given there', async () => {
+  it('end the tokens that were issued there', async () => {
     const token = await v.tokenWith('path "a" { capabilities = ["read"] }');
     await v.call('lease.revokePrefix', { prefix: 'auth/token/create' });
     expect(await v.codeOf('token.lookupSelf', {}, { token })).toBe('auth.permission-denied');
@@ -190,8 +190,8 @@ describe('leases below a path', () => {
   });
 });
 
-describe('what goes', () => {
-  it('takes its leases along: an engine, and a namespace', async () => {
+describe('a removal', () => {
+  it('of an engine or a namespace revokes its leases', async () => {
     await give();
     await v.call('namespace.unmount', { path: 'accounts' });
     expect(await left()).toBe(0);
@@ -203,7 +203,7 @@ describe('what goes', () => {
     expect(await left()).toBe(0);
   });
 
-  it('leaves what cannot be taken back, which is tried until it can', async () => {
+  it('leaves leases that cannot be revoked, which are retried until they can', async () => {
     const { leaseId } = await give();
     folder.trouble = new StrongroomError('node.internal', 'The disk is gone');
     await v.call('namespace.unmount', { path: 'accounts' });
@@ -216,7 +216,7 @@ describe('what goes', () => {
     await until(async () => (await found(leaseId)) === 'lease.not-found');
   });
 
-  it('takes along what its tokens were given, when it is an auth method', async () => {
+  it('of an auth method revokes the leases of its tokens', async () => {
     await v.call('namespace.enableAuth', { path: 'riddle', type: 'riddle' });
     await v.call('policy.put', { name: 'asker', policy: MAY_ASK });
     const guess = { mount: 'riddle', name: 'sphinx', answer: 'ink' };
@@ -237,12 +237,12 @@ describe('what goes', () => {
   });
 });
 
-describe('what cannot be taken back', () => {
+describe('a lease that cannot be revoked', () => {
   beforeEach(() => {
     folder.trouble = new StrongroomError('node.internal', 'The disk is gone');
   });
 
-  it('is tried again until it can, and is seen meanwhile', async () => {
+  it('is retried until it can, and is listed meanwhile', async () => {
     const { leaseId } = await give();
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');
     v.vault.start();
@@ -258,7 +258,7 @@ describe('what cannot be taken back', () => {
     await until(async () => (await stuck()).length === 0);
   });
 
-  it('is forgotten by force alone', async () => {
+  it('is only dropped by force', async () => {
     const { leaseId } = await give();
     expect(await v.codeOf('lease.revokePrefix', { prefix: 'accounts' })).toBe('lease.not-ended');
     expect(await found(leaseId)).toBe('ok');
@@ -269,7 +269,7 @@ describe('what cannot be taken back', () => {
 });
 
 describe('after a crash', () => {
-  it('in the midst of giving, what was made without an answer is taken back', async () => {
+  it('during an issue, credentials that were created but never returned are revoked', async () => {
     const losing = { signal: new AbortController().signal };
     // The lease is written and the account created. Then the node loses its leadership.
     let commits = 0;
@@ -284,7 +284,7 @@ describe('after a crash', () => {
     await until(async () => (await left()) === 0);
   });
 
-  it('a retry gets the lease that the first try made', async () => {
+  it('a retry gets the lease that the first attempt created', async () => {
     const requestId = new Uint8Array(16).fill(7);
     const first = await give(v.rootToken, { requestId });
     expect(await give(v.rootToken, { requestId })).toMatchObject(first);

@@ -103,7 +103,7 @@ it('a server that hangs holds up neither renewals nor revocations at others', as
   expect(await Promise.all(waiting)).toEqual(['ok', 'ok']);
 });
 
-it('a server that was tried while the clock was ahead is tried soon after that is right', async () => {
+it('a server that was tried while the clock was ahead is retried soon after the clock is corrected', async () => {
   await give('gone', 1);
   folder.away.add('gone');
   v.vault.start();
@@ -118,7 +118,7 @@ it('a server that was tried while the clock was ahead is tried soon after that i
   expect(await until(async () => (await left('gone')) === 0)).toBeLessThan(HOUR);
 });
 
-it('another leader goes on waiting for the same servers', async () => {
+it('another leader keeps waiting for the same servers', async () => {
   await give('gone', 40);
   folder.away.add('gone');
   v.vault.start();
@@ -136,7 +136,7 @@ it('another leader goes on waiting for the same servers', async () => {
   expect(await until(async () => (await left('gone')) === 0)).toBeLessThan(10 * MINUTE);
 });
 
-it('one that waits is taken back at once when somebody asks and its server is back', async () => {
+it('a waiting lease is revoked at once on request if its server is back', async () => {
   const account = await v.call('accounts.give', { mount: 'accounts', role: 'gone' });
   const leaseId = String(account['leaseId']);
   folder.away.add('gone');
@@ -149,7 +149,7 @@ it('one that waits is taken back at once when somebody asks and its server is ba
   expect((await stuck()).leases).toEqual([]);
 });
 
-it('one that waits is forgotten by force', async () => {
+it('a waiting lease can be dropped by force', async () => {
   await give('gone', 3);
   folder.away.add('gone');
   expect(await v.codeOf('lease.revokePrefix', { prefix: 'accounts' })).toBe('lease.not-ended');
@@ -158,7 +158,7 @@ it('one that waits is forgotten by force', async () => {
   expect(await waiting()).toBe(0);
 });
 
-it('an engine is removed while its server is gone, and what it gave is still taken back', async () => {
+it('the leases of an engine that is removed during an outage of its server are still revoked', async () => {
   await give('gone', 30);
   await give('there', 3);
   folder.away.add('gone');
@@ -179,7 +179,7 @@ it('an engine is removed while its server is gone, and what it gave is still tak
   await until(async () => (await v.store.expired(v.clock.nowMs, 10)).length === 0);
 });
 
-it('what an engine that was removed has left is forgotten on request', async () => {
+it('the leftovers of a removed engine are dropped on request', async () => {
   await give('gone', 2);
   folder.away.add('gone');
   await v.call('namespace.unmount', { path: 'accounts' });
@@ -187,7 +187,7 @@ it('what an engine that was removed has left is forgotten on request', async () 
   expect((await stuck()).leases).toEqual([]);
 });
 
-it('a namespace is deleted while a server is gone: the one above takes back what it gave', async () => {
+it('the parent revokes the leases of a namespace that is deleted during an outage of a server', async () => {
   await v.call('namespace.create', { path: 'team' });
   const there = { namespace: 'team' };
   await v.call('namespace.mount', { path: 'accounts', type: 'accounts' }, there);
@@ -209,7 +209,7 @@ it('a namespace is deleted while a server is gone: the one above takes back what
   await until(async () => (await stuck()).leases.length === 0);
 });
 
-it('a namespace that has others inside is left alone, with all that was given there', async () => {
+it('a namespace with children is not deleted, and keeps all its leases', async () => {
   await v.call('namespace.create', { path: 'team' });
   await v.call('namespace.create', { path: 'team/a' });
   const there = { namespace: 'team' };

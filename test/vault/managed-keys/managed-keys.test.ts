@@ -33,7 +33,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
   const made = (name: string, more: object = {}) =>
     newManagedKey(name, { anyMount: false, ...more });
 
-  it('is made in the HSM, signs there, and is told of without a PIN', async () => {
+  it('is created in the HSM, signs there, and is shown without a PIN', async () => {
     const { warnings } = await node.call('hsm.putKey', made('Root', { pin: PIN, slot: '7' }));
     expect(warnings).toHaveLength(2);
     await node.call('hsm.testKey', { name: 'root' });
@@ -64,7 +64,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     return verify('sha256', input, createPublicKey(spki), signature as Uint8Array);
   }
 
-  it('is used by the mounts that may, under its name and its id', async () => {
+  it('is used by the permitted mounts, under its name and its id', async () => {
     await node.call('hsm.putKey', made('ours'));
     await node.call('hsm.putKey', made('all', { anyMount: true }));
     const { id } = await node.call('hsm.getKey', { name: 'all' });
@@ -74,7 +74,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     await expect(isSigned('other')).rejects.toMatchObject({ code: 'hsm.key-not-found' });
   });
 
-  it('is used where a mount names it, and not forgotten while one does', async () => {
+  it('is used by a mount that names it, and cannot be deleted while one does', async () => {
     await node.call('hsm.putKey', made('named'));
     const tune = (items: readonly string[]) =>
       node.call('namespace.tuneMount', { path: 'signer', allowedManagedKeys: { items } });
@@ -85,7 +85,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     await node.call('hsm.deleteKey', { name: 'named' });
   });
 
-  it('keeps its id while it is the same key, and takes the place of no other unasked', async () => {
+  it('keeps its id while it is the same key, and replaces another only on request', async () => {
     await node.call('hsm.putKey', made('kept'));
     const before = await node.call('hsm.getKey', { name: 'kept' });
     await node.call('hsm.putKey', made('kept', { anyMount: true }));
@@ -97,7 +97,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     expect((await node.call('hsm.getKey', { name: 'kept' })).id).not.toBe(before.id);
   });
 
-  it('goes on signing for what uses it when its name goes over to another key', async () => {
+  it('keeps signing for its users when its name is given to another key', async () => {
     await node.call('hsm.putKey', made('moved', { anyMount: true }));
     const { id } = await node.call('hsm.getKey', { name: 'moved' });
     const next = made('moved', { keyLabel: 'the next', anyMount: true, allowReplaceKey: true });
@@ -110,7 +110,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     await expect(isSigned(id)).rejects.toMatchObject({ code: 'hsm.key-not-found' });
   });
 
-  it('is found by what uses it when it was forgotten and registered again, under any name', async () => {
+  it('is found by its users after it was deleted and registered again, under any name', async () => {
     await node.call('hsm.putKey', made('first', { anyMount: true }));
     const { id } = await node.call('hsm.getKey', { name: 'first' });
     await node.call('hsm.deleteKey', { name: 'first' });
@@ -137,12 +137,12 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     ['a kind of key that is not said', { curve: '', mechanism: '' }],
     ['an id for a key that is not there yet', { keyId: 'abcd' }],
     ['no key of the HSM', { keyLabel: '' }],
-  ])('is refused for %s, and none is made', async (_, more) => {
+  ])('is refused for %s, and none is created', async (_, more) => {
     expect(await node.codeOf('hsm.putKey', made('refused', more))).toBe('request.invalid');
     expect(await hsm.keys.find('hsm', { label: 'refused key' })).toBeUndefined();
   });
 
-  it('is forgotten here, and stays in the HSM', async () => {
+  it('is deleted in the vault, and stays in the HSM', async () => {
     await node.call('hsm.putKey', made('gone'));
     await node.call('hsm.deleteKey', { name: 'gone' });
     expect(await node.codeOf('hsm.testKey', { name: 'gone' })).toBe('hsm.key-not-found');

@@ -23,7 +23,7 @@ async function withoutHsm<T>(run: () => Promise<T>): Promise<T> {
 }
 
 describe('a seal-wrapped mount', () => {
-  it('says that it is one, and others that they are none', async () => {
+  it('is reported as seal-wrapped, and others are not', async () => {
     const { json } = await http.ask('GET /v1/sys/mounts');
     expect(json.data['hsm/'].seal_wrap).toBe(true);
     expect(json.data['secret/'].seal_wrap).toBe(false);
@@ -43,14 +43,14 @@ describe('a seal-wrapped mount', () => {
     expect(set.sealWrapsPrepared).toBeGreaterThan(before);
   });
 
-  it('is one for good: setting it otherwise is refused, as it is for any other mount', async () => {
+  it('stays one permanently, because changing that is refused for any mount', async () => {
     const tune = async (mount: string, seal_wrap: unknown) =>
       (await http.ask(`POST /v1/sys/mounts/${mount}/tune`, { seal_wrap })).status;
     expect([await tune('hsm', true), await tune('hsm', false)]).toEqual([204, 400]);
     expect([await tune('secret', 'false'), await tune('secret', 'true')]).toEqual([204, 400]);
   });
 
-  it('is closed without an HSM, by name, while names are listed and all other mounts keep working', async () => {
+  it('is closed with a clear error without an HSM, while names are listed and all other mounts keep working', async () => {
     await withoutHsm(async () => {
       const closed = { status: 503, json: { errors: [expect.stringContaining('HSM')] } };
       expect(await http.ask('GET /v1/hsm/data/db')).toMatchObject(closed);
@@ -67,7 +67,7 @@ describe('a seal-wrapped mount', () => {
     expect(json.data).toMatchObject({ data: { password: 'x' }, metadata: { version: 1 } });
   });
 
-  it('holds up no search without an HSM: its secrets are found by name, not by what describes them', async () => {
+  it('blocks no search without an HSM, and its secrets are found by name but not by metadata', async () => {
     const find = async (text: string) => {
       const { found } = await http.vault.call('search.find', { text });
       return found.map(({ path }) => path);
@@ -81,7 +81,7 @@ describe('a seal-wrapped mount', () => {
     });
   });
 
-  it('keeps no answer for a retry that opens without an HSM', async () => {
+  it('stores no answer for a retry that could be read without an HSM', async () => {
     const again = async (mount: string) => {
       const put = () =>
         http.vault.codeOf(
@@ -113,7 +113,7 @@ describe('a seal-wrapped mount', () => {
     );
   });
 
-  it('may be an auth method, which then lets nobody in without an HSM', async () => {
+  it('may be an auth method, which then accepts no logins without an HSM', async () => {
     await http.ask('POST /v1/sys/auth/people', { type: 'userpass', seal_wrap: true });
     await http.ask('POST /v1/auth/people/users/ada', { password: 'correct horse' });
     const login = async () =>

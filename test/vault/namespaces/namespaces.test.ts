@@ -42,7 +42,7 @@ describe('a namespace', () => {
     expect(await putIn('', token)).toBe('auth.permission-denied');
   });
 
-  it('has nothing of a policy that others have under the same name, whoever asks in between', async () => {
+  it('is not affected by a policy of the same name in another, whatever requests come between', async () => {
     const tokens = new Map<string, string>();
     for (const [name, capability] of [
       ['a', 'create'],
@@ -84,7 +84,7 @@ describe('a namespace', () => {
     expect(await putIn('', token)).toBe('auth.permission-denied');
   });
 
-  it('is not seen by a neighbour, nor by one whose name begins alike', async () => {
+  it('is not visible to a sibling, or to one with a similar name', async () => {
     for (const path of ['a', 'ab']) {
       await make(path);
       await mountIn(path);
@@ -96,7 +96,7 @@ describe('a namespace', () => {
     expect(await v.codeOf('token.lookup', { token }, { namespace: 'ab' })).toBe('auth.bad-token');
   });
 
-  it('that is not there looks like any other to who may do nothing in it', async () => {
+  it('that does not exist looks like any other to a caller without rights in it', async () => {
     await v.call('namespace.create', { path: 'team-a' });
     const get = (namespace: string, token: string | undefined) =>
       v.codeOf('kv.get', { mount: 'secret', path: 'x' }, { namespace, token });
@@ -118,7 +118,7 @@ describe('a namespace', () => {
     expect(await stream(v.rootToken)).toBe('request.invalid');
   });
 
-  it('holds no more of them than it may, at all depths, and leaves the others their own', async () => {
+  it('has a limit on its descendants at all depths, which does not affect other namespaces', async () => {
     await using own = await startVault({ namespacesBelowMax: 3 });
     const make = (path: string, namespace = '') =>
       own.codeOf('namespace.create', { path }, { namespace });
@@ -130,7 +130,7 @@ describe('a namespace', () => {
     expect(await make('a/e')).toBe('ok');
   });
 
-  it('has no name that policies of its parent could take for a mount, nor has a mount', async () => {
+  it("cannot have a name that its parent's policies could mistake for a mount, nor the reverse", async () => {
     for (const path of ['secret', 'sys', 'auth', 'identity', 'cubbyhole']) {
       expect(await v.codeOf('namespace.create', { path })).toBe('namespace.exists');
     }
@@ -146,7 +146,7 @@ describe('a namespace', () => {
     expect(await mount('y', 'a')).toBe('ok');
   });
 
-  it('is never called like the root, which answers to that name', async () => {
+  it('cannot have the name by which the root is addressed', async () => {
     for (const path of ['root', 'ROOT', 'a/Root']) {
       if (path.includes('/')) await make('a');
       expect(await v.codeOf('namespace.create', { path })).toBe('namespace.exists');
@@ -159,7 +159,7 @@ describe('a namespace', () => {
     expect(await v.codeOf('namespace.list', {}, { namespace: 'a/root' })).not.toBe('ok');
   });
 
-  it('nests, and is listed with those beside it only', async () => {
+  it('can be nested, and is listed only with its siblings', async () => {
     await make('a');
     await make('b', 'a');
     await make('a/c');
@@ -183,7 +183,7 @@ describe('a namespace', () => {
     expect(found).toEqual(['a', 'a-b', 'c']);
   });
 
-  it('is found on some page also inside another, where the path that was told is longer', async () => {
+  it('is found on some page even inside another, where the returned path is longer', async () => {
     for (const path of ['team', 'team/a', 'team/z']) await make(path);
     const page = (after: string) =>
       v.call('namespace.list', { limit: 1, after }, { namespace: 'team' });
@@ -235,7 +235,7 @@ describe('deleting a namespace', () => {
     expect(await v.codeOf('namespace.delete', { path: 'a' })).toBe('ok');
   });
 
-  it('that was cut short serves nothing more, and is finished later', async () => {
+  it('that was interrupted serves nothing more, and is finished later', async () => {
     v.set.failNextDestroy = true;
     expect(await v.codeOf('namespace.delete', { path: 'a' })).toBe('raft.not-leader');
     expect(await putIn('a')).toBe('namespace.not-found');
@@ -252,8 +252,8 @@ describe('deleting a namespace', () => {
   });
 });
 
-describe('two who finish one deletion', () => {
-  it('do not delete the namespace that was made anew under its name', async () => {
+describe('two workers that finish one deletion', () => {
+  it('do not delete a new namespace of the same name', async () => {
     const first = await make('a');
     v.set.beforeCommit = async () => {
       // Runs before the first call marks the namespace. The next hook runs before it deletes the records.
@@ -275,7 +275,7 @@ describe('two who finish one deletion', () => {
 });
 
 describe('a mount', () => {
-  it('is listed, and goes with everything in it', async () => {
+  it('is listed, and is removed with everything in it', async () => {
     await v.call('namespace.mount', { path: 'team/kv', type: 'kv', options: { version: '2' } });
     expect(await names('namespace.listMounts', 'mounts')).toEqual(['secret', 'team/kv']);
     const at = { mount: 'team/kv', path: 'a' };
@@ -291,7 +291,7 @@ describe('a mount', () => {
 });
 
 describe('policies', () => {
-  it('are listed with root, kept byte for byte, and the built-in ones are protected', async () => {
+  it('are listed with root and stored byte for byte, and the built-in ones are protected', async () => {
     const policy = '# mine\npath "a" { policy = "read" }   \n';
     await v.call('policy.put', { name: 'Mine', policy });
     expect(await v.call('policy.get', { name: 'mINE' })).toMatchObject({ name: 'mine', policy });
@@ -325,7 +325,7 @@ describe('policies', () => {
     ]);
   });
 
-  it('cannot be reached around a rule by another case', async () => {
+  it('cannot be used to bypass a rule with another letter case', async () => {
     const token = await v.tokenWith(
       'path "sys/policies/acl/*" { policy = "sudo" }\npath "sys/policies/acl/admin" { policy = "deny" }',
     );
@@ -363,7 +363,7 @@ describe('watching', () => {
   };
   const put = (path: string) => v.call('kv.put', { mount: 'secret', path, data: json({}) });
 
-  it('tells every change below a path, each once, in order', async () => {
+  it('reports every change below a path, each once, in order', async () => {
     const seen = await watch(v.rootToken, 'team', 7, async () => {
       await put('other');
       await put('team/a');
@@ -396,7 +396,7 @@ describe('watching', () => {
     expect(seen).toEqual(['put t/a 1', 'put t/b 1']);
   });
 
-  it('is refused to who may not read, and ends when the token does', async () => {
+  it('is refused to callers who may not read, and ends when the token does', async () => {
     const blind = await v.tokenWith('path "secret/metadata/t" { policy = "deny" }');
     await expect(watch(blind, 't', 1, () => put('t/a'))).rejects.toMatchObject({
       code: 'auth.permission-denied',

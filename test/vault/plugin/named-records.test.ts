@@ -73,13 +73,13 @@ it('a change leaves what it does not name, and a list can be emptied', async () 
   expect(await v.call('notes.getNote', at('cats'))).toMatchObject({ text: '', tags: [] });
 });
 
-it('making a record needs another right than changing it', async () => {
+it('creating a record needs another right than changing it', async () => {
   const token = await v.tokenWith('path "desk/note/*" { capabilities = ["create"] }');
   expect(await v.codeOf('notes.putNote', at('new'), { token })).toBe('ok');
   expect(await v.codeOf('notes.putNote', at('NEW'), { token })).toBe('auth.permission-denied');
 });
 
-it('what is not there is not found, and can be deleted all the same', async () => {
+it('a missing record is not found, but deleting it succeeds', async () => {
   for (const name of ['none', 'no name/at all']) {
     expect(await v.codeOf('notes.getNote', at(name))).toBe('notes.not-found');
     expect(await v.codeOf('notes.deleteNote', at(name))).toBe('ok');
@@ -87,7 +87,7 @@ it('what is not there is not found, and can be deleted all the same', async () =
   expect(await v.codeOf('notes.putNote', at('no name'))).toBe('request.invalid');
 });
 
-it('what is built in is told, listed in its place on one page, and stays', async () => {
+it('a built-in record is returned, listed in order on exactly one page, and cannot be deleted', async () => {
   for (const name of ['a', 'z']) await v.call('notes.putNote', at(name));
   expect(await v.call('notes.getNote', at('manual'))).toMatchObject({ text: 'Write notes' });
   expect(await v.codeOf('notes.deleteNote', at('manual'))).toBe('request.invalid');

@@ -34,7 +34,7 @@ it('the rule that is named for a request is what it needs, no less', async () =>
 });
 
 it.each([{ noParent: true }, { periodMs: 60_000 }])(
-  'a token made with %o needs what the rule names, and not less',
+  'a token created with %o needs what the rule names, and not less',
   async (request) => {
     await using v = await startVault();
     const operation = v.vault.operations.get('token.create');

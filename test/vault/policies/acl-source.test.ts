@@ -4,7 +4,7 @@ import { AclSource } from '../../../src/vault/policies/acl-source.ts';
 import { RecordCache } from '../../../src/vault/storage/record-cache.ts';
 import { startVault } from '../../harness/vault.ts';
 
-it('a policy that another pushed out of the cache still counts the moment that it changes', async () => {
+it('a policy that was evicted from the cache still takes effect the moment that it changes', async () => {
   await using v = await startVault();
   const put = (name: string, capability: string) =>
     v.call('policy.put', { name, policy: `path "${name}" { capabilities = ["${capability}"] }` });

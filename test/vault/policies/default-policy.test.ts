@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { startVault } from '../../harness/vault.ts';
 
-it('a namespace of an earlier version lets its tokens do what is common today', async () => {
+it("a namespace of an earlier version gives its tokens today's default policy", async () => {
   await using v = await startVault();
   await v.call('namespace.create', { path: 'old' });
   await v.call('namespace.create', { path: 'own' });

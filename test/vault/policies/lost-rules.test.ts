@@ -34,7 +34,7 @@ it.each([
   ['secret/data/team/*', 'list', 'no operation needs list there'],
   ['Secret/data/team/*', 'read', 'letter case counts, write "secret/data/team/*"'],
   ['secret/Data/Team', 'read', 'letter case counts, write "secret/data/Team"'],
-])('a rule for %s with %s is pointed out', (path, capability, why) => {
+])('a rule for %s with %s gets a warning', (path, capability, why) => {
   expect(doubts(path, capability)).toContain(why);
 });
 
@@ -57,11 +57,11 @@ it.each([
   ['auth/+/pods/login', 'update'],
   ['auth/*', 'read'],
   ['secret/data/{{identity.entity.name}}/*', 'read'],
-])('a rule for %s with %s is not', (path, capability) => {
+])('a rule for %s with %s gets no warning', (path, capability) => {
   expect(doubts(path, capability)).toBe('');
 });
 
-it('a rule that another one hides, whose capabilities were meant to add up, is pointed out', () => {
+it('a hidden rule whose capabilities were meant to add up gets a warning', () => {
   const policy = (inner: string) => `
     path "secret/data/*" { capabilities = ["read"] }
     path "secret/data/team/*" { capabilities = [${inner}] }`;
@@ -70,7 +70,7 @@ it('a rule that another one hides, whose capabilities were meant to add up, is p
   expect(lostRules(parsePolicy(policy('"deny"')), ground)).toEqual([]);
 });
 
-it('a rule for a path of as many parts as a policy has room for is looked at without a copy for each', () => {
+it('a rule with the maximum number of path segments is checked without a copy for each', () => {
   // All prefixes of the path together would take four gigabytes.
   expect(doubts(`${'a/'.repeat(65_000)}x`, 'read')).toContain('nothing is mounted there');
 });

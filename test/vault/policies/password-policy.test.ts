@@ -16,7 +16,7 @@ rule "charset" {
 rule "charset" { charset = "é!" min-chars = 1 }`;
 
 describe('a password policy', () => {
-  it('makes passwords that fit it, each another', () => {
+  it('generates passwords that meet it, all different', () => {
     const random = new SeededRandom(3);
     const policy = parsePasswordPolicy(text);
     const made = Array.from({ length: 200 }, () => generatePassword(policy, random));
@@ -27,7 +27,7 @@ describe('a password policy', () => {
     }
   });
 
-  it('makes a password that chance alone would hardly find, with the rare characters anywhere', () => {
+  it('generates a password that random attempts would hardly find, with the rare characters anywhere', () => {
     const letters = Array.from({ length: 900 }, (_, at) => String.fromCodePoint(0x4e00 + at)).join(
       '',
     );
@@ -66,7 +66,7 @@ describe('a password policy', () => {
   });
 });
 
-it('is also taken in base64, as some clients send it', async () => {
+it('a password policy is also accepted in base64, as some clients send it', async () => {
   await using http = await startHttpVault();
   const path = '/v1/sys/policies/password/encoded';
   const policy = 'length = 8\nrule "charset" { charset = "ab" }';

@@ -28,7 +28,7 @@ const parts = (other: string, end: readonly string[]) =>
 const route = parts('{name}', ['', '/{path}']);
 const rule = parts('+', ['', '*', '/*', '/', '/{{identity.entity.name}}']);
 
-it('finds for a rule what a look at each route finds', () => {
+it('the route tree finds the same routes for a rule as a linear search', () => {
   fc.assert(
     fc.property(fc.uniqueArray(route, { maxLength: 12 }), rule, (routes, asked) => {
       const tree = new RouteTree(routes.map((path) => ({ path, capabilities: [] })));
@@ -39,7 +39,7 @@ it('finds for a rule what a look at each route finds', () => {
   );
 });
 
-it('looks at few parts, however much is mounted, and says so where a rule is about very many', () => {
+it('the route tree visits few nodes however much is mounted, and reports a rule that matches very many', () => {
   const engine = new RouteTree([{ path: 'data/{path}', capabilities: ['read'] }]);
   const tree = new RouteTree([]);
   for (let at = 0; at < 3_000; at++) tree.mount(`team/${at}`, engine);

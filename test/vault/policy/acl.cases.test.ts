@@ -65,7 +65,7 @@ const may = (acl: Acl, path: string, wanted: Capability, parameters: object = {}
   });
 
 describe('rules of policies', () => {
-  it('decide as a model that looks at them one by one', () => {
+  it('decide like a model that checks them one by one', () => {
     fc.assert(
       fc.property(policies, asked, capability, (all, path, wanted) => {
         expect(may(Acl.of(all), path, wanted)).toBe(naive(all.flat(), path, wanted));
@@ -74,7 +74,7 @@ describe('rules of policies', () => {
     );
   });
 
-  it('do not hang on the order of policies or of rules', () => {
+  it('do not depend on the order of policies or of rules', () => {
     fc.assert(
       fc.property(policies, asked, capability, (all, path, wanted) => {
         const turned = all.map((one) => one.toReversed()).toReversed();
@@ -102,7 +102,7 @@ describe('rules of policies', () => {
     expect(acl.decidingGrant('a/b/x', 'read')?.path).toBe('a/b/*');
   });
 
-  it('ask for sudo beside the capability', () => {
+  it('require sudo beside the capability', () => {
     const question = {
       path: 'a',
       capability: 'update',
@@ -114,7 +114,7 @@ describe('rules of policies', () => {
     expect([without.allows(question), withSudo.allows(question)]).toEqual([false, true]);
   });
 
-  it('say what speaks against a request, and which policies decide', () => {
+  it('report why a request is refused, and which policies decide', () => {
     const acl = Acl.of(
       [
         [
@@ -137,7 +137,7 @@ describe('rules of policies', () => {
     expect(acl.decidingGrant('a', 'read')?.policies).toEqual(['first', 'second']);
   });
 
-  it('that need a wrapped answer allow no other, nor one that is kept too short or too long', () => {
+  it('that need a wrapped answer allow no other, nor one with too short or too long a lifetime', () => {
     const rules = (wrapping: { minMs: number; maxMs: number }) => [
       { path: 'b', capabilities: ['read'], wrappedOnly: true, wrapping } as const,
     ];
@@ -158,7 +158,7 @@ describe('rules of policies', () => {
     expect([4, 5, 20, 21].map(both)).toEqual([false, true, true, false]);
   });
 
-  it('have others approve what any policy wants approved, and nothing else', () => {
+  it('require approval for exactly what any policy wants approved', () => {
     const all = ['read', 'update', 'sudo'] as const;
     const some = fc.uniqueArray(fc.constantFrom(...all), { minLength: 1 });
     const stanza = fc.record({ capabilities: some, factors: fc.array(fc.option(some)) });
@@ -208,7 +208,7 @@ describe('rules of policies', () => {
     ]);
   });
 
-  it('of which some are shared with others say the same as if all had been given at once', () => {
+  it('that are partly shared with other tokens decide as if all were compiled together', () => {
     fc.assert(
       fc.property(policies, policies, asked, capability, (shared, own, path, wanted) => {
         const over = Acl.over(Acl.of(shared), { policies: own, names: [], refused: [] });

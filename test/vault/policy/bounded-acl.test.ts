@@ -67,7 +67,7 @@ const bounded = (own: Acl, limit: Acl) => new BoundedAcl(own, [{ acl: limit, bou
 const readable = (acl: Acl, at: string) =>
   acl.allows({ path: at, capability: 'read', sudo: false, parameters: () => ({}) });
 
-it('a request is allowed under a ceiling exactly if the own rules and the ceiling both allow it', () => {
+it("a request is allowed under a ceiling exactly if the caller's own rules and the ceiling both allow it", () => {
   let allowed = 0;
   fc.assert(
     fc.property(rules, rules, question, (mine, above, asked) => {

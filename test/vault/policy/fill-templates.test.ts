@@ -52,7 +52,7 @@ describe('a template', () => {
     ['identity.groups.ids.g-1.name', 'ops.night'],
     ['identity.groups.names.ops.night.id', 'g-1'],
     ['identity.groups.names.ops.night.metadata.shift', 'late'],
-  ])('of %s stands for what is known of who asks', (words, value) => {
+  ])("of %s is filled from the caller's identity", (words, value) => {
     const acl = aclOf(rule(`home/{{${words}}}/*`, 'read'), ana);
     expect([may(acl, `home/${value}/x`), may(acl, 'home/other/x')]).toEqual([true, false]);
   });
@@ -70,7 +70,7 @@ describe('a template', () => {
     },
   );
 
-  it('without a value refuses by a deny all that it could mean, whatever else allows that', () => {
+  it('without a value in a deny refuses everything that it could mean, whatever else allows that', () => {
     const text =
       rule('s/*', 'read') +
       rule('s/a/private', 'read') +
@@ -98,7 +98,7 @@ describe('a template', () => {
       expect(fillTemplates(parsePolicy(rule(`a/{{${words}}}`, 'read')), ana).rules).toEqual([]);
   });
 
-  it('whatever its values are, opens no path that does not hold each of them as one part', () => {
+  it('opens only paths that hold each of its values as one segment, whatever they are', () => {
     const text = fc.string({
       unit: fc.constantFrom('a', 'b', '/', '*', '+', ',', '.'),
       maxLength: 4,

@@ -45,7 +45,7 @@ describe('a field with an older name', () => {
     ),
   );
 
-  it('is there for all auth methods', () => {
+  it('exists for all auth methods', () => {
     const methods = new Set(aliases.map(({ one }) => one.name.split('.')[0]));
     expect([...methods]).toEqual(
       expect.arrayContaining(['userpass', 'approle', 'jwt', 'kubernetes', 'cert', 'ldap', 'token']),

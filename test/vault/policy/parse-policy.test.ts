@@ -41,12 +41,12 @@ describe('a policy', () => {
     expect(rule?.capabilities).toEqual(['create', 'delete', 'list', 'read', 'update']);
   });
 
-  it('that lets scan lets list', () => {
+  it('that allows scanning allows listing', () => {
     const [rule] = parsePolicy('path "a/*" { capabilities = ["read", "scan"] }');
     expect(rule?.capabilities).toEqual(['list', 'read', 'scan']);
   });
 
-  it('keeps what others have to approve apart from what is allowed, in HCL and in JSON', () => {
+  it('separates what needs approval from what is allowed, in HCL and in JSON', () => {
     const hcl = `path "secret/foo" {
       capabilities = ["create", "update", "list"]
       control_group = {
@@ -119,7 +119,7 @@ describe('a policy', () => {
     expect(codeOf(text)).toBe('policy.invalid');
   });
 
-  it('that is refused says where', () => {
+  it('that is refused gives the position of the error', () => {
     expect(() => parsePolicy('path "a" {\n  capabilities = [\n}')).toThrow(/line 3, column 1: /);
   });
 
@@ -131,15 +131,15 @@ describe('a policy', () => {
     ['path "a" { capabilities = [\'read\'] }', 'column 28: text needs straight double quotes'],
     ['{"path": {\n"a": {"policy": "read",}}}', 'line 2, column 24: '],
     ['path "a" { capabilities = ["read"] mfa_methods = ["x"] }', 'identity/mfa/login-enforcement'],
-  ])('that was mistyped says what is meant: %s', (text, why) => {
+  ])('that was mistyped suggests what was meant: %s', (text, why) => {
     expect(() => parsePolicy(text)).toThrow(why);
   });
 
-  it('over its bound is refused', () => {
+  it('over its size limit is refused', () => {
     expect(codeOf(`# ${'x'.repeat(128 * 1024)}`)).toBe('request.too-large');
   });
 
-  it('whatever its bytes, parses or is refused by name', () => {
+  it('either parses or is refused with a clear error, whatever its bytes', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 60 }), (text) => {
         expect(['ok', 'policy.invalid', 'request.too-large']).toContain(codeOf(text));
@@ -217,7 +217,7 @@ describe('a policy in the HCL that Vault reads', () => {
     expect(codeOf(wrapped('['.repeat(5_000) + ']'.repeat(5_000)))).toBe('policy.invalid');
   });
 
-  it('as long as it may be holds a node up for less than its heartbeats bear', async () => {
+  it('of the maximum length blocks a node for less time than its heartbeats tolerate', async () => {
     const paths = Array.from({ length: 1024 }, (_, i) => {
       return `path "secret/data/team-${i}/*" {\n  capabilities = ["create", "read", "update"]\n}\n`;
     }).join('\n');
@@ -282,7 +282,7 @@ path "b" { capabilities = [
 });
 
 describe('testing a policy without a server', () => {
-  it('tells what is allowed, and which rule said so', () => {
+  it('reports what is allowed, and which rule decided', () => {
     const text = 'path "secret/data/*" { capabilities = ["read"] }';
     expect(testPolicy(text, '/secret/data/x', 'read')).toEqual({
       allowed: true,
@@ -296,7 +296,7 @@ describe('testing a policy without a server', () => {
     });
   });
 
-  it('asks for a listing as the vault does: of the folder', () => {
+  it('checks a listing as the vault does, on the folder', () => {
     const text = 'path "secret/metadata/team/*" { capabilities = ["list"] }';
     expect(testPolicy(text, 'secret/metadata/team', 'list').allowed).toBe(true);
   });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { isPolicyName } from '../../../src/vault/policy/policy-name.ts';
 import { startHttpVault } from '../../api/http/http-vault.ts';
 
-it('a policy may be called whatever people call theirs in Vault, and counts by that name', async () => {
+it('a policy may have any name that Vault allows, and applies under that name', async () => {
   await using http = await startHttpVault();
   const policy = 'path "secret/data/a" { capabilities = ["read"] }';
   const names = ['ana@example.com', 'odd policy', 'team/app:reader+1', 'grün'];
@@ -23,7 +23,7 @@ it('a policy may be called whatever people call theirs in Vault, and counts by t
   expect((await http.ask(`GET /v1/sys/policies/acl/${deep}`)).status).toBe(404);
 });
 
-it('a policy is never called so that a list or a path would mean another, or that a reader would', () => {
+it('a policy cannot have a name that a list, a path or a reader would mistake for another', () => {
   const paths = ['', '.', '..', 'a/../b', 'a//b', '/a', 'a/', 'a /b'];
   const others = ['a,b', ' root', 'root ', 'ro\u200bot', 'a\nb', 'x'.repeat(129)];
   expect([...paths, ...others].filter(isPolicyName)).toEqual([]);

@@ -19,7 +19,7 @@ const rule: fc.Arbitrary<PolicyRule> = fc.record({
   capabilities: fc.uniqueArray(capability, { minLength: 1 }),
 });
 
-it('what the rules allow somewhere below a beginning is never said to be out of reach', () => {
+it('a prefix with something allowed below it is never reported as unreachable', () => {
   fc.assert(
     fc.property(fc.array(rule, { maxLength: 5 }), path, fc.nat(12), (rules, asked, length) => {
       const acl = Acl.of([rules]);
@@ -31,7 +31,7 @@ it('what the rules allow somewhere below a beginning is never said to be out of 
   );
 });
 
-it('is bounded by what the rules name', () => {
+it('the reach is bounded by what the rules name', () => {
   const reach = (...paths: string[]) =>
     new Reach(Acl.of([paths.map((one) => ({ path: one, capabilities: ['read'] }))]), 'read');
   expect(reach('a/b/*').mayBeBelow('a/b')).toBe(true);

@@ -5,7 +5,7 @@ const warningsOf = (...paths: readonly string[]) =>
   testPolicy(paths.map((path) => `path "${path}" { policy = "read" }`).join('\n'), 'a', 'read')
     .warnings ?? [];
 
-describe('a rule that can never count', () => {
+describe('a rule that can never apply', () => {
   it.each([
     ['secret/*/x', 'only at the end'],
     ['secret/+a/x', 'whole segment'],
@@ -14,19 +14,19 @@ describe('a rule that can never count', () => {
     ['secret//data/x', 'no path has'],
     ['secret/data/../x', 'no path has'],
     ['secret/data/a%20b', 'not URL-encoded'],
-  ])('is taken, as Vault takes it, and told: %s', (path, why) => {
+  ])('is accepted as in Vault, with a warning: %s', (path, why) => {
     expect(warningsOf(path)).toEqual([expect.stringContaining(why)]);
     expect(warningsOf(path)[0]).toContain(path);
   });
 
-  it('is one without capabilities, or for listings alone without that to list', () => {
+  it('is one without capabilities, or one for a listing that lacks "list"', () => {
     const warnings = (text: string) => testPolicy(text, 'a', 'read').warnings?.join() ?? '';
     expect(warnings('path "a/*" { }')).toContain('it has no capabilities');
     expect(warnings('path "a/b/" { capabilities = ["read"] }')).toContain('listings alone');
     expect(warnings('path "a/b/" { capabilities = ["list"] }')).toBe('');
   });
 
-  it('is none of those that have a meaning', () => {
+  it('is never a rule that has a meaning', () => {
     expect(
       warningsOf('*', 'a', 'a/*', 'a-*', '+/a', 'a/+/b*', 'a/+', 'a/{{identity.entity.name}}'),
     ).toEqual([]);

@@ -7,7 +7,7 @@ const json = '{\n  "path": {"a": {"capabilities": ["read"]}}\n}\n';
 it.each([
   ['HCL', hcl],
   ['JSON', json],
-])('a policy in %s has its rules, whichever editor ended its lines or marked it', (_what, text) => {
+])('a policy in %s has its rules, with any line endings and byte order mark', (_what, text) => {
   const rules = parsePolicy(text);
   expect(rules).toHaveLength(1);
   for (const end of ['\r\n', '\r']) {

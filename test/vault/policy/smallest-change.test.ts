@@ -83,7 +83,7 @@ describe('the smallest change', () => {
     );
   });
 
-  it('lets a folder be listed that could be, and no other', () => {
+  it('allows a listing of only the folder that was refused', () => {
     const list = (at: string): AclQuestion => ({
       path: `${at}/`,
       capability: 'list',
@@ -117,7 +117,7 @@ describe('the smallest change', () => {
 });
 
 it.each(['secret/data/*', 'secret/data/+/db', 'secret/data/+'])(
-  'suggests no rule for %s, which would allow more than the secret of this name',
+  'no rule is suggested for %s, which would allow more than the secret of this name',
   (path) => {
     const refused = refusedQuestion(Acl.of([]), {
       path,

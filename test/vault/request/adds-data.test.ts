@@ -33,7 +33,7 @@ const goOn = [
   'token.tidy',
 ];
 
-it('of all that writes, what adds data is refused while there is no room, and the rest goes on', async () => {
+it('only writes that add data are refused while there is no space', async () => {
   await using v = await startVault();
   const writing = [...v.vault.operations.values()].filter(({ effect }) => effect === 'write');
   const stored = writing

@@ -73,30 +73,33 @@ function needed(operation: Operation, request: object, exists: boolean) {
 }
 
 describe('each operation', () => {
-  it.each(forms)('is allowed by a rule for %s just as far as that goes', (_form, write, isFor) => {
-    for (const operation of operations) {
-      const request = requestOf(operation);
-      const path = write(operation.policyPath(request));
-      for (const exists of [true, false]) {
-        const wanted = needed(operation, request, exists);
-        for (const left of all) {
-          const rules = [{ path, capabilities: all.filter((one) => one !== left) }];
-          // A rule for everything also matches the path at which `read` is enough instead of `list`.
-          const isRead =
-            operation.isReadAt !== undefined &&
-            operation.capability === 'list' &&
-            path.endsWith('*');
-          const expected = isFor && (isRead || !wanted.includes(left));
-          const what = `${operation.name} by "${path}" without ${left}`;
-          expect(`${what}: ${isAllowed(operation, rules, exists)}`).toBe(`${what}: ${expected}`);
+  it.each(forms)(
+    'is allowed by a rule for %s exactly as far as that reaches',
+    (_form, write, isFor) => {
+      for (const operation of operations) {
+        const request = requestOf(operation);
+        const path = write(operation.policyPath(request));
+        for (const exists of [true, false]) {
+          const wanted = needed(operation, request, exists);
+          for (const left of all) {
+            const rules = [{ path, capabilities: all.filter((one) => one !== left) }];
+            // A rule for everything also matches the path at which `read` is enough instead of `list`.
+            const isRead =
+              operation.isReadAt !== undefined &&
+              operation.capability === 'list' &&
+              path.endsWith('*');
+            const expected = isFor && (isRead || !wanted.includes(left));
+            const what = `${operation.name} by "${path}" without ${left}`;
+            expect(`${what}: ${isAllowed(operation, rules, exists)}`).toBe(`${what}: ${expected}`);
+          }
+          const denied: readonly PolicyRule[] = [{ path, capabilities: [...all, 'deny'] }];
+          expect(isAllowed(operation, denied, exists)).toBe(false);
         }
-        const denied: readonly PolicyRule[] = [{ path, capabilities: [...all, 'deny'] }];
-        expect(isAllowed(operation, denied, exists)).toBe(false);
       }
-    }
-  });
+    },
+  );
 
-  it('on a path that Vault protects asks for sudo', () => {
+  it('on a path that Vault protects requires sudo', () => {
     const isProtected =
       /^(sys\/(auth\/.|remount$|audit$|audit\/|raw|rotate|config\/(cors|auditing|ui)|plugins\/catalog\/|revoke-(prefix|force)|leases\/(lookup\/|revoke-(prefix|force))|internal\/inspect|seal$|step-down)|auth\/token\/(accessors|revoke-orphan))/;
     const open = operations.filter(

@@ -36,7 +36,7 @@ it.each([
   },
 );
 
-it('who may only update cannot create what others must approve', async () => {
+it('a caller who may only update cannot create what needs approval', async () => {
   const policy = `path "auth/token/roles/b" {
     capabilities = ["create", "update"]
     control_group = { factor "lead" { controlled_capabilities = ["create"] identity { group_names = ["leads"] approvals = 1 } } }
@@ -45,7 +45,7 @@ it('who may only update cannot create what others must approve', async () => {
   expect((await http.ask('GET /v1/auth/token/roles/b')).status).toBe(404);
 });
 
-it('policies are listed for whoever may list them, or read sys/policy', async () => {
+it('policies are listed for callers who may list them, or read sys/policy', async () => {
   const list = 'GET /v1/sys/policy';
   expect(await asked('path "sys/policy" { capabilities = ["read"] }', list)).toBe(200);
   expect(await asked('path "sys/policy" { capabilities = ["list"] }', list)).toBe(200);

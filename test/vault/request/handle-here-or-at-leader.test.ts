@@ -24,7 +24,7 @@ describe('a replica', () => {
     await expect(by(asking(), 'replication.behind')).rejects.toThrow('No');
   });
 
-  it('asks nobody again for what was refused', async () => {
+  it('does not forward a request that was refused', async () => {
     await expect(by(asking('when-behind'), 'auth.permission-denied')).rejects.toThrow('No');
   });
 

@@ -47,7 +47,7 @@ describe('a login', () => {
     expect(looked).toMatchObject({ path: 'auth/gate/login', displayName: 'riddle-sphinx' });
   });
 
-  it('that is wrong learns nothing of what there is', async () => {
+  it('that fails reveals nothing about what exists', async () => {
     const reasons = new Set([
       await whyNot({ answer: 'a stone' }),
       await whyNot({ name: 'nobody' }),
@@ -78,12 +78,12 @@ describe('a login', () => {
     expect(await login()).not.toEqual(await login());
   });
 
-  it('is handed to the leader by who does not lead', async () => {
+  it('is forwarded to the leader by a follower', async () => {
     v.set.leader = false;
     expect(await login()).toEqual({ forwarded: true });
   });
 
-  it('reaches nothing but what its own mount keeps', async () => {
+  it('reaches only the storage of its own mount', async () => {
     const login = defineOperation({
       name: 'riddle.login',
       summary: 'Looks where it should not',
@@ -106,8 +106,8 @@ describe('a login', () => {
   });
 });
 
-describe('who guesses', () => {
-  it('is held up, and nobody at another address with him', async () => {
+describe('a client that guesses', () => {
+  it('is throttled, and clients at other addresses are not', async () => {
     const guesses: string[] = [];
     for (let at = 0; at < 101; at++) guesses.push(await whyNot({ answer: `guess ${at}` }));
     expect(guesses[99]).toContain('Cannot log in');
@@ -118,14 +118,14 @@ describe('who guesses', () => {
     expect(await whyNot({})).toBe('let in');
   });
 
-  it('is another than who knows: however many log in, none is held up', async () => {
+  it('differs from clients with the right password, of which any number log in unthrottled', async () => {
     const answers = await Promise.all(Array.from({ length: 150 }, () => whyNot({})));
     expect(new Set(answers)).toEqual(new Set(['let in']));
   });
 });
 
 describe('the audit log', () => {
-  it('has a login before anything of it is made, and nothing secret of it', async () => {
+  it('records a login before anything is created, and nothing secret of it', async () => {
     const before = v.audit.length;
     const { token } = await login();
     const [asked, answered] = v.audit.slice(before);
@@ -139,14 +139,14 @@ describe('the audit log', () => {
     expect(v.proposals.length).toBe(made);
   });
 
-  it('tells of who was refused as of any stranger', async () => {
+  it('records a refused login like any unauthenticated request', async () => {
     const before = v.audit.length;
     await whyNot({ answer: 'a stone' });
     const shown = v.audit.slice(before).map(({ fields }) => fields['error']);
     expect(shown).toEqual(['auth.wrong-credentials', 'auth.wrong-credentials']);
   });
 
-  it('tells operators which check failed, and whoever asked nothing but how they find it', async () => {
+  it('shows operators which check failed, and gives the caller only an id to look it up', async () => {
     await v.call('namespace.enableAuth', { path: 'approle', type: 'approle' });
     const mount = 'approle';
     await v.call('approle.putRole', { mount, role: 'web' });
@@ -195,7 +195,7 @@ describe('the audit log', () => {
 });
 
 describe('an auth method', () => {
-  it('that is disabled ends every token that it gave, and their children', async () => {
+  it('that is disabled ends every token that it issued, and their children', async () => {
     const token = String((await login())['token']);
     await v.call('policy.put', {
       name: 'reader',
@@ -211,7 +211,7 @@ describe('an auth method', () => {
     expect(await whyNot({})).toBe('let in');
   });
 
-  it('and an engine are listed, mounted and allowed apart', async () => {
+  it('is listed, mounted and allowed separately from engines', async () => {
     const names = async (operation: string) =>
       ((await v.call(operation))['mounts'] as readonly { readonly path: string }[]).map(
         ({ path }) => path,

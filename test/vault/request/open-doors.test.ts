@@ -39,13 +39,13 @@ const FOR_EVERY_TOKEN = `
   drift.report inventory.list inventory.listEnding namespace.findMount
   namespace.listReachable namespace.reachableMounts search.browse search.find`;
 
-it('whoever has no token may log in, do what stands here, and nothing else', () => {
+it('a caller without a token may log in and use the operations listed here, and nothing else', () => {
   const isLogin = ({ run }: Operation) => run.kind === 'login';
   expect(named(isLogin)).toEqual(listed(LOGINS));
   expect(named((one) => one.access === 'anonymous' && !isLogin(one))).toEqual(listed(ANONYMOUS));
 });
 
-it('whoever has a token needs a right for each thing but these', () => {
+it('a caller with a token needs a right for every operation except those listed here', () => {
   const asksForNone = ({ access, capability }: Operation) =>
     access === 'token' && capability === 'none';
   expect(named(asksForNone)).toEqual(listed(FOR_EVERY_TOKEN));

@@ -104,7 +104,7 @@ it('the explanation of a refusal names the rule that decided, and a change that 
   expect(await vault.codeOf('pki.issue', issue('web', 'test'), { token })).toBe('ok');
 });
 
-it('those who can do something are found by all paths of it', async () => {
+it('the callers who can do something are found under all of its paths', async () => {
   const path = 'pki/issuer/test/issue/web';
   const holders = async () => {
     const answer = await vault.call('why.whoCan', { path, capability: 'update' });

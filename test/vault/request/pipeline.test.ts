@@ -14,7 +14,7 @@ beforeEach(async () => {
 afterEach(() => v[Symbol.asyncDispose]());
 
 describe('a request', () => {
-  it('of a root token writes and reads a secret, with the revision that it made', async () => {
+  it('with a root token writes and reads a secret, with the revision that it created', async () => {
     const put = await v.call('kv.put', { ...at('team/db'), ...secretOf({ password: 'x' }) });
     expect(put.revision).toBe(v.store.revision);
     const got = await v.call('kv.get', at('team/db'));
@@ -29,19 +29,19 @@ describe('a request', () => {
     expect(v.proposals.at(-1)?.writes.map((write) => write.kind)).toEqual(['put', 'put']);
   });
 
-  it('is refused without a token, with a wrong one, and with one that is none', async () => {
+  it('is refused without a token, with a wrong one, and with a malformed one', async () => {
     for (const token of [undefined, '', 'x', `srt.${'A'.repeat(43)}`, `${v.rootToken}x`]) {
       expect(await v.codeOf('kv.get', at('a'), { token })).toBe('auth.permission-denied');
     }
   });
 
-  it('of a sealed node says so and looks nothing up', async () => {
+  it('to a sealed node says so and looks nothing up', async () => {
     v.set.sealed = true;
     expect(await v.codeOf('kv.get', at('a'))).toBe('seal.sealed');
     expect(await v.codeOf('seal.status', {}, { token: undefined })).toBe('ok');
   });
 
-  it('that writes is forwarded by a node that does not lead; one that reads is not', async () => {
+  it('that writes is forwarded by a follower, and one that reads is not', async () => {
     v.set.leader = false;
     await v.call('kv.put', { ...at('a'), ...secretOf({}) });
     expect(v.forwarded.map((one) => one.operation)).toEqual(['kv.put']);
@@ -56,13 +56,13 @@ describe('a request', () => {
       throw new StrongroomError('raft.not-leader', 'Cannot propose here');
     };
 
-    it('goes on to the next leader', async () => {
+    it('continues at the next leader', async () => {
       v.set.beforeCommit = handOver;
       expect(await v.call('kv.put', put)).toEqual({ forwarded: true });
       expect(v.forwarded.map((one) => one.operation)).toEqual(['kv.put']);
     });
 
-    it('is refused in the end where a node leads and takes no write, however often it is asked', async () => {
+    it('is finally refused if the leader never accepts a write, however often it is retried', async () => {
       let refusals = 0;
       // Refused each time it is retried, which a node does while it leads.
       const refuse = async () => {
@@ -99,19 +99,22 @@ describe('a request', () => {
     });
   });
 
-  describe('that a leader refuses for what is stored', () => {
+  describe('that a leader refuses because of stored data', () => {
     const refused = [
       ['a token that it does not know', at('a'), { token: `srt.${'A'.repeat(43)}` }],
       ['a version that it does not have', { ...at('a'), cas: 7 }, {}],
     ] as const;
 
-    it.each(refused)('is told so once a majority has confirmed it: %s', async (_, put, options) => {
-      const payload = { ...put, ...secretOf({}) };
-      const code = await v.codeOf('kv.put', payload, options);
-      expect(code).toMatch(/^(auth.permission-denied|kv.check-and-set-mismatch)$/);
-      v.set.cutOff = true;
-      expect(await v.codeOf('kv.put', payload, options)).toBe('replication.stale');
-    });
+    it.each(refused)(
+      'gets the refusal once a majority has confirmed the leader: %s',
+      async (_, put, options) => {
+        const payload = { ...put, ...secretOf({}) };
+        const code = await v.codeOf('kv.put', payload, options);
+        expect(code).toMatch(/^(auth.permission-denied|kv.check-and-set-mismatch)$/);
+        v.set.cutOff = true;
+        expect(await v.codeOf('kv.put', payload, options)).toBe('replication.stale');
+      },
+    );
 
     it('is decided by the next leader, if there is one already', async () => {
       const payload = { ...at('a'), cas: 7, ...secretOf({}) };
@@ -122,11 +125,11 @@ describe('a request', () => {
     });
   });
 
-  it('for an operation that is not there is told so', async () => {
+  it('for an unknown operation gets a clear error', async () => {
     expect(await v.codeOf('kv.steal')).toBe('request.unknown-operation');
   });
 
-  it('that was called off does nothing', async () => {
+  it('that was cancelled does nothing', async () => {
     const signal = AbortSignal.abort();
     const before = v.store.revision;
     const put = { ...at('a'), ...secretOf({}) };
@@ -202,7 +205,7 @@ describe('bad input', () => {
   ];
 
   it.each(bad)(
-    'such as %s is refused by name and changes nothing',
+    'such as %s is refused with its error code and changes nothing',
     async (_what, operation, payload, code) => {
       const before = v.store.revision;
       expect(await v.codeOf(operation, payload)).toBe(code);
@@ -230,7 +233,7 @@ describe('bad input', () => {
     }
   });
 
-  it('with keys such as __proto__ is kept as it is', async () => {
+  it('with keys such as __proto__ is stored unchanged', async () => {
     const data = Buffer.from('{"__proto__": {"a": 1}, "constructor": 2}');
     await v.call('kv.put', { ...at('p'), data });
     const patch = Buffer.from('{"__proto__": {"b": 2}}');
@@ -257,7 +260,7 @@ describe('a retry with the same request id', () => {
     expect((await v.call('kv.getMetadata', at('r'))).currentVersion).toBe(1);
   });
 
-  it('finds what was made when the first answer was lost', async () => {
+  it('finds what was created when the first answer was lost', async () => {
     const requestId = randomBytes(16);
     v.set.loseNextResult = true;
     expect(await v.codeOf('kv.put', put(1, 0), { requestId })).toBe('raft.outcome-unknown');
@@ -265,7 +268,7 @@ describe('a retry with the same request id', () => {
     expect(again.version).toMatchObject({ version: 1 });
   });
 
-  it('that comes when the first may be forgotten is refused, and not made again', async () => {
+  it('that comes when the first may be forgotten is refused, and not applied again', async () => {
     const requestId = randomBytes(16);
     const late = { requestId, requestAgeMs: 55_000 };
     expect(await v.codeOf('kv.put', put(1), late)).toBe('raft.outcome-unknown');
@@ -284,7 +287,7 @@ describe('a retry with the same request id', () => {
     expect(answers[1]).toEqual(answers[0]);
   });
 
-  it('gets the very token that the first made, and the log does not show it', async () => {
+  it('gets the same token that the first created, and the log does not show it', async () => {
     const requestId = randomBytes(16);
     const before = v.proposals.length;
     const first = await v.call('token.create', {}, { requestId });
@@ -308,7 +311,7 @@ describe('a retry with the same request id', () => {
     expect(await v.codeOf('namespace.delete', { path: 'n' }, { requestId: gone })).toBe('ok');
   });
 
-  it('is known by a node of the next version, whose requests have more fields', async () => {
+  it('is recognised by a node of the next version, whose requests have more fields', async () => {
     const kv = kvEngine();
     const operations = kv.operations.map((one) => ({
       ...one,
@@ -328,7 +331,7 @@ describe('a retry with the same request id', () => {
     expect(await cluster.call('kv.put', put(2, 1), back)).toEqual(second);
   });
 
-  it('of who may create but not overwrite finds what it created itself', async () => {
+  it('by a caller who may create but not overwrite finds what it created itself', async () => {
     const token = await v.tokenWith('path "secret/data/*" { capabilities = ["create"] }');
     const request = { ...at('a'), ...secretOf({ a: 1 }) };
     const id = { token, requestId: randomBytes(16) };
@@ -350,7 +353,7 @@ describe('a retry with the same request id', () => {
     expect(again.policies).toEqual(first.policies);
   });
 
-  it('is another request when it asks for something else, or another asks', async () => {
+  it('is a new request if its content or its caller differs', async () => {
     const requestId = randomBytes(16);
     await v.call('kv.put', put(1), { requestId });
     const other = await v.call('kv.put', put(2), { requestId });
@@ -361,7 +364,7 @@ describe('a retry with the same request id', () => {
   });
 });
 
-describe('writes that meet', () => {
+describe('concurrent writes', () => {
   it('of one secret all count, each once', async () => {
     const puts = Array.from({ length: 50 }, (_, value) =>
       v.call('kv.put', { ...at('hot'), ...secretOf({ value }) }),
@@ -392,7 +395,7 @@ describe('writes that meet', () => {
     expect(parsed(first.data)).toEqual({ from: 'other' });
   });
 
-  it('with a token of so many uses take one each, and one transaction', async () => {
+  it('with a token of limited uses take one use and one transaction each', async () => {
     const token = await v.tokenWith('path "*" { policy = "write" }', { numUses: 20 });
     const before = v.proposals.length;
     const codes = await Promise.all(
@@ -403,7 +406,7 @@ describe('writes that meet', () => {
     expect(v.proposals.length).toBe(before + 20);
   });
 
-  it('that are made by a token revoked in between make no child of it', async () => {
+  it('by a token that is revoked in between create no child of it', async () => {
     const token = await v.tokenWith('path "auth/token/create" { capabilities = ["update"] }');
     v.set.beforeCommit = async () => {
       await v.call('token.revoke', { token });
@@ -413,7 +416,7 @@ describe('writes that meet', () => {
 });
 
 describe('the audit log', () => {
-  it('tells of every share that a sealed node is given, and is needed for it as for any write', async () => {
+  it('records every share that a sealed node receives, and must work for that as for any write', async () => {
     v.set.sealed = true;
     const asked = { token: undefined, correlationId: 'glass' };
     v.set.auditFails = true;
@@ -444,14 +447,14 @@ describe('the audit log', () => {
     expect(lines[0]).toMatchObject({ fields: { path, request: { mount: 'secret', path: hash } } });
   });
 
-  it('does not tell where a listing of secrets or tokens went on', async () => {
+  it('does not reveal where a listing of secrets or tokens continued', async () => {
     await v.call('kv.list', { mount: 'secret', after: 'marked-name' });
     await v.call('token.listAccessors', { after: 'marked-name' });
     expect(v.audit.at(-1)?.fields['operation']).toBe('token.listAccessors');
     expect(JSON.stringify(v.audit)).not.toContain('marked-name');
   });
 
-  it('has what was refused, and by which code', async () => {
+  it('records refusals with their codes', async () => {
     const fields = { operation: 'kv.get', error: 'auth.permission-denied' };
     const both = [
       { type: 'request', fields },
@@ -466,7 +469,7 @@ describe('the audit log', () => {
     expect(v.audit.at(-1)).toMatchObject({ type: 'response', fields: { error: 'kv.not-found' } });
   });
 
-  it('has what could not be understood', async () => {
+  it('records requests that could not be parsed', async () => {
     const malformed = [
       ['kv.get', { mount: 'secret', path: 7 }, {}],
       ['kv.get', { mount: 'secret', path: '../x' }, {}],
@@ -481,7 +484,7 @@ describe('the audit log', () => {
     }
   });
 
-  it('has what strangers ask of a locked namespace', async () => {
+  it('records unauthenticated requests to a locked namespace', async () => {
     await using own = await startVault({ plugins: [pkiEngine()] });
     const namespace = 'shut';
     await own.call('namespace.create', { path: namespace });
@@ -515,7 +518,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('is not filled by strangers: their records are short, and too many are only counted', async () => {
+  it('is not filled by unauthenticated clients, whose records are short and only counted beyond a limit', async () => {
     await using own = await startVault();
     const ask = (remoteAddress: string, times: number) =>
       Promise.all(
@@ -545,7 +548,7 @@ describe('the audit log', () => {
     expect(own.audit).toHaveLength(203 + 2 * 50);
   });
 
-  it('tells how a stream ended', async () => {
+  it('records how a stream ended', async () => {
     const request = {
       namespace: '',
       token: v.rootToken,
@@ -568,7 +571,7 @@ describe('the audit log', () => {
     }
   });
 
-  it('that is streamed takes one use of a token that has only so many', async () => {
+  it('that is streamed takes one use of a token with limited uses', async () => {
     const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["read", "sudo"] }';
     const token = await v.tokenWith(policy, { numUses: 2 });
     const stream = () =>
@@ -601,7 +604,7 @@ describe('the audit log', () => {
     expect(v.store.revision).toBe(before);
   });
 
-  it('is kept as long as one of several sinks takes it', async () => {
+  it('works as long as one of several sinks accepts records', async () => {
     await using two = await startVault({ sinks: 2 });
     two.set.auditFails = true;
     expect(await two.codeOf('kv.put', { ...at('a'), ...secretOf({}) })).toBe('ok');
@@ -643,7 +646,7 @@ describe('a rule for parameters', () => {
     expect([await own({ ttlMs: hour }), await own({ ttlMs: 1 })]).toEqual(['ok', refused]);
   });
 
-  it('counts what stands in the path as a field only where it is named', async () => {
+  it('counts a part of the path as a field only if the rule names it', async () => {
     const token = await v.tokenWith(`path "sys/policies/acl/made-*" {
       capabilities = ["read", "update"]
       allowed_parameters = { "policy" = [] }
@@ -682,7 +685,7 @@ describe('the status of the seal', () => {
     return JSON.stringify(answer).includes('marked/path');
   };
 
-  it('names faults to who may read it, and tells strangers that there are some', async () => {
+  it('names faults to permitted callers, and shows others only that there are some', async () => {
     const reader = await v.tokenWith('path "sys/seal-status" { capabilities = ["read"] }');
     expect(await status({})).toBe(true);
     expect(await status({ token: reader })).toBe(true);
@@ -692,7 +695,7 @@ describe('the status of the seal', () => {
     expect(shown).toMatchObject({ state: 'unsealed', reason: expect.stringContaining('log') });
   });
 
-  it('names them on the machine of a node that is sealed: nobody has a token there', async () => {
+  it('names faults to callers on the machine of a sealed node, where nobody has a token', async () => {
     v.set.sealed = true;
     for (const remoteAddress of ['127.0.0.1:9', '::1:9', '::ffff:127.0.0.1:9'])
       expect(await status({ remoteAddress })).toBe(true);
@@ -704,7 +707,7 @@ describe('the status of the seal', () => {
 });
 
 describe('a node that is cut off', () => {
-  it('honours no token, since it may have been revoked, but for finding out what is wrong', async () => {
+  it('accepts no token, because it may have been revoked, except for diagnosis', async () => {
     v.set.cutOff = true;
     expect(await v.codeOf('kv.get', at('a'))).toBe('replication.stale');
     for (const operation of ['audit.hash', 'audit.list', 'audit.heads'])
@@ -714,8 +717,8 @@ describe('a node that is cut off', () => {
   });
 });
 
-describe('what concerns the whole cluster', () => {
-  it('is not done for a namespace, not even by who may do all in it', async () => {
+describe('an operation on the whole cluster', () => {
+  it('is refused in a namespace, even for a caller who may do everything there', async () => {
     await v.call('namespace.create', { path: 'tenant' });
     const namespace = 'tenant';
     await v.call(

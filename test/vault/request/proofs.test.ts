@@ -29,8 +29,8 @@ const codeOf = (name: string, mount = 'delphi') =>
   v.codeOf('oracle.login', { mount, name }, stranger);
 const renew = async (token: unknown) => v.codeOf('token.renewSelf', {}, { token: String(token) });
 
-describe('who is asked outside before a login', () => {
-  it('decides, and nobody is asked about an account that there is not', async () => {
+describe('an external check before a login', () => {
+  it('decides the login, and is not made for an unknown account', async () => {
     expect(await login('ana')).toMatchObject({ policies: ['default', 'first'] });
     ask = () => Promise.resolve(false);
     expect(await codeOf('ana')).toBe('auth.wrong-credentials');
@@ -38,7 +38,7 @@ describe('who is asked outside before a login', () => {
     expect(asked).toEqual(['ana', 'ana']);
   });
 
-  it('is asked anew when the mount was changed meanwhile, so that no right is given that was taken', async () => {
+  it('is repeated if the mount was changed meanwhile, so that no withdrawn right is granted', async () => {
     ask = async (name) => {
       const policies = asked.length === 1 ? ['second'] : ['third'];
       if (asked.length < 3) await v.call('oracle.set', { mount: 'delphi', name, policies });
@@ -48,7 +48,7 @@ describe('who is asked outside before a login', () => {
     expect(asked).toHaveLength(3);
   });
 
-  it('is asked anew when there is another account meanwhile: a list that was read is another now', async () => {
+  it('is repeated if another account was added meanwhile, because a list that it read has changed', async () => {
     ask = async () => {
       const cy = { mount: 'delphi', name: 'cy', policies: ['first'] };
       if (asked.length === 1) await v.call('oracle.set', cy);
@@ -58,7 +58,7 @@ describe('who is asked outside before a login', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it('is waited for only so long, and told that nobody listens any more', async () => {
+  it('has a time limit, and is cancelled after it', async () => {
     const reached = deferred<AbortSignal>();
     ask = (_, signal) => {
       reached.resolve(signal);
@@ -71,7 +71,7 @@ describe('who is asked outside before a login', () => {
     expect(signal.aborted).toBe(true);
   });
 
-  it('has a bound of its own at each mount: one that hangs keeps nobody from the others', async () => {
+  it('has a separate limit at each mount, so one that hangs does not block the others', async () => {
     const open = deferred<boolean>();
     ask = (name) => (name === 'ana' ? open.promise : Promise.resolve(true));
     const from = (at: number) => ({ ...stranger, remoteAddress: `10.${at}.0.1:1` });
@@ -88,7 +88,7 @@ describe('who is asked outside before a login', () => {
 });
 
 describe('a renewal', () => {
-  it('repeats the checks of the login: for whom nobody vouches any more, the token ends', async () => {
+  it('repeats the checks of the login, and the token ends if they fail', async () => {
     const token = String((await login('ana'))['token']);
     expect(await renew(token)).toBe('ok');
     ask = () => Promise.resolve(false);

@@ -80,8 +80,8 @@ const plain = (payload: Payload) =>
     value instanceof Uint8Array ? [hex(value)] : value,
   );
 
-describe('the name of a request inside', () => {
-  test('is the same whether its bytes came as Buffers or not: a retry may come by another way', () => {
+describe('the internal id of a request', () => {
+  test('is the same whether or not its bytes came as Buffers, because a retry may come another way', () => {
     fc.assert(
       fc.property(payloads, (payload) => {
         expect(idOf(asBuffers(payload) as Payload)).toBe(idOf(payload));
@@ -98,7 +98,7 @@ describe('the name of a request inside', () => {
     );
   });
 
-  test('is what it was in former versions: while a cluster is upgraded a retry may meet either', () => {
+  test('is the same as in earlier versions, because a retry may reach either during an upgrade', () => {
     const operation = { name: 'kv.put', request: putRequest };
     const requestId = utf8Bytes('0123456789abcdef');
     const namespace = { path: '', uuid: new Uint8Array(16).fill(7) };
@@ -113,14 +113,14 @@ describe('the name of a request inside', () => {
     );
   });
 
-  test('is another for a number that is 0 and for one that was not given, where that differs', () => {
+  test('differs between a number that is 0 and one that was not given, if that matters', () => {
     expect(idOf({ cas: 0 })).not.toBe(idOf({}));
     expect(idOf({ nested: {} })).not.toBe(idOf({}));
     const operation = { ...put, request: later };
     expect(idOf({ seal: new Uint8Array() }, { operation })).not.toBe(idOf({}, { operation }));
   });
 
-  test('is another for another payload', () => {
+  test('differs for another payload', () => {
     fc.assert(
       fc.property(payloads, payloads, (one, two) => {
         fc.pre(plain(one) !== plain(two));
@@ -129,7 +129,7 @@ describe('the name of a request inside', () => {
     );
   });
 
-  test('is another when bytes move from one field to the next', () => {
+  test('differs when bytes move from one field to the next', () => {
     const [long, short] = [Uint8Array.of(1, 2), Uint8Array.of(1)];
     expect(idOf({ data: long, shares: [Uint8Array.of(3)] })).not.toBe(
       idOf({ data: short, shares: [Uint8Array.of(2, 3)] }),
@@ -137,7 +137,7 @@ describe('the name of a request inside', () => {
     expect(idOf({ shares: [long, short] })).not.toBe(idOf({ shares: [short, long] }));
   });
 
-  test('is another for another token, namespace, operation or id', () => {
+  test('differs for another token, namespace, operation or id', () => {
     const ids = [
       idOf({}),
       idOf({}, { tokenHash: 'cd' }),

@@ -48,7 +48,7 @@ async function watched(afterRevision: number, mount?: string, token?: string): P
 }
 
 describe('a watch', () => {
-  it('says at once from where on it tells, so that one that is cut off before a change misses none', async () => {
+  it('reports its starting revision at once, so that one that is cut off before a change misses none', async () => {
     const stop = new AbortController();
     const shown = watch(0, stop.signal)[Symbol.asyncIterator]();
     const { revision } = v.store;
@@ -76,7 +76,7 @@ describe("a node's own watch of a mount", () => {
 });
 
 describe('a watch of a path that was split elsewhere', () => {
-  it('tells what is in the mount that it leads to', async () => {
+  it('reports changes in the mount that it leads to', async () => {
     await v.call('namespace.mount', { path: 'team/kv', type: 'kv' });
     const { revision } = v.store;
     await v.call('kv.put', { mount: 'team/kv', path: 'a/b', data: json({}) });
@@ -104,7 +104,7 @@ describe('a watch of single secrets', () => {
     }
   };
 
-  it('needs no more than the right to read them, and tells of no others', async () => {
+  it('needs only the right to read them, and reports no others', async () => {
     const token = await v.tokenWith('path "secret/data/app/*" { policy = "read" }');
     const paths = ['app/db', 'app/deep/one', 'other', 'app//none'];
     const shown = v.vault.watch(asked(token, ...paths))[Symbol.asyncIterator]();
@@ -114,7 +114,7 @@ describe('a watch of single secrets', () => {
     await shown.return?.();
   });
 
-  it('is refused to who may read none of them', async () => {
+  it('is refused to a caller who may read none of them', async () => {
     const token = await v.tokenWith('path "secret/data/app/*" { policy = "read" }');
     const code = (...paths: readonly string[]) =>
       v.vault
@@ -130,8 +130,8 @@ describe('a watch of single secrets', () => {
   });
 });
 
-describe('a watch that has nothing to tell', () => {
-  it('says so every two seconds, until its node is cut off', async () => {
+describe('a watch without changes', () => {
+  it('sends a progress message every two seconds, until its node is cut off', async () => {
     const stop = new AbortController();
     const shown = v.vault.watch(watchRequest(0, stop.signal))[Symbol.asyncIterator]();
     const { revision } = v.store;
@@ -150,7 +150,7 @@ describe('a watch that has nothing to tell', () => {
 });
 
 describe('a watch that is refused', () => {
-  it('is in the audit log like any request, with who asked and without the name of the secret', async () => {
+  it('is in the audit log like any request, with the caller and without the name of the secret', async () => {
     const token = await v.tokenWith('path "secret/data/*" { policy = "read" }');
     const refused = async (asked: object) => {
       v.audit.length = 0;
@@ -179,7 +179,7 @@ describe('a watch that is refused', () => {
     expect(await refused({ mount: 'none' })).toEqual(both('mount.not-found', true));
   });
 
-  it('and one that was not has a second record when it ends', async () => {
+  it('has one record, while an accepted one gets a second when it ends', async () => {
     v.audit.length = 0;
     const watch = v.vault.watch(watchRequest(0, new AbortController().signal));
     for await (const _ of watch) {
@@ -193,7 +193,7 @@ describe('a watch that is refused', () => {
   });
 });
 
-describe('a watch whose mount goes', () => {
+describe('a watch whose mount is removed', () => {
   const put = (path: string, more = {}) =>
     v.call('kv.put', { mount: 'm', path, data: json({}) }, more);
 
@@ -225,7 +225,7 @@ describe('a watch whose mount goes', () => {
     }
   }
 
-  it('tells that its secrets went and ends, though another is mounted under the name', async () => {
+  it('reports the removal of its secrets and ends, even if another is mounted under the name', async () => {
     await v.call('namespace.mount', { path: 'm', type: 'kv' });
     await put('a');
     const shown = await shownOf('', async () => {
@@ -236,7 +236,7 @@ describe('a watch whose mount goes', () => {
     expect(shown).toEqual(['purge a', 'mount.not-found']);
   });
 
-  it('tells of many secrets in messages of bounded size, and is done with that revision at the last', async () => {
+  it('reports many secrets in messages of bounded size, and completes the revision with the last', async () => {
     await v.call('namespace.mount', { path: 'm', type: 'kv' });
     await Promise.all(Array.from({ length: 600 }, (_, i) => put(`p${i}`)));
     const { revision: before } = v.store;
@@ -255,7 +255,7 @@ describe('a watch whose mount goes', () => {
     ]);
   });
 
-  it('with its namespace ends with that, and not as if somebody had tampered', async () => {
+  it('with its namespace ends with that reason, and not as if somebody had tampered', async () => {
     await v.call('namespace.create', { path: 'team' });
     await v.call('namespace.mount', { path: 'm', type: 'kv' }, { namespace: 'team' });
     const shown = await shownOf('team', async () => {
@@ -268,14 +268,14 @@ describe('a watch whose mount goes', () => {
 });
 
 describe('a watch that resumes', () => {
-  it('after a revision that was made tells what came after it', async () => {
+  it('after an existing revision reports what came after it', async () => {
     const put = (path: string) => v.call('kv.put', { mount: 'secret', path, data: json({}) });
     const { revision } = await put('a');
     await put('b');
     expect(await watched(Number(revision))).toEqual(['b']);
   });
 
-  it('from before the keyring was rotated must read anew, and is not told that somebody tampered', async () => {
+  it('from before the keyring was rotated must read again, and gets no error about tampering', async () => {
     const { revision } = v.store;
     await v.call('kv.put', { mount: 'secret', path: 'a', data: json({}) });
     await v.rotateKeyring();
@@ -285,13 +285,13 @@ describe('a watch that resumes', () => {
     expect(await watched(after)).toEqual(['b']);
   });
 
-  it('tells of names that begin with a byte order mark, under their own names', async () => {
+  it('reports names that begin with a byte order mark unchanged', async () => {
     const { revision } = v.store;
     await v.call('kv.put', { mount: 'secret', path: 'a/\ufeffb', data: json({}) });
     expect(await watched(revision)).toEqual(['a/\ufeffb']);
   });
 
-  it('of a mount that is not there is told so when it may know', async () => {
+  it('for a missing mount learns that, if its caller may know', async () => {
     expect(await watched(0, 'none')).toBe('mount.not-found');
     const token = await v.tokenWith('path "*" { policy = "sudo" }');
     expect(await watched(0, 'none', token)).toBe('auth.permission-denied');
@@ -305,7 +305,7 @@ describe('a watch that resumes', () => {
     expect(await elsewhere(v.rootToken)).toBe('namespace.not-found');
   });
 
-  it('after a revision that this cluster never made is refused, instead of silent until then', async () => {
+  it('after a revision that this cluster never had is refused, instead of staying silent until then', async () => {
     expect(await watched(v.store.revision + 1)).toBe('replication.unknown-revision');
   });
 });

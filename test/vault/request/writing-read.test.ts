@@ -56,13 +56,13 @@ it('a read that has to write runs as a write, and is a read from then on', async
   expect(v.proposals.length).toBe(before + 1);
 });
 
-it('such a read stands on record once', async () => {
+it('a read that has to write is audited once', async () => {
   const before = v.audit.length;
   await v.call('visits.since', ask);
   expect(v.audit.slice(before).map(({ type }) => type)).toEqual(['request', 'response']);
 });
 
-it('a node that does not lead has the leader write, and answers itself what it can', async () => {
+it('a follower has the leader write, and answers what it can itself', async () => {
   await v.call('visits.since', ask);
   v.set.leader = false;
   expect(await v.call('visits.since', ask)).toMatchObject({ text: 'known' });
@@ -71,12 +71,12 @@ it('a node that does not lead has the leader write, and answers itself what it c
   expect(v.forwarded).toMatchObject([{ operation: 'visits.since', needsWrite: true }]);
 });
 
-it('the leader writes for another node, though it would have read itself', async () => {
+it('the leader writes for another node, even if it would only have read itself', async () => {
   await v.call('visits.since', ask);
   expect(await v.call('visits.since', ask, { needsWrite: true })).toMatchObject({ text: 'new' });
 });
 
-it('whoever may not create gets nothing made', async () => {
+it('nothing is created for a caller who may not create', async () => {
   const token = await v.tokenWith('path "visits/since/*" { capabilities = ["update"] }');
   expect(await v.codeOf('visits.since', ask, { token })).toBe('auth.permission-denied');
   await v.call('visits.since', ask);

@@ -15,7 +15,7 @@ const anyStep = fc.oneof(
   { weight: 1, arbitrary: fc.record({ dropBelow: fc.nat(5) }) },
 );
 
-test('a map by bytes holds what a map by their texts holds, in the same order', () => {
+test('a map with byte keys behaves like one with text keys, in the same order', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
       const map = new KeyMap<Item>();

@@ -18,11 +18,11 @@ it.each([
   expect(() => split(beyond)).toThrow('Invalid request');
 });
 
-it.each(['/a', 'a//b', 'a/./b', 'a/..', 'a\nb', 'a\u0085b'])('%j is no path', (path) => {
+it.each(['/a', 'a//b', 'a/./b', 'a/..', 'a\nb', 'a\u0085b'])('%j is not a valid path', (path) => {
   expect(() => asPath(path)).toThrow('Invalid request');
   expect(() => checkPolicyPath(path)).toThrow('Invalid request');
 });
 
-it('"." and ".." are no names', () => {
+it('"." and ".." are not valid names', () => {
   expect(['.', '..', '...', 'a/b'].map(isName)).toEqual([false, false, true, false]);
 });

@@ -142,7 +142,7 @@ describe('the rewrap sweeper', () => {
     expect((await second.sweep(never)).isClean).toBe(true);
   });
 
-  test('does not overwrite what a writer changed meanwhile, and is not held up by it', async () => {
+  test('does not overwrite what a writer changed meanwhile, and is not blocked by it', async () => {
     const { store, barrier } = rotated(100);
     const sweeper = sweeperOf(store, barrier, {
       beforeCommit: (_, call) => {
@@ -174,7 +174,7 @@ describe('the rewrap sweeper', () => {
     expect(store.rows[0]?.value).toEqual(value);
   });
 
-  test('looks at no more records a second than it may', async () => {
+  test('reads no more records per second than its limit', async () => {
     const { store, barrier } = rotated();
     const clock = quickClock();
     await sweeperOf(store, barrier, { clock }).sweep(never);
@@ -182,7 +182,7 @@ describe('the rewrap sweeper', () => {
     expect(clock.slept).toBe(600);
   });
 
-  test('takes secrets of any size, so many bytes at a time', async () => {
+  test('handles secrets of any size, a limited number of bytes at a time', async () => {
     const { store, barrier } = rotated(0);
     const large = 300 * 1024;
     const old = keyringOf(50);
@@ -202,7 +202,7 @@ describe('the rewrap sweeper', () => {
     expect(Math.max(...others)).toBeLessThanOrEqual(600 * 1024);
   });
 
-  test('tells what lies under which epoch, and how it gets less', async () => {
+  test('reports the records under each epoch, and its progress', async () => {
     const { store, barrier } = rotated(100);
     const shown: string[] = [];
     const onCensus = (census: Census) =>
@@ -213,7 +213,7 @@ describe('the rewrap sweeper', () => {
     expect([isUnused(census, 1), isUnused(census, 3)]).toEqual([false, true]);
   });
 
-  test('knows what is sealed elsewhere: its epoch is in use until that was rewrapped too', async () => {
+  test('counts values that are sealed elsewhere, whose epoch is in use until they are rewrapped too', async () => {
     const { store, barrier } = rotated(0);
     using before = createBarrier({ keyring: keyringOf(50), random: new SeededRandom(3) });
     const place = placeOf('ca-key');
@@ -229,7 +229,7 @@ describe('the rewrap sweeper', () => {
     expect(kept && barrier.epochOf(kept.value)).toBe(2);
   });
 
-  test('seals nothing anew once another keyring has come, as with a restored snapshot', async () => {
+  test('rewraps nothing once the keyring was replaced, as by a restored snapshot', async () => {
     const { store, barrier } = rotated(10);
     const key = systemKey(KEYRING_RECORD);
     const guards = () => {

@@ -43,7 +43,7 @@ async function all(view: StorageView, folder: readonly string[]): Promise<readon
 }
 
 describe('a storage view', () => {
-  test('gives what was put at a path, and nothing at another', () => {
+  test('returns what was put at a path, and nothing at another', () => {
     using barrier = barrierOf(1);
     const store = storeOf(barrier, ['a/b']);
     using view = openStorageView({ view: store.view(), barrier });
@@ -53,7 +53,7 @@ describe('a storage view', () => {
     expect(view.get({ ...area, namespace: tenant }, ['a', 'b'])).toBeUndefined();
   });
 
-  test('tells whether a record is there without opening it', () => {
+  test('reports whether a record exists without decrypting it', () => {
     using barrier = barrierOf(1);
     const store = storeOf(barrier, ['a/b']);
     store.rows = store.rows.map((row) => ({ ...row, value: new Uint8Array(3) }));
@@ -62,7 +62,7 @@ describe('a storage view', () => {
     expect(codeOf(() => view.get(area, ['a', 'b']))).toBe('barrier.tampered');
   });
 
-  test('a transaction that only asked whether a record is there conflicts when it comes', () => {
+  test('makes a transaction conflict if a record whose absence it checked is created', () => {
     using barrier = barrierOf(1);
     const store = storeOf(barrier, ['a']);
     using tx = openStorageTransaction({ view: store.view(), barrier });
@@ -122,7 +122,7 @@ describe('a storage view', () => {
     );
   });
 
-  test('listing a folder of large subtrees costs by its children, not by what lies below them', async () => {
+  test('lists a folder at a cost that depends on its children, not on what lies below them', async () => {
     using barrier = barrierOf(4);
     const store = new MemoryStore();
     write(store, barrier, (tx) => {
@@ -136,7 +136,7 @@ describe('a storage view', () => {
     expect(store.asked.entries).toBeLessThan(100);
   });
 
-  test('a get asks the store for one key', () => {
+  test('reads one key of the store for a get', () => {
     using barrier = barrierOf(5);
     const store = storeOf(barrier, ['a/b/c/d/e']);
     using view = openStorageView({ view: store.view(), barrier });
@@ -152,7 +152,7 @@ describe('a storage view', () => {
     expect(await all(view, ['a'])).toEqual(['a/b/c=value of a/b/c', 'a/b=value of a/b']);
   });
 
-  test('a value that was swapped with another on disk is refused', () => {
+  test('refuses a value that was swapped with another on disk', () => {
     using barrier = barrierOf(7);
     const store = storeOf(barrier, ['a', 'b']);
     const [first, second] = store.rows;
@@ -166,7 +166,7 @@ describe('a storage view', () => {
     expect(codeOf(() => view.get(area, ['b']))).toBe('barrier.tampered');
   });
 
-  test('a name that is damaged is left out and told of, and the others are listed', async () => {
+  test('leaves out and reports a damaged name, and lists the others', async () => {
     using barrier = barrierOf(9);
     const store = storeOf(barrier, ['team/a', 'team/b/c', 'team/d']);
     const broken = barrier.sealLocation({ ...area, path: ['team', 'd'] });
@@ -190,7 +190,7 @@ describe('a storage view', () => {
     expect(told).toHaveLength(4);
   });
 
-  test('no name or value can be read in what is stored', () => {
+  test('stores no readable name or value', () => {
     using barrier = barrierOf(8);
     const store = storeOf(barrier, ['payments/database/password']);
     for (const word of ['payments', 'database', 'password', 'value']) {
@@ -198,7 +198,7 @@ describe('a storage view', () => {
     }
   });
 
-  test('disposing gives the store its view back', () => {
+  test("releases the store's view when it is disposed", () => {
     using barrier = barrierOf(9);
     const store = new MemoryStore();
     const view = openStorageView({ view: store.view(), barrier });
@@ -229,7 +229,7 @@ describe('a storage transaction', () => {
     expect(await all(view, ['f'])).toHaveLength(3);
   });
 
-  test('what it shows before it commits is what a view shows after', async () => {
+  test('shows before its commit what a view shows afterwards', async () => {
     using barrier = barrierOf(21);
     const path = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 3 });
     const step = fc.record({ kind: fc.constantFrom('put', 'put', 'delete', 'below'), path });
@@ -267,7 +267,7 @@ describe('a storage transaction', () => {
     );
   });
 
-  test('is refused when something that it read has changed, also something that was not there', () => {
+  test('is refused when something that it read has changed, even something that was absent', () => {
     using barrier = barrierOf(22);
     for (const path of [['a'], ['absent']]) {
       const store = storeOf(barrier, ['a']);
@@ -295,7 +295,7 @@ describe('a storage transaction', () => {
     }
   });
 
-  test('a write that read nothing depends on the keyring alone', () => {
+  test('that read nothing depends on the keyring alone', () => {
     using barrier = barrierOf(24);
     const store = storeOf(barrier, ['a']);
     using tx = openStorageTransaction({ view: store.view(), barrier });
@@ -356,7 +356,7 @@ describe('a storage transaction', () => {
   });
 });
 
-describe('what a transaction reads by decoding it', () => {
+describe('a value that a transaction reads by decoding', () => {
   const path = ['a'];
   const decode = (bytes: Uint8Array) => ({ text: utf8Text(bytes) });
   const rewrite = (tx: StorageTransaction, text: string) => {
@@ -365,7 +365,7 @@ describe('what a transaction reads by decoding it', () => {
     return before;
   };
 
-  test('is what the one before it has written', () => {
+  test('is what the previous transaction has written', () => {
     using barrier = barrierOf(7);
     const store = storeOf(barrier, ['a']);
     const before: (string | undefined)[] = [];
@@ -387,7 +387,7 @@ describe('what a transaction reads by decoding it', () => {
     expect(view.read(area, path, decode)).toEqual({ text: 'kept' });
   });
 
-  test('is made anew where it has a life of its own, as an open key', () => {
+  test('is decoded again if it has its own lifetime, such as an open key', () => {
     using barrier = barrierOf(9);
     const store = storeOf(barrier, ['a']);
     class Open {

@@ -15,7 +15,7 @@ const area: RecordArea = { namespace: rootNamespace, mount, kind: 1 };
 const SECRETS = 300;
 
 describe('a page in any order', () => {
-  test('leads on after its last name, past whole folders, and costs no look at the rest', async () => {
+  test('continues after its last name, skips whole folders, and does not read the rest', async () => {
     using barrier = barrierOf(1);
     const store = new MemoryStore();
     using tx = openStorageTransaction({ view: store.view(), barrier });

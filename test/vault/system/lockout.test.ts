@@ -60,7 +60,7 @@ describe('a name that was guessed wrongly too often', () => {
     expect(await byNext('sphinx', ANSWER)).toBe('let in');
   });
 
-  it('has no more tries for a change of leaders, whether there is such a name or not', async () => {
+  it('gets no more attempts after a change of leaders, whether or not the name exists', async () => {
     for (const name of ['sphinx', 'nobody']) {
       for (let failed = 0; failed < 4; failed++) expect(await here(name)).toBe('wrong');
       expect(await byNext(name)).toBe('wrong');
@@ -69,7 +69,7 @@ describe('a name that was guessed wrongly too often', () => {
     }
   });
 
-  it('is not let in by a node that began to check before another locked it', async () => {
+  it('is not admitted by a node that began its check before another locked it', async () => {
     await here('sphinx');
     v.set.beforeCommit = async () => {
       for (let failed = 0; failed < 5; failed++) await byNext('sphinx');
@@ -83,7 +83,7 @@ describe('a name that was guessed wrongly too often', () => {
     expect(await byNext('sphinx', ANSWER)).toBe('locked out');
   });
 
-  it('is told by every node, and unlocked for all', async () => {
+  it('is listed by every node, and unlocked on all', async () => {
     await times(5, () => here('sphinx'));
     const shown = { name: 'sphinx', method: 'gate', untilMs: v.clock.wallMs() + QUARTER_MS };
     expect(await v.callOther('cluster.lockedNames')).toMatchObject({ total: 1, names: [shown] });
@@ -92,7 +92,7 @@ describe('a name that was guessed wrongly too often', () => {
     expect(await v.call('cluster.lockedNames')).toMatchObject({ total: 0 });
   });
 
-  it('begins anew once who knows the answer was let in, which costs no write more', async () => {
+  it('starts a new count after a successful login, which costs no extra write', async () => {
     for (let failed = 0; failed < 4; failed++) await here('sphinx');
     const before = v.proposals.length;
     expect(await byNext('sphinx', ANSWER)).toBe('let in');
@@ -101,7 +101,7 @@ describe('a name that was guessed wrongly too often', () => {
     expect(await here('sphinx', ANSWER)).toBe('let in');
   });
 
-  it('has a try left when fewer are allowed than it has failed', async () => {
+  it('has one attempt left if the limit is lowered below its failures', async () => {
     for (let failed = 0; failed < 4; failed++) await here('sphinx');
     await v.call('namespace.tuneAuth', { path: 'gate', lockoutFailures: 2 });
     expect(await here('sphinx')).toBe('wrong');
@@ -109,8 +109,8 @@ describe('a name that was guessed wrongly too often', () => {
   });
 });
 
-describe('a flood of wrong answers for names that somebody made up', () => {
-  it('writes nothing for one try each, and shares what it writes after that', async () => {
+describe('a flood of wrong answers for made-up names', () => {
+  it('writes nothing for one attempt each, and batches the writes after that', async () => {
     const names = Array.from({ length: 200 }, (_, at) => `name-${at}`);
     const before = v.proposals.length;
     await Promise.all(names.map((name) => here(name)));
@@ -137,7 +137,7 @@ describe('a flood of wrong answers for names that somebody made up', () => {
     return isThere;
   }
 
-  it('goes with its auth method', async () => {
+  it('is forgotten with its auth method', async () => {
     const isThere = await countSome();
     await v.call('namespace.disableAuth', { path: 'gate' });
     expect(isThere()).toBe(false);
@@ -155,7 +155,7 @@ describe('a flood of wrong answers for names that somebody made up', () => {
     expect(isThere()).toBe(false);
   });
 
-  it('fills a table of bounded size, and pushes out nobody who is locked', () => {
+  it('fills a table of bounded size, and evicts no locked name', () => {
     const records = new Map<string, Uint8Array>();
     const storage = {
       get: (_: unknown, [row = '']: readonly string[]) => records.get(row),

@@ -48,7 +48,7 @@ function leader() {
   return { keys, hours };
 }
 
-it('the keyring gets a new epoch as often as somebody has said, and a rotation by hand puts it off', async () => {
+it('the keyring gets a new epoch as often as configured, and a manual rotation postpones that', async () => {
   const { keys, hours } = leader();
   expect(await read()).toEqual({ enabled: false, interval: 0, max_operations: 0 });
   expect(await hours(72)).toBe(0);
@@ -67,7 +67,7 @@ it('the keyring gets a new epoch as often as somebody has said, and a rotation b
   expect(await next.hours(1)).toBe(1);
 });
 
-it('a rotation that fails is tried again, and not with every look', async () => {
+it('a failed rotation is retried, but not at every check', async () => {
   await http.ask(`POST ${PATH}`, { interval: '24h' });
   const { keys, hours } = leader();
   keys.fails = true;
@@ -78,7 +78,7 @@ it('a rotation that fails is tried again, and not with every look', async () => 
   expect(await hours(20)).toBe(4);
 });
 
-it('a schedule is a day at least, and can be taken away', async () => {
+it('a rotation schedule is at least a day, and can be removed', async () => {
   const refused = await http.ask(`POST ${PATH}`, { interval: '23h' });
   expect([refused.status, refused.json.errors[0]]).toEqual([400, expect.stringContaining('24h')]);
   const off = await http.ask(`POST ${PATH}`, { enabled: false, max_operations: 5_000_000 });

@@ -43,7 +43,7 @@ it('an agent cannot log in to applications as its person, or set up their second
   await expect(forBea('mfa.listOwn', {})).rejects.toThrow('an agent cannot do it for somebody');
 });
 
-it('an identity token says which agent asked for it', async () => {
+it('an identity token says which agent requested it', async () => {
   await v.call('issuer.putRole', { name: 'shop', key: 'default' });
   await v.call('issuer.putKey', { name: 'default', allowedClientIds: { items: ['*'] } });
   const claimsOf = ({ token }: Payload) => decodeJwt(String(token));
@@ -76,7 +76,7 @@ it('an agent that may only use a credential can do so for a person who can read 
   });
 });
 
-it('others who approve a request see that an agent has asked', async () => {
+it('approvers see that an agent has made the request', async () => {
   const factor = 'factor "hr" { identity { group_names = ["hr"], approvals = 1 } }';
   const path = 'secret/data/payroll/may';
   const policy = `path "${path}" { capabilities = ["read"], control_group = { ${factor} } }`;

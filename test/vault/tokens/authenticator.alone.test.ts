@@ -20,7 +20,7 @@ async function isHashed(token: string): Promise<boolean> {
   return vi.mocked(hashToken).mock.calls.some(([, hashed]) => hashed === token);
 }
 
-it('a live token is known after its first request, until the vault is told to forget', async () => {
+it('a valid token is cached after its first request, until the cache is cleared', async () => {
   const token = (await v.call('token.create')).token;
   expect(await isHashed(token)).toBe(true);
   expect(await isHashed(token)).toBe(false);
@@ -28,7 +28,7 @@ it('a live token is known after its first request, until the vault is told to fo
   expect(await isHashed(token)).toBe(true);
 });
 
-it('a token that is not honoured takes no place among the known ones', async () => {
+it('a refused token takes no space in the cache', async () => {
   const token = (await v.call('token.create')).token;
   await v.call('token.revokeSelf', {}, { token });
   // The first refusal removes it from the cache.

@@ -82,7 +82,7 @@ it('a secret is read with a batch token until the moment at which that expires',
   expect(await read()).toBe(DENIED);
 });
 
-it('the list of what ends soon has the tokens that no renewal can save', async () => {
+it('the list of items that expire soon has the tokens that no renewal can save', async () => {
   const DAY = 24 * HOUR;
   await create({ displayName: 'fixed', ttlMs: DAY, renewable: false, meta: { owner: 'ana' } });
   await create({ displayName: 'limited', ttlMs: DAY, explicitMaxTtlMs: DAY });

@@ -4,7 +4,7 @@ import { startVault } from '../../harness/vault.ts';
 
 const MINUTE = 60_000;
 
-it('lists tell of no token that has ended, though its record waits to be removed', async () => {
+it('lists show no expired token, even while its record waits to be removed', async () => {
   await using v = await startVault();
   const made = async (request: object, token = v.rootToken) => {
     const answer = await v.call('token.create', { policies: ['default'], ...request }, { token });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { emergency, userpass } from '../../../src/auth/index.ts';
 import { startVault } from '../../harness/vault.ts';
 
-it('a person is called by his own name wherever others read it, and his token as clients of Vault expect', async () => {
+it("a person is shown to others by their own name, and their token as Vault's clients expect", async () => {
   await using vault = await startVault({ plugins: [userpass(), emergency()] });
   const call = vault.call.bind(vault);
   const policy = 'path "*" { capabilities = ["read", "update"] }';

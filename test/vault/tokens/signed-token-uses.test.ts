@@ -59,7 +59,7 @@ describe('a signed token, like others,', () => {
     await v.call('cluster.deleteRateQuota', { name: 'few' });
   });
 
-  it('can ask people for approval, but an agent cannot approve for a person', async () => {
+  it('can request an approval, but an agent cannot approve for a person', async () => {
     const path = 'secret/data/payroll/may';
     const factor = 'factor "hr" { identity { group_names = ["hr"], approvals = 1 } }';
     const policy = `path "${path}" { capabilities = ["read"], control_group = { ${factor} } }

@@ -197,7 +197,7 @@ describe('an agent that acts for a person', () => {
     await v.call('identity.putEntity', { id: agents.ids['ann'], policies: { items: ['person'] } });
   });
 
-  it('may nearly nothing if its ceiling has only the default policies', async () => {
+  it('may do almost nothing if its ceiling has only the default policies', async () => {
     const token = await agents.signFor('ann', 'robot');
     expect(await agents.read('reports/may', token)).toBe(DENIED);
     const { status } = await v
@@ -237,7 +237,7 @@ describe('a signed token that was used before ends at once', () => {
     expect(await isOpen(await agents.sign('brief'))).toBe(true);
   });
 
-  it('when its entity is disabled, or its alias goes', async () => {
+  it('when its entity is disabled, or its alias is deleted', async () => {
     const id = await agents.know('shown-out', 'person');
     await agents.register('shown-out');
     const token = await agents.sign('shown-out');

@@ -23,7 +23,7 @@ const messageOf = (asked: Promise<unknown>) =>
     (error: StrongroomError) => error.message,
   );
 
-it('a token in the form that clients of Vault know is taken by every node', async () => {
+it('a token in the form that clients of Vault know is accepted by every node', async () => {
   await using own = await startVault({ tokenForm: 'hvs' });
   await own.call('namespace.create', { path: 'team' });
   const made = await own.call('token.create', { policies: ['default'] });
@@ -41,7 +41,7 @@ it('a token in the form that clients of Vault know is taken by every node', asyn
 });
 
 describe('a batch token', () => {
-  it('is stored nowhere, and every node knows it by the keyring alone', async () => {
+  it('is not stored, and every node verifies it with the keyring alone', async () => {
     // Its existence is recorded once a month.
     await make({ type: 'batch' });
     const before = v.store.revision;
@@ -71,7 +71,7 @@ describe('a batch token', () => {
       expect(await isAlive(text)).toBe(false);
   });
 
-  it('can be neither renewed nor revoked, and makes no others', async () => {
+  it('can be neither renewed nor revoked, and creates no others', async () => {
     const parent = await v.tokenWith(MAKER);
     const { token } = await make({ type: 'batch', policies: [] }, parent);
     const as = (operation: string, request = {}) =>
@@ -95,12 +95,12 @@ describe('a batch token', () => {
     expect(await isAlive(token)).toBe(false);
   });
 
-  it('lives for one period, and no longer than it may ever', async () => {
+  it('lives for one period, and no longer than its maximum', async () => {
     for (const bound of [{ periodMs: HOUR }, { explicitMaxTtlMs: HOUR, ttlMs: 2 * HOUR }])
       expect(await make({ type: 'batch', ...bound })).toMatchObject({ type: 'batch', ttlMs: HOUR });
   });
 
-  it('is a service token where its uses are to be counted', async () => {
+  it('is a service token instead if its uses must be counted', async () => {
     const { token, ...told } = await make({ type: 'batch', numUses: 2 });
     expect(told).toMatchObject({
       type: 'service',
@@ -114,7 +114,7 @@ describe('a batch token', () => {
     ]);
   });
 
-  it('has no rights of the root', async () => {
+  it('cannot have the policy root', async () => {
     expect(await messageOf(make({ type: 'batch', policies: ['root'] }))).toContain('root');
     expect(await messageOf(make({ type: 'other' }))).toContain("invalid 'token_type' value");
   });
@@ -124,7 +124,7 @@ describe('a token role', () => {
   const put = (role: string, says: object) => v.call('token.putRole', { role, ...says });
   const items = (...names: string[]) => ({ items: names });
 
-  it('gives its policies to whoever may use it, and to nobody else', async () => {
+  it('grants its policies only to callers who may use it', async () => {
     await put('Deployer', { allowedPolicies: items('testpolicy'), orphan: true, renewable: false });
     const user = await v.tokenWith(
       'path "auth/token/create/deployer" { capabilities = ["update"] }',
@@ -153,7 +153,7 @@ describe('a token role', () => {
     expect(await ask('app-admin')).toContain('disallowed');
   });
 
-  it('bounds what is asked for, and makes no root token of anybody', async () => {
+  it('limits what is requested, and never creates a root token', async () => {
     await put('narrow', { tokenExplicitMaxTtlMs: HOUR, tokenNumUses: 3, tokenPeriodMs: 2 * HOUR });
     const { token } = await make({ role: 'narrow', numUses: 5 });
     expect(await lookup(token)).toMatchObject({ explicitMaxTtlMs: HOUR, creationTtlMs: HOUR });
@@ -163,7 +163,7 @@ describe('a token role', () => {
     expect(await messageOf(make({ role: 'mighty', policies: [] }, user))).toContain('root');
   });
 
-  it('is told, changed field by field, listed and removed', async () => {
+  it('is read, changed field by field, listed and removed', async () => {
     await put('some', { pathSuffix: 'v1', tokenType: 'batch' });
     await put('some', { renewable: false });
     expect(await v.call('token.getRole', { role: 'SOME' })).toMatchObject({
@@ -233,7 +233,7 @@ it('a root token of a role that is bound to addresses is bound to them', async (
   expect(await v.codeOf('policy.list', {}, { token, remoteAddress })).toBe('ok');
 });
 
-it('a token of another namespace is not said to be revoked', async () => {
+it('revoking a token of another namespace is not reported as successful', async () => {
   await v.call('namespace.create', { path: 'elsewhere' });
   const { token } = await make({});
   const there = { namespace: 'elsewhere' };
@@ -243,7 +243,7 @@ it('a token of another namespace is not said to be revoked', async () => {
   expect(await v.call('token.revoke', { token }, there)).toMatchObject({ hadEnded: true });
 });
 
-it('a token of a role is no freer for being asked for as a batch token', async () => {
+it("a role's limits also apply if a batch token is requested", async () => {
   const role = 'strict';
   await v.call('token.putRole', { role, tokenNumUses: 5, tokenExplicitMaxTtlMs: HOUR });
   const { token } = await make({ role, type: 'batch' });
@@ -251,7 +251,7 @@ it('a token of a role is no freer for being asked for as a batch token', async (
 });
 
 describe('a token that is bound to addresses', () => {
-  it('is refused from elsewhere, and so are its children', async () => {
+  it('is refused from other addresses, and so are its children', async () => {
     await v.call('token.putRole', {
       role: 'bound',
       tokenBoundCidrs: { items: ['192.0.2.0/24', '2001:db8::/32'] },
@@ -271,14 +271,14 @@ describe('a token that is bound to addresses', () => {
 });
 
 describe('an orphan', () => {
-  it('is made without sudo by a path that is for this alone', async () => {
+  it('is created without sudo through the path for orphans', async () => {
     const may = await v.tokenWith('path "auth/token/create-orphan" { capabilities = ["update"] }');
     const made = await make({ asOrphan: true, policies: [] }, may);
     await v.call('token.revoke', { token: may });
     expect(await isAlive(made.token)).toBe(true);
   });
 
-  it('is made by a role that has such, or by sudo, and by nobody else', async () => {
+  it('is otherwise created only by a role for orphans, or with sudo', async () => {
     const may = (capabilities: string) =>
       v.tokenWith(`path "auth/token/create/kept" { capabilities = [${capabilities}] }`);
     const ask = async (token: string) =>

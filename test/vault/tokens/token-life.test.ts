@@ -28,7 +28,7 @@ async function reapTo(count: number): Promise<void> {
 const accessorsLeft = () => storedTokens(v);
 
 describe('a token', () => {
-  it('is nowhere in what is stored', async () => {
+  it('appears nowhere in the stored data', async () => {
     const token = await child(v.rootToken);
     const bytes = Buffer.concat(
       v.proposals.flatMap((tx) =>
@@ -40,7 +40,7 @@ describe('a token', () => {
     expect(bytes.includes(token.slice(4, 20))).toBe(false);
   });
 
-  it('is refused from the moment that its time is over, before any record went', async () => {
+  it('is refused from the moment that it expires, before any record is removed', async () => {
     const token = await child(v.rootToken, { policies: ['default'], ttlMs: 1000 });
     v.clock.advance(999);
     expect(await isAlive(token)).toBe(true);
@@ -48,13 +48,13 @@ describe('a token', () => {
     expect(await isAlive(token)).toBe(false);
   });
 
-  it('lives no longer than 768 hours unless it is periodic, and is told so', async () => {
+  it('lives no longer than 768 hours unless it is periodic, and a warning says so', async () => {
     const answer = await v.call('token.create', { policies: ['default'], ttlMs: 1000 * HOUR });
     expect(answer.ttlMs).toBe(768 * HOUR);
     expect(answer.warnings).toHaveLength(1);
   });
 
-  it('has no period or maximum that ends where no date can show it', async () => {
+  it('has no period or maximum that ends beyond what a date can show', async () => {
     const century = 100 * 365 * 24 * HOUR;
     for (const field of ['periodMs', 'explicitMaxTtlMs']) {
       const ask = (ms: number) => v.codeOf('token.create', { policies: ['default'], [field]: ms });
@@ -64,7 +64,7 @@ describe('a token', () => {
     }
   });
 
-  it('is asked about by its accessor with a right of its own, as in Vault', async () => {
+  it('needs a separate right to be queried by its accessor, as in Vault', async () => {
     const { accessor } = await v.call('token.create', { policies: ['default'] });
     const ask = async (path: string, about: object) => {
       const token = await v.tokenWith(`path "${path}" { capabilities = ["update"] }`);
@@ -75,7 +75,7 @@ describe('a token', () => {
     expect(await ask('sys/capabilities', { token: v.rootToken })).toBe('ok');
   });
 
-  it('of many policies is asked about many paths without holding the node up', async () => {
+  it('with many policies is checked against many paths without blocking the node', async () => {
     const token = await v.tokenWith('path "a/+/b/*" { capabilities = ["read"] }');
     const paths = Array.from({ length: 256 }, (_, i) => `a/${i}/b/c`);
     let turns = 0;
@@ -90,7 +90,7 @@ describe('a token', () => {
     expect(turns).toBeGreaterThan(32);
   });
 
-  it('has no more metadata than the audit log can tell: it would be made, and its answer refused', async () => {
+  it('has no more metadata than the audit log can hold, because it would be created and its answer refused', async () => {
     const before = await accessorsLeft();
     const make = (entries: number) => {
       const meta = Object.fromEntries(
@@ -103,7 +103,7 @@ describe('a token', () => {
     expect(await make(4)).toBe('ok');
   });
 
-  it('asked for longer than its explicit maximum gets the maximum', async () => {
+  it('that is requested for longer than its explicit maximum gets the maximum', async () => {
     const answer = await v.call('token.create', {
       policies: ['default'],
       ttlMs: 30 * 60_000,
@@ -112,7 +112,7 @@ describe('a token', () => {
     expect(answer.ttlMs).toBe(300_000);
   });
 
-  it('that has only so many uses is spent after them, also by requests that are denied', async () => {
+  it('with limited uses is spent after them, also by requests that are denied', async () => {
     const token = await child(v.rootToken, { policies: ['default'], numUses: 3 });
     expect(await isAlive(token)).toBe(true);
     expect(await v.codeOf('kv.get', { mount: 'secret', path: 'a' }, { token })).toBe(
@@ -146,7 +146,7 @@ describe('a token', () => {
     expect(await v.codeOf('token.create', {}, { token })).toBe('request.invalid');
   });
 
-  it('is found by its accessor, which is no token', async () => {
+  it('is found by its accessor, which is not a token itself', async () => {
     const made = await v.call('token.create', { policies: ['default'], displayName: 'ci' });
     const accessor = made.accessor;
     const found = await v.call('token.lookup', { accessor });
@@ -156,7 +156,7 @@ describe('a token', () => {
     expect(await v.codeOf('token.lookup', { token: 'none' })).toBe('auth.bad-token');
   });
 
-  it('that is not there is revoked, for whoever may revoke and once it is sure', async () => {
+  it('that does not exist counts as revoked for a permitted caller, once that is certain', async () => {
     const revoke = (payload: object, token = v.rootToken) =>
       v.codeOf('token.revoke', { ...payload }, { token });
     const token = await child(v.rootToken, { policies: ['default'] });
@@ -175,7 +175,7 @@ describe('a token', () => {
 });
 
 describe('policies of a new token', () => {
-  it('are its parent’s unless told, and a subset of them without sudo', async () => {
+  it('are its parent’s by default, and a subset of them without sudo', async () => {
     const token = await v.tokenWith(MAKER);
     const own = (await v.call('token.lookupSelf', {}, { token })).policies;
     expect((await v.call('token.create', {}, { token })).policies).toEqual(own);
@@ -183,7 +183,7 @@ describe('policies of a new token', () => {
     expect(code).toBe('request.invalid');
   });
 
-  it('never hold root unless a root token asks', async () => {
+  it('include root only if a root token requests it', async () => {
     const sudo = 'path "auth/token/create" { capabilities = ["update", "sudo"] }';
     const token = await v.tokenWith(sudo);
     expect(await v.codeOf('token.create', { policies: ['other'] }, { token })).toBe('ok');
@@ -195,7 +195,7 @@ describe('policies of a new token', () => {
     expect(await v.codeOf('token.create', { policies: ['root', 'x'] })).toBe('request.invalid');
   });
 
-  it('let only sudo make orphans and periodic tokens', async () => {
+  it('allow orphans and periodic tokens only with sudo', async () => {
     const token = await v.tokenWith(MAKER);
     for (const request of [{ noParent: true }, { periodMs: HOUR }]) {
       expect(await v.codeOf('token.create', request, { token })).toBe('request.invalid');
@@ -203,7 +203,7 @@ describe('policies of a new token', () => {
     }
   });
 
-  it('hold default unless it is told not to', async () => {
+  it('include default unless that is switched off', async () => {
     const without = { policies: ['p'], noDefaultPolicy: true };
     expect((await v.call('token.create', without)).policies).toEqual(['p']);
     expect((await v.call('token.create', { policies: ['p'] })).policies).toEqual(['default', 'p']);
@@ -212,14 +212,14 @@ describe('policies of a new token', () => {
     expect(inherited.policies).not.toContain('default');
   });
 
-  it('hold default only as the parent does, without sudo', async () => {
+  it('include default without sudo only if the parent has it', async () => {
     const token = await v.tokenWith(MAKER, { noDefaultPolicy: true });
     expect((await v.call('token.create', {}, { token })).policies).not.toContain('default');
     const named = { policies: ['default'] };
     expect(await v.codeOf('token.create', named, { token })).toBe('request.invalid');
   });
 
-  it('are not taken over into another namespace, where the same names say something else', async () => {
+  it('are not inherited into another namespace, where the same names mean something else', async () => {
     await v.call('namespace.create', { path: 'team' });
     const token = await v.tokenWith(
       'path "team/auth/token/create" { capabilities = ["update", "sudo"] }',
@@ -228,7 +228,7 @@ describe('policies of a new token', () => {
     expect(made.policies).toEqual(['default']);
   });
 
-  it('that do not exist are told', async () => {
+  it('that do not exist cause a warning', async () => {
     await v.call('policy.put', { name: 'there', policy: 'path "a" { capabilities = ["read"] }' });
     const { warnings } = await v.call('token.create', { policies: ['there', 'not-there'] });
     expect(warnings).toEqual(['Policy "not-there" does not exist']);
@@ -249,7 +249,7 @@ describe('a token that is named', () => {
 });
 
 describe('renewal', () => {
-  it('counts from now, and never past the longest life', async () => {
+  it('counts from now, and never past the maximum lifetime', async () => {
     const token = await child(v.rootToken, {
       policies: ['default'],
       ttlMs: HOUR,
@@ -274,7 +274,7 @@ describe('renewal', () => {
     }
   });
 
-  it('is refused to who is not renewable, to root, and to who is gone', async () => {
+  it('is refused for a token that is not renewable, for root, and for one that is gone', async () => {
     const fixed = await child(v.rootToken, { policies: ['default'], renewable: false });
     expect(await v.codeOf('token.renewSelf', {}, { token: fixed })).toBe('token.not-renewable');
     expect(await v.codeOf('token.renewSelf')).toBe('token.not-renewable');
@@ -292,20 +292,20 @@ describe('a tree of tokens', () => {
     return { trunk, branch, leaf };
   };
 
-  it('dies at once with its root, before any record of it went', async () => {
+  it('ends at once with its root, before any of its records is removed', async () => {
     const { trunk, branch, leaf } = await grow();
     await v.call('token.revoke', { token: trunk });
     for (const token of [trunk, branch, leaf]) expect(await isAlive(token)).toBe(false);
   });
 
-  it('dies when its root ends by itself', async () => {
+  it('ends when its root expires', async () => {
     const trunk = await v.tokenWith(MAKER, { ttlMs: 1000 });
     const leaf = await child(trunk, { ttlMs: HOUR });
     v.clock.advance(1000);
     expect(await isAlive(leaf)).toBe(false);
   });
 
-  it('is cleared away to the last record', async () => {
+  it('is removed to the last record', async () => {
     const before = await accessorsLeft();
     const { trunk, branch } = await grow();
     // More children than one step handles.
@@ -315,7 +315,7 @@ describe('a tree of tokens', () => {
     await reapTo(before);
   });
 
-  it('loses its root but lives when that is revoked alone', async () => {
+  it('survives if only its root is revoked', async () => {
     const { trunk, branch, leaf } = await grow();
     await v.call('token.revokeOrphan', { token: trunk });
     expect(await isAlive(trunk)).toBe(false);
@@ -327,7 +327,7 @@ describe('a tree of tokens', () => {
     expect(await isAlive(leaf)).toBe(false);
   });
 
-  it('lives on below a branch that was revoked alone, though the root is revoked right after', async () => {
+  it('survives below a branch that was revoked alone, even if the root is revoked right after', async () => {
     const leaves: string[] = [];
     // The order in which the two are processed is random.
     for (let at = 0; at < 6; at++) {
@@ -356,7 +356,7 @@ describe('a tree of tokens', () => {
     expect(await isAlive(token)).toBe(true);
   });
 
-  it('with a branch in a namespace that was deleted is cleared away all the same', async () => {
+  it('with a branch in a deleted namespace is still removed', async () => {
     await v.call('namespace.create', { path: 'n' });
     const trunk = await child(v.rootToken, { policies: ['root'] });
     await v.call('token.create', { policies: ['default'] }, { token: trunk, namespace: 'n' });
@@ -367,7 +367,7 @@ describe('a tree of tokens', () => {
     expect(await isAlive(trunk)).toBe(false);
   });
 
-  it('is cleared away though a namespace with ended tokens is deleted in the midst of it', async () => {
+  it('is removed even if a namespace with ended tokens is deleted meanwhile', async () => {
     await v.call('namespace.create', { path: 'n' });
     const before = await accessorsLeft();
     await child(v.rootToken, { ttlMs: 1 });
@@ -386,7 +386,7 @@ describe('a tree of tokens', () => {
 });
 
 describe('capabilities', () => {
-  it('are told of the caller, of another by name, and deny where nothing is allowed', async () => {
+  it('are reported for the caller and for another token, and are "deny" if nothing is allowed', async () => {
     const token = await v.tokenWith('path "secret/data/a" { capabilities = ["read", "list"] }');
     const paths = ['secret/data/a', 'secret/data/b'];
     const own = await v.call('token.capabilities', { paths }, { token });
@@ -406,11 +406,11 @@ describe('capabilities', () => {
   });
 });
 
-describe('the time that a token is told', () => {
+describe('the reported lifetime of a token', () => {
   const warningsOf = (answer: Readonly<Record<string, unknown>>) =>
     (answer['warnings'] as readonly string[]).join();
 
-  it('is that of the first of its ancestors to end, and says so to who asked for more', async () => {
+  it('is that of the first of its ancestors to end, with a warning if more was requested', async () => {
     const trunk = await v.tokenWith(MAKER, { ttlMs: 12_000 });
     const made = await v.call('token.create', { ttlMs: HOUR }, { token: trunk });
     expect(made.ttlMs).toBe(12_000);
@@ -428,7 +428,7 @@ describe('the time that a token is told', () => {
     expect(await v.call('token.lookupSelf', {}, { token })).toMatchObject({ ttlMs: HOUR });
   });
 
-  it('is told when a renewal gives less than was asked for', async () => {
+  it('comes with a warning if a renewal gives less than requested', async () => {
     const asked = { policies: ['default'], ttlMs: HOUR, explicitMaxTtlMs: 2 * HOUR };
     const token = await child(v.rootToken, asked);
     const renew = (incrementMs: number) => v.call('token.renewSelf', { incrementMs }, { token });
@@ -449,7 +449,7 @@ describe('a refusal', () => {
     return { message: message.replace(id, 'ID'), because: details['because'] };
   };
 
-  it('tells a forgotten token, one that is not good, and a missing rule apart', async () => {
+  it('distinguishes a missing token, an invalid one, and a missing rule', async () => {
     const poor = await child(v.rootToken, { policies: ['default'] });
     expect((await reasonFor(undefined)).because).toBe('no-token');
     expect((await reasonFor(poor)).because).toBe('no-rule');
@@ -465,7 +465,7 @@ describe('a refusal', () => {
 describe.each([
   ['in another namespace', { namespace: 'team' }, {}],
   ['for somebody else', {}, { role: 'people', entityAlias: 'bob' }],
-])('a token that a person has made %s', (_, where, request) => {
+])('a token that a person has created %s', (_, where, request) => {
   it('is refused while that person is disabled', async () => {
     await v.call('namespace.create', { path: 'team' });
     const policy = 'path "*" { capabilities = ["update", "sudo"] }';
@@ -500,7 +500,7 @@ describe('the id of a new token', () => {
     expect(await isAlive(id)).toBe(true);
   });
 
-  it('cannot be chosen without sudo, in another namespace, for a batch token or with a blank', async () => {
+  it('cannot be chosen without sudo, in another namespace, for a batch token or with a space', async () => {
     await v.call('namespace.create', { path: 'team' });
     expect(await refusalOf({}, { token: await v.tokenWith(MAKER) })).toContain('sudo');
     expect(await refusalOf({}, { namespace: 'team' })).toContain('only in the root namespace');

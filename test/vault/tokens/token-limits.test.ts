@@ -169,7 +169,7 @@ it('the type of a login token is that of its role, or else that of its mount', a
   expect(await typeBy('batch', { tokenNumUses: 2 })).toBe('service');
 });
 
-it('a page of living tokens is full, and says whether more follow', async () => {
+it('a page of valid tokens is full, and says whether more follow', async () => {
   const all = 'a b c d e f g'.split(' ');
   const pageOf = (shown: string) =>
     livingPage(

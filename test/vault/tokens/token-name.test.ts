@@ -30,7 +30,7 @@ it('every new token has a checksum, which one changed letter breaks', () => {
   );
 });
 
-it('tokens look as they did before they had one, so that nodes and clients of older releases take them', () => {
+it('tokens with a checksum keep their earlier form, so that older nodes and clients accept them', () => {
   // The pattern for tokens in the first release.
   const former = /^(?:srt\.[\w-]{43}|hvs\.[A-Za-z0-9]{24})(?:\.([\w-]{22}))?$/;
   for (const token of fc.sample(tokens, 100)) expect(token).toMatch(former);
@@ -38,7 +38,7 @@ it('tokens look as they did before they had one, so that nodes and clients of ol
   expect([hasTokenCheck(old), namespaceOfToken(old)]).toEqual([false, ROOT_NAMESPACE]);
 });
 
-it('the rule that the manual has for other scanners finds them in a text', () => {
+it("the manual's rule for other scanners finds tokens in a text", () => {
   const [, rule = ''] =
     /regex = '''(.+srt.+)'''/.exec(readFileSync('docs/tokens.md', 'utf8')) ?? [];
   const expression = RE2JS.compile(rule);

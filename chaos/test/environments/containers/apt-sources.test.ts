@@ -3,7 +3,7 @@ import { aptSourceIn } from '../../../environments/containers/apt-sources.ts';
 
 const source = { mirror: 'http://mirror.test/debian', suite: 'bookworm' };
 
-test('a mirror is found in a file of lines, behind comments, options and sources of sources', () => {
+test('a mirror is found in a one-line sources file, after comments, options and deb-src entries', () => {
   const text = `# deb http://old.test/debian buster main
 deb-src http://mirror.test/debian bookworm main
 deb [signed-by=/usr/share/keyrings/a.gpg arch=amd64] http://mirror.test/debian bookworm main contrib

@@ -16,7 +16,7 @@ import { HealPlan } from '../../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../../scenario/scenario.ts';
 import { vocabulary } from '../../../vocabulary.ts';
 
-test('containers can do whatever a fault may ask of a ground, but for cutting the power, keys in the HSM, where backups are kept, databases, and agents', () => {
+test('containers support every fault except power cuts, and those of HSM keys, backup storage, databases and agents', () => {
   const lacking = Object.keys(capabilities).filter(
     (one) => !containerCapabilities.has(one as keyof typeof capabilities),
   );
@@ -36,7 +36,7 @@ test('a power cut in containers is refused by name', () => {
   expect(vocabulary.impossible('kill', {}, 'containers')).toBeUndefined();
 });
 
-test('a cluster whose faults need an HSM that it does not have is refused before an engine is asked', async () => {
+test('a cluster whose faults need a missing HSM is refused before the container engine is called', async () => {
   const shape: ClusterShape = { nodes: [], seal: 'dev', betweenRegions: undefined };
   expect(await containerEnvironment.unavailable(shape, new Set(['hsm.link']))).toContain(
     'need "seal: pkcs11"',
@@ -69,7 +69,7 @@ describe.runIf(requirement('a cluster in containers', why === undefined, String(
       betweenRegions: { delayMs: 80, jitterMs: 0, lossRatio: 0 },
     };
 
-    test('has its regions as far apart as was asked for, can be cut, and leaves nothing', async () => {
+    test('has the requested delay between regions, can be partitioned, and leaves nothing behind', async () => {
       const folder = mkdtempSync(join(tmpdir(), 'strongroom-containers-test-'));
       const healPlan = new HealPlan(folder, {
         scenario: 's',

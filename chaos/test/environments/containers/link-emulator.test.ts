@@ -64,20 +64,20 @@ describe.skipIf(!canRun)('the link emulator', () => {
   const inOrder = (numbers: readonly number[]) =>
     numbers.every((n, at) => n >= (numbers[at - 1] ?? 0));
 
-  test('holds packets for the delay, and none for less', async () => {
+  test('holds every packet for at least the delay', async () => {
     const { numbers, atMs } = await arrivals({ delayMs: 80, jitterMs: 10 }, 50);
     expect(numbers.length).toBe(50);
     expect(inOrder(numbers)).toBe(true);
     expect(Math.min(...atMs)).toBeGreaterThan(69);
   });
 
-  test('loses the share that it was told to lose', async () => {
+  test('drops the configured share of packets', async () => {
     const { numbers } = await arrivals({ lossRatio: 0.3 }, 300);
     expect(numbers.length).toBeGreaterThan(150);
     expect(numbers.length).toBeLessThan(270);
   });
 
-  test('lets packets be overtaken, and loses none of them', async () => {
+  test('reorders packets without losing any', async () => {
     const { numbers } = await arrivals({ reorderRatio: 0.2 }, 100);
     expect([...numbers].sort((a, b) => a - b)).toEqual(Array.from({ length: 100 }, (_, n) => n));
     expect(inOrder(numbers)).toBe(false);
@@ -89,14 +89,14 @@ describe.skipIf(!canRun)('the link emulator', () => {
     expect(numbers.length).toBeLessThan(90);
   });
 
-  test('bounds the bytes a second', async () => {
+  test('limits the bytes per second', async () => {
     const { numbers, atMs } = await arrivals({ bytesPerSecond: 100_000 }, 40, 1_000);
     expect(numbers.length).toBe(40);
     // 41 kB including their headers.
     expect(Math.max(...atMs)).toBeGreaterThan(400);
   });
 
-  test('refuses a table that is not there', () => {
+  test('refuses a missing table', () => {
     expect(() => execFileSync(emulator, [`${folder}/none`, '1'], { stdio: 'pipe' })).toThrow(
       'No such file',
     );

@@ -11,7 +11,7 @@ import {
 
 const farAway = wholeOf([{ delayMs: 80, jitterMs: 4, lossRatio: 0.001 }]);
 
-test('layers over one link add up: delays, the narrowest bandwidth, chances that are independent', () => {
+test('layers on one link combine: delays add up, the narrowest bandwidth wins, and probabilities are independent', () => {
   const whole = wholeOf([
     { delayMs: 80, lossRatio: 0.5, bytesPerSecond: 1_000 },
     { delayMs: 20, jitterMs: 5, lossRatio: 0.5, bytesPerSecond: 500 },
@@ -19,18 +19,18 @@ test('layers over one link add up: delays, the narrowest bandwidth, chances that
   expect(whole).toMatchObject({ delayMs: 100, jitterMs: 5, lossRatio: 0.75, bytesPerSecond: 500 });
 });
 
-test('a link that refuses and is cut off silently refuses', () => {
+test('a link that both refuses and drops packets refuses them', () => {
   expect(wholeOf([{ blocked: 'drop' }, { blocked: 'refuse' }]).blocked).toBe('refuse');
 });
 
-test('a link without layers is let alone', () => {
+test('a link without layers is left unchanged', () => {
   expect(isHeld(wholeOf([]))).toBe(false);
   expect(isHeld(wholeOf([{ blocked: 'drop', duplicateRatio: 0.5 }]))).toBe(false);
   for (const shape of [{ delayMs: 1 }, { lossRatio: 0.1 }, { bytesPerSecond: 9 }])
     expect(isHeld(wholeOf([shape]))).toBe(true);
 });
 
-test('the firewall says all that a host may not send, whatever it said before', () => {
+test('firewall rules list everything that a host may not send, regardless of earlier rules', () => {
   const rules = firewallRules(
     [
       { address: '10.0.0.2', shape: wholeOf([{ blocked: 'drop' }]) },
@@ -66,13 +66,13 @@ test('80 ms between regions is a netem delay of packets for that peer alone', ()
   );
 });
 
-test('netem is told that a fault is over: it keeps what it is not told', () => {
+test("netem's settings are reset explicitly after a fault, because it keeps omitted ones", () => {
   expect(netemChange(0, wholeOf([]))).toContain(
     'delay 0ms 0ms loss 0% corrupt 0% reorder 0% rate 0bit',
   );
 });
 
-test('without a delay, netem holds the share that is to be overtaken; with one, a share overtakes', () => {
+test('to reorder packets, netem holds back a share if there is no delay, and sends a share early if there is one', () => {
   expect(netemChange(0, wholeOf([{ reorderRatio: 0.2 }]))).toContain('delay 20ms 0ms');
   expect(netemChange(0, wholeOf([{ reorderRatio: 0.2 }]))).toContain('reorder 80%');
   expect(netemChange(0, wholeOf([{ reorderRatio: 0.2, delayMs: 80 }]))).toContain('delay 80ms 0ms');
@@ -88,7 +88,7 @@ test("a row of the emulator's table holds the peer's address and its shape, and 
   expect(words).toEqual([172 * 2 ** 24 + 18 * 2 ** 16 + 3, 80_000, 4_000, 1_000, 0, 0, 0]);
 });
 
-test('what is not an IPv4 address, or more peers than the table has rows, is refused', () => {
+test('an address that is not IPv4 is refused, and so are more peers than the table has rows', () => {
   for (const wrong of ['', '1.2.3', '1.2.3.256', 'fd00::1'])
     expect(() => addressNumber(wrong)).toThrow(`"${wrong}" is not an IPv4 address`);
   expect(() => tableRow(64, { address: '10.0.0.1', shape: farAway })).toThrow('64 rows');

@@ -28,14 +28,14 @@ function newSwitch() {
   return { one: new HookSwitch('hsm.link', hook, plan), plan, calls };
 }
 
-test('a command is given its words as they are, read by no shell, and no token', async () => {
+test('a hook command gets its arguments unchanged, without a shell and without a token', async () => {
   const { one, calls } = newSwitch();
   vi.stubEnv('STRONGROOM_TOKEN', 'hvs.x');
   await one.addLayer('a', 'l', { node: '$(id); rm -rf "x"', delay: '5' });
   expect(calls()).toEqual(['on|$(id); rm -rf "x"|by 5']);
 });
 
-test('the last of several faults to go heals; until then the newest that is left counts', async () => {
+test('the newest of several faults applies, and removing the last one heals', async () => {
   const { one, plan, calls } = newSwitch();
   await one.addLayer('a', 'first', { node: 'a', delay: '1' });
   await one.addLayer('a', 'second', { node: 'a', delay: '2' });

@@ -132,7 +132,7 @@ describe('a game day on a running cluster', () => {
     await becomesAsBefore();
   });
 
-  test('refuses what was not allowed, and the wrong name, before anything is touched', async () => {
+  test('refuses faults that are not allowed, and a wrong cluster name, before it changes anything', async () => {
     const step = '{ at: 200ms, for: 1s, fault: pause, on: leader }';
     const one = await run(scenario('b', step, 2_000), killAllowed(), 'trial', 'b').ended();
     expect(one.status).toBe(1);
@@ -149,7 +149,7 @@ describe('a game day on a running cluster', () => {
     await isAsBefore();
   });
 
-  test('refuses nodes of differing builds, unless its operator says that they may', async () => {
+  test('refuses nodes with different builds, unless the operator allows them', async () => {
     const local = readLocalCluster(file('data'));
     const node = local?.nodes.find((one) => one.name === 'voter-3');
     if (node === undefined) throw new Error('There is no voter-3');
@@ -184,7 +184,7 @@ describe('a game day on a running cluster', () => {
     await becomesAsBefore();
   });
 
-  test("does faults by its operator's commands, and says what it could not check", async () => {
+  test("injects faults with the operator's commands, and reports what it could not check", async () => {
     const hand = file('hand.mjs');
     writeFileSync(
       hand,
@@ -230,7 +230,7 @@ hooks:
     await becomesAsBefore();
   });
 
-  test('needs no hooks for what is asked of the API, and takes all of it back', async () => {
+  test('needs no hooks for faults that use the API, and undoes all of them', async () => {
     const steps = [
       '{ at: 100ms, for: 1500ms, fault: demote, on: follower }',
       '{ at: 200ms, for: 1s, fault: snapshot-pressure }',
@@ -269,7 +269,7 @@ hooks:
     await becomesAsBefore();
   });
 
-  test('leaves a state file when its runner dies, by which it is healed', async () => {
+  test('can be healed from its state file after its runner dies', async () => {
     const step = '{ at: 200ms, for: 50s, fault: kill, on: follower }';
     const child = run(scenario('f', step, 60_000), killAllowed(), 'trial', 'f');
     // Waits until the node is reported as down, and not only until the fault has begun.

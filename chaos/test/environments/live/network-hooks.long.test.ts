@@ -24,7 +24,7 @@ const { status: probed, stderr: why } = spawnSync('unshare', ['--net', 'sh', '-c
 });
 const isMissing = !requirement('a network of its own', probed === 0, String(why).trim());
 
-describe.skipIf(isMissing)('a network that is in the hands of its operator', () => {
+describe.skipIf(isMissing)("a network that an operator's hooks control", () => {
   let folder = '';
   let host: ChildProcess;
   let cluster: NetworkedCluster;
@@ -102,7 +102,7 @@ checks: [linearizable, same-state]
     return execFileSync('nsenter', args, { encoding: 'utf8' }).trim();
   }
 
-  test('a leader that is cut off by its firewall is followed by another, and is back after the heal', async () => {
+  test('replaces a leader that its firewall cuts off, which rejoins after the heal', async () => {
     const words = ['chaos', 'run', scenario(), '--on', 'live', '--target', target()];
     const more = ['--yes', 'trial', '--out', file('cut')];
     const run = inside(process.execPath, cli, ...words, ...more);
@@ -110,7 +110,7 @@ checks: [linearizable, same-state]
     expect(out + err).toContain('Verdict: PASSED');
   });
 
-  test('the cut was felt: packets were dropped both ways, and who led before led no longer', async () => {
+  test('drops packets in both directions during the cut, so the previous leader steps down', async () => {
     const { faults, samples } = await readRecord(file('cut'));
     const [fault] = faults;
     const [cut = ''] = fault?.nodes ?? [];
@@ -127,7 +127,7 @@ checks: [linearizable, same-state]
     }
   });
 
-  test('the heal left no rule in any firewall', () => {
+  test('has no firewall rules left after the heal', () => {
     expect(VOTERS.map(rulesOf)).toEqual(VOTERS.map(() => '-P INPUT ACCEPT'));
   });
 });

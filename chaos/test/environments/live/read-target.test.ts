@@ -14,7 +14,7 @@ const hooks = `hooks:
     heal: [ssh, "{host}", systemctl, start, strongroom]
 `;
 
-test('a target says which cluster, what is allowed within which bounds, and how it is done', async () => {
+test('a target file names the cluster, the allowed faults with their bounds, and their hooks', async () => {
   const target = await targetOf(
     folder,
     staging(
@@ -61,7 +61,7 @@ test.each([
     'allow: []\nhooks:\n  process.hug: { inject: [a], heal: [a] }',
     '12:3: unknown field "process.hug": choose process.kill',
   ],
-])('%s is refused with its place', async (_what, rest, expected) => {
+])('%s is refused with its position in the file', async (_what, rest, expected) => {
   await expect(targetOf(folder, staging(rest))).rejects.toMatchObject({
     code: 'config.invalid',
     message: expect.stringContaining(`staging.yaml:${expected}`) as string,

@@ -88,7 +88,7 @@ class StaleVault extends SimulatedVault {
   }
 }
 
-test('a scenario with every fault that can be simulated passes, and does them all', async () => {
+test('a scenario with every fault that can be simulated injects them all and passes', async () => {
   const { record } = await run(everything, 1);
   expect(record.verdict).toEqual({ kind: 'passed' });
   expect(new Set(record.faults.map((one) => one.fault)).size).toBe(9);
@@ -96,7 +96,7 @@ test('a scenario with every fault that can be simulated passes, and does them al
   expect(record.workloads[0]?.ok).toBeGreaterThan(500);
 }, 300_000);
 
-test('the same seed gives the same run, another one another', async () => {
+test('the same seed gives the same run, and another seed a different one', async () => {
   const [one, same, other] = [
     await run(everything, 5),
     await run(everything, 5),
@@ -107,7 +107,7 @@ test('the same seed gives the same run, another one another', async () => {
   expect(other.history).not.toBe(one.history);
 }, 300_000);
 
-test('a node that is asked by name is asked and no other: while it is down the reads fail', async () => {
+test('reads from a named node go only to that node, and fail while it is down', async () => {
   const down = '  - { at: 1s, for: 5s, fault: kill, on: follower }';
   const [anyone, named] = [
     (await run(scenarioOf(down, 0.9), 4)).record,
@@ -119,7 +119,7 @@ test('a node that is asked by name is asked and no other: while it is down the r
   expect(named.workloads[0]?.ok).toBeGreaterThan(100);
 }, 300_000);
 
-test('a power cut takes what was not synced, a kill does not: the simulation tells them apart', async () => {
+test('in the simulation, a power cut loses unsynced data and a kill does not', async () => {
   let cuts = 0;
   class Node extends SimulatedNode {
     override powerCut(): void {
@@ -139,7 +139,7 @@ test('a power cut takes what was not synced, a kill does not: the simulation tel
   expect(cuts).toBe(0);
 }, 300_000);
 
-test('a node that answers reads without asking a quorum is found, and the run made small', async () => {
+test('a node that answers reads without a quorum is detected, and the run is shrunk', async () => {
   const isolated = scenarioOf(
     `
   - { every: 4s, from: 1s, for: 2500ms, fault: partition, on: leader }
@@ -160,7 +160,7 @@ test('a node that answers reads without asking a quorum is found, and the run ma
   expect(shrunk?.faults).toBeLessThan(shrunk?.faultsBefore ?? 0);
 }, 300_000);
 
-test('what the simulation has not got is refused before anything is touched', async () => {
+test('features that the simulation lacks are refused before anything is changed', async () => {
   const replicas = parseScenario(
     'test.yaml',
     `

@@ -34,11 +34,11 @@ describe('an address of MySQL', () => {
     'u:secret@tcp(a:0)/',
     'u:secret@tcp(a))/',
     'tcp(a)/?tls=own',
-  ])('%j is refused, and not repeated', (text) => {
+  ])('%j is refused without being quoted', (text) => {
     expect(() => readAddress(text)).toThrow(/^(?!.*secret).*(?:connection_url|tls)/);
   });
 
-  it('is told without its password', () => {
+  it('is shown without its password', () => {
     expect(withoutPassword('root:p@ss/w:rd@tcp(db)/app')).toBe('root:*****@tcp(db)/app');
     const usual = '{{username}}:{{password}}@tcp(db)/';
     expect(withoutPassword(usual)).toBe(usual);

@@ -57,7 +57,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     await db?.[Symbol.asyncDispose]();
   });
 
-  it('makes and ends logins though the server has ended the connections meanwhile', async () => {
+  it('logins are created and revoked even after the server has closed the connections', async () => {
     const { leaseId } = await login();
     await db.query(`KILL CONNECTION USER '${db.username}'`);
     await login();
@@ -86,7 +86,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
   });
 
   it.each([['CREATE USER'], ['CREATE USER, PROCESS'], ['CREATE USER, CONNECTION ADMIN']])(
-    'sessions end with their login where the account of the vault has only %s',
+    'sessions end with their login if the account of the vault has only %s',
     async (rights) => {
       const name = rights.toLowerCase().replace(/\W+/g, '-');
       await db.query(`CREATE USER '${name}' IDENTIFIED BY 'few'`);
@@ -103,7 +103,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     },
   );
 
-  it('a login whose session cannot be ended stays revoked by half, until the session is over', async () => {
+  it('a login whose session cannot be ended stays partly revoked until the session is over', async () => {
     await db.query("CREATE USER blind IDENTIFIED BY 'few'");
     await db.query('GRANT CREATE USER, PROCESS ON *.* TO blind');
     const own = connection({ name: 'blind', username: 'blind', password: 'few' });
@@ -143,7 +143,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await accounts(given.username)).toEqual([]);
   });
 
-  it('logins are made at the server that can be written to, also after a failover', async () => {
+  it('logins are created at the writable server, also after a failover', async () => {
     await using replica = await startMariadb();
     const hosts = `127.0.0.1:${replica.port},127.0.0.1:${db.port}`;
     const connectionUrl = `{{username}}:{{password}}@tcp(${hosts})/`;
@@ -174,7 +174,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     await become(db, 0);
   });
 
-  it('one that was removed by hand, or has statements that fail for that, counts as revoked', async () => {
+  it('a login that was removed by hand counts as revoked, even if its statements then fail', async () => {
     const revocationStatements = {
       items: ["REVOKE ALL PRIVILEGES, GRANT OPTION FROM '{{name}}'; DROP USER '{{name}}'"],
     };
@@ -190,7 +190,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await accounts(username)).toEqual([]);
   });
 
-  it('one that may only come from some addresses goes as well', async () => {
+  it('a login that is restricted to some addresses is removed too', async () => {
     const local = "CREATE USER '{{name}}'@'127.%' IDENTIFIED BY '{{password}}'";
     await v.call('database.putRole', role('local', [local]));
     const { leaseId, ...given } = await login('local');
@@ -199,7 +199,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await accounts(given.username)).toEqual([]);
   });
 
-  it('nothing is left of one whose second statement fails, though the first commits by itself', async () => {
+  it('nothing is left of a login whose second statement fails, although the first commits by itself', async () => {
     const broken = [
       "CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'",
       "CREATE TABLE shop.made (a int); GRANT SELECT ON nowhere.nothing TO 'nobody'",
@@ -222,7 +222,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
       expect(await numberOf(db.queryAs(await login('odd'), 'SELECT 1'))).toBe(0);
   });
 
-  it('a static role has its password changed, also where two accounts share the name', async () => {
+  it('a static role has its password changed, even if two accounts share the name', async () => {
     await db.query("CREATE USER app IDENTIFIED BY 'first'");
     const asked = { mount, dbName: 'shop', rotationPeriodMs: 3_600_000 };
     await v.call('database.putStaticRole', { ...asked, name: 'app', username: 'app' });
@@ -287,7 +287,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await numberOf(db.queryAs(await login('own'), 'SELECT 1'))).toBe(0);
   });
 
-  it('a connection that may make no others is told when it is written', async () => {
+  it('a connection that may not create logins gets a warning when it is written', async () => {
     await db.query("CREATE USER weak IDENTIFIED BY 'weak'");
     const weak = connection({ name: 'weak', username: 'weak', password: 'weak' });
     const { warnings } = await v.call('database.putConnection', weak);
@@ -308,7 +308,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     );
   });
 
-  it('a lease that ends while the server is away is revoked once that is back', async () => {
+  it('a lease that expires during an outage of the server is revoked once that is back', async () => {
     const { leaseId, username } = await login();
     await db.kill();
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');

@@ -82,7 +82,7 @@ it.each([
   // Some services speak MySQL's protocol and only claim to be MySQL.
   ['8.0.31', /OLD PASSWORD|CURRENT PASSWORD/, [TRIED, ...ONE]],
 ])(
-  'MySQL %s keeps the password that applications have as long as it can',
+  "MySQL %s keeps the applications' password valid as long as it can",
   async (version, unknown, expected) => {
     using server = await startTalker(version, unknown);
     const connectionUrl = `{{username}}:{{password}}@tcp(127.0.0.1:${server.port})/?tls=false`;

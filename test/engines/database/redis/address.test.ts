@@ -44,20 +44,20 @@ describe('an address of Redis', () => {
     expect(() => readAddress(details(given))).toThrow(/^(?!.*secret)/);
   });
 
-  it('is told without its password', () => {
+  it('is shown without its password', () => {
     expect(withoutPassword('redis://u:p@a')).toBe('redis://u:*****@a');
     expect(withoutPassword('redis://{{username}}:{{password}}@a')).toContain('{{password}}');
   });
 });
 
 describe('rules of a login', () => {
-  it('are those of the role, whoever has written them down', () => {
+  it('are those of the role, in any notation', () => {
     for (const given of [['["~a", "+get"]'], ['~a +get'], ['~a', '+get'], ['~a\n  +get ']])
       expect(aclRules(given, 'u')).toEqual(['~a', '+get']);
     expect(aclRules([], 'u')).toEqual(['~*', '+@read']);
   });
 
-  it('take a name as it is written, and nothing else', () => {
+  it('insert a name literally, and nothing else', () => {
     expect(aclRules(['~{{ name }}:*'], 'a*[b]')).toEqual(['~a\\*\\[b\\]:*']);
     expect(() => aclRules(['~{{password}}'], 'u')).toThrow('is unknown');
     for (const rule of ['nopass', 'RESET', '>secret', '#aa', 'off'])

@@ -60,7 +60,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     await second?.[Symbol.asyncDispose]();
   });
 
-  it('makes and ends logins though a server has ended the connections meanwhile', async () => {
+  it('logins are created and revoked even after a server has closed the connections', async () => {
     const { leaseId } = await login();
     await first.send('CLIENT', 'KILL', 'USER', first.username);
     await login();
@@ -93,7 +93,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     expect([await set(`${given.username}:a`), await set('a')]).toEqual(['ok', 'NOPERM']);
   });
 
-  it('a rule with a mistake is named, and leaves nothing behind; one about passwords is refused', async () => {
+  it('an invalid rule is named and leaves nothing behind, and a rule about passwords is refused', async () => {
     await v.call('database.putRole', role('broken', '~*', '+nonsense'));
     const before = await first.send('ACL', 'USERS');
     await expect(login('broken')).rejects.toThrow(/it does not take "\+nonsense"/);
@@ -102,7 +102,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     await expect(login('open')).rejects.toMatchObject({ code: 'request.invalid' });
   });
 
-  it('while one server is away logins are made at the other, and it gets them by a renewal', async () => {
+  it('while one server is down, logins are created at the other, and a renewal copies them over', async () => {
     await second.kill();
     const { leaseId, ...given } = await login();
     expect(await answerOf(first.sendAs(given, 'GET', 'a'))).toBe('ok');
@@ -144,7 +144,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     expect(await holding()).toEqual(['WRONGPASS', 'WRONGPASS', 'ok']);
   });
 
-  it('a login that was revoked while one server was away ends there within a minute of its return', async () => {
+  it('a login that was revoked while one server was down ends there within a minute of its return', async () => {
     const { leaseId, ...given } = await login();
     await second.kill();
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');
@@ -168,7 +168,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     await expect.poll(() => v.codeOf('lease.lookup', { leaseId })).toBe('lease.not-found');
   });
 
-  it('no password changes while one server is away', async () => {
+  it('no password changes while one server is down', async () => {
     const before = await staticLogin('app');
     await second.kill();
     await expect(v.call('database.rotateRole', { mount, name: 'app' })).rejects.toThrow(
@@ -180,7 +180,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     expect(await enters(await staticLogin('app'))).toEqual(['ok', 'ok']);
   });
 
-  it("the vault's own password changes everywhere, and the one before holds nowhere", async () => {
+  it("the vault's own password changes everywhere, and the previous one works nowhere", async () => {
     await v.call('database.rotateRoot', { mount, name: 'cache' });
     expect(await enters({ username: first.username, password: first.password })).toEqual([
       'WRONGPASS',
@@ -196,13 +196,13 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     await expect(v.call('database.putConnection', weak)).rejects.toThrow('give it +@admin');
   });
 
-  it('a server that takes connections and says nothing holds up nobody', async () => {
+  it('a server that accepts connections but never answers blocks nobody', async () => {
     await using silent = await startSilentFront(first.port, Number.POSITIVE_INFINITY);
     const there = connection({ name: 'silent', host: `127.0.0.1:${silent.port}` });
     await expect(v.call('database.putConnection', there)).rejects.toThrow('does not answer');
   });
 
-  it('an aclfile that the server cannot write is told to whoever has a password changed', async () => {
+  it('an aclfile that the server cannot write is reported to the caller of a rotation', async () => {
     await using server = await startRedis();
     const [, file] = (await server.send('CONFIG', 'GET', 'aclfile')) as string[];
     // The server replaces the whole file.

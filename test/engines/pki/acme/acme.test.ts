@@ -122,7 +122,7 @@ describe('an ACME client', () => {
     expect(orders.json.orders).toEqual([order.url]);
   });
 
-  it('finds its account again by its key, and gets none anew', async () => {
+  it('finds its account again by its key, and gets no new one', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const again = new AcmeClient(v.send, client.key);
@@ -135,7 +135,7 @@ describe('an ACME client', () => {
     expect(typeOf(none)).toEqual([400, 'accountDoesNotExist']);
   });
 
-  it('is refused with a nonce that was used, and may go on with the one in that answer', async () => {
+  it('is refused with a used nonce, and may continue with the one in that answer', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const used = client.nonce;
@@ -150,7 +150,7 @@ describe('an ACME client', () => {
     );
   });
 
-  it('cannot have a message taken for another URL, another account or another key', async () => {
+  it('cannot reuse a message for another URL, account or key', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const url = `${MOUNT}/acme/new-order`;
@@ -182,7 +182,7 @@ describe('an ACME client', () => {
     expect((await client.post(order.finalize, { csr })).json.status).toBe('valid');
   });
 
-  it('learns why a name is not his, after some tries', async () => {
+  it('learns after some attempts why it could not prove a name', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const order = await client.post(
@@ -224,7 +224,7 @@ describe('an ACME client', () => {
       expect((await other.post(url as string)).status).toBeGreaterThanOrEqual(400);
   });
 
-  it('changes its key, and gives its account up', async () => {
+  it('changes its key, and deactivates its account', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const url = `${MOUNT}/acme/key-change`;
@@ -307,8 +307,8 @@ describe('a certificate', () => {
   });
 });
 
-describe('what strangers have written', () => {
-  it('is limited by address, and they learn when to go on', async () => {
+describe('the records that unauthenticated clients create', () => {
+  it('are limited by address, and clients learn when to retry', async () => {
     const statuses: number[] = [];
     let last: AcmeAnswer | undefined;
     for (let count = 0; count < 60; count++) {
@@ -324,7 +324,7 @@ describe('what strangers have written', () => {
     v.api.vault.clock.advance(3_600_000);
   });
 
-  it('counts no orders that have their certificate', async () => {
+  it('do not count orders that have their certificate', async () => {
     const client = v.newClient();
     await client.register(`${MOUNT}/acme/directory`);
     const who = openOrdersOf(client.kid?.split('/').at(-1) ?? '');
@@ -337,7 +337,7 @@ describe('what strangers have written', () => {
     expect(typeOf(await order())).toEqual([429, 'rateLimited']);
   });
 
-  it('goes by itself: orders after a day, and accounts that never got a certificate after three months', async () => {
+  it('expire: orders after a day, and accounts without any certificate after three months', async () => {
     const client = v.newClient();
     const directory = `${MOUNT}/acme/directory`;
     await client.register(directory);
@@ -389,7 +389,7 @@ describe('a directory', () => {
     await v.set('pki/config/acme', { allowed_issuers: ['*'] });
   });
 
-  it('is closed where the mount says so', async () => {
+  it('is closed if the mount says so', async () => {
     await v.set('pki/config/acme', { default_directory_policy: 'forbid' });
     expect((await v.newClient().get(`${MOUNT}/acme/directory`)).status).toBe(500);
     await v.set('pki/config/acme', { default_directory_policy: 'sign-verbatim', enabled: false });
@@ -397,7 +397,7 @@ describe('a directory', () => {
     await v.set('pki/config/acme', { enabled: true });
   });
 
-  it('asks for an external account where it has to, and takes each once', async () => {
+  it('requires an external account if configured to, and accepts each once', async () => {
     await v.set('pki/config/acme', { eab_policy: 'always-required' });
     const directory = `${MOUNT}/acme/directory`;
     expect((await v.newClient().get(directory)).json.meta.externalAccountRequired).toBe(true);
@@ -421,7 +421,7 @@ describe('a directory', () => {
   });
 });
 
-it('a client whose names do not answer holds up no other', async () => {
+it('a client whose hosts do not answer blocks no other', async () => {
   const [silent, other] = [v.newClient(), v.newClient()];
   await silent.register(`${MOUNT}/acme/directory`);
   await other.register(`${MOUNT}/acme/directory`);

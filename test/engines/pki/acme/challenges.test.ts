@@ -100,7 +100,7 @@ describe('http-01', () => {
     expect(await shown('http-01')).toBe('');
   });
 
-  it('refuses another text, one that is too long, and redirects without end', async () => {
+  it('refuses another text, one that is too long, and endless redirects', async () => {
     answers.set(path, [200, 'token.other']);
     expect(await shown('http-01')).toBe('unauthorized');
     answers.set(path, [200, PROOF.padEnd(5_000)]);
@@ -116,7 +116,7 @@ describe('http-01', () => {
     expect(await shown('http-01', { by, tryMs: 300 })).toBe('connection');
   });
 
-  it('goes neither to this machine nor its link, whoever leads there, nor to other ports', async () => {
+  it('never connects to loopback or link-local addresses, even after a redirect, nor to other ports', async () => {
     answers.set(path, [200, PROOF]);
     const { httpPort } = outside;
     const usual = new Outside({ ...outsideDefaults, httpPort });
@@ -171,7 +171,7 @@ describe('tls-alpn-01', () => {
     tlsContext = { key: pem, cert: certificatePem(certificate) };
   }
 
-  it('sees a certificate that is for this name alone and has the digest', async () => {
+  it('accepts a certificate that is for this name alone and has the digest', async () => {
     await show(['www.example.com'], digest);
     expect(await shown('tls-alpn-01')).toBe('');
   });

@@ -6,7 +6,7 @@ const random = new SeededRandom(1);
 const key = random.bytes(32);
 const NOW = Date.UTC(2026, 0, 1);
 
-it('a nonce is known to whoever has the key of the mount, for an hour', () => {
+it('a nonce is valid for an hour on any node with the key of the mount', () => {
   const nonce = newNonce(key, NOW, random);
   expect(madeAt(key, nonce, NOW + 3_600_000)).toBe(NOW);
   expect(madeAt(key, nonce, NOW + 3_600_001)).toBeUndefined();
@@ -15,7 +15,7 @@ it('a nonce is known to whoever has the key of the mount, for an hour', () => {
     expect(madeAt(key, odd, NOW)).toBeUndefined();
 });
 
-it('a leader takes each nonce once, and none from before it led', () => {
+it('a leader accepts each nonce once, and none from before it led', () => {
   const used = new UsedNonces();
   used.leads(NOW);
   expect(used.take('a', NOW - 1, NOW)).toBe(false);
@@ -30,7 +30,7 @@ it('a leader takes each nonce once, and none from before it led', () => {
   expect(used.take('e', NOW + 60_000, NOW + 60_001)).toBe(true);
 });
 
-it('however many nonces come, a bounded number is remembered, and none is taken twice', () => {
+it('a bounded number of nonces is remembered, and none is accepted twice', () => {
   const used = new UsedNonces();
   used.leads(NOW);
   for (let at = 0; at < 100_000; at++) used.take(`${at}`, NOW, NOW);

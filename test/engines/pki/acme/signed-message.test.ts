@@ -37,7 +37,7 @@ describe('a signed message', () => {
     );
   });
 
-  it('is refused when any character of it is another one', () => {
+  it('is refused if any character is changed', () => {
     const whole = signedWith(key, head, { a: 1 });
     const names = ['protected', 'payload', 'signature'] as const;
     fc.assert(
@@ -53,7 +53,7 @@ describe('a signed message', () => {
     );
   });
 
-  it('is no fault of the server, whatever bytes come', () => {
+  it('causes no internal error, whatever bytes arrive', () => {
     const odd = fc.oneof(
       fc.uint8Array({ maxLength: 300 }),
       fc.jsonValue().map(bytesOf),
@@ -92,7 +92,7 @@ describe('the key of an account', () => {
     expect(readAccountKey(jwkOf(key)).thumbprint).toBe(thumbprintOf(key));
   });
 
-  it('signs by its own algorithms alone', () => {
+  it('signs only with its own algorithms', () => {
     const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
     const read = readAccountKey(jwkOf(rsa));
     const text = 'a.b';
@@ -109,7 +109,7 @@ describe('the key of an account', () => {
     ]);
   });
 
-  it('is refused if it is short, private, of another kind, or costs much to check', () => {
+  it('is refused if it is short, private, of another kind, or expensive to check', () => {
     const short = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey;
     const other = generateKeyPairSync('ec', { namedCurve: 'secp256k1' }).privateKey;
     const rsa = jwkOf(generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey);

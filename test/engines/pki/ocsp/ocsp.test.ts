@@ -123,11 +123,11 @@ it('an answer is sent again until something changes, and never with the nonce of
   expect(third.read()).toContain('good.pem: revoked');
 });
 
-it('nothing is known of the certificates of another authority', async () => {
+it('certificates of another authority are reported as unknown', async () => {
   expect((await ask(['good'], { issuer: 'other' })).read()).toContain('good.pem: unknown');
 });
 
-it('what is no request, and what nobody may ask, is answered without a signature', async () => {
+it('invalid and unauthorised OCSP requests are answered without a signature', async () => {
   expect(await send('POST', 'pki/ocsp', Buffer.from('x'))).toMatchObject({
     status: 400,
     body: Buffer.from('30030a0101', 'hex'),

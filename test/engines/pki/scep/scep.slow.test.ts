@@ -74,7 +74,7 @@ describe('an authority that cannot decrypt', () => {
     await vault.data('POST pki/config/scep', { restrict_ca_chain_to_issuer: false });
   });
 
-  it('renews it in time, and still answers devices that know the former one', async () => {
+  it('renews that certificate in time, and still answers devices that know the previous one', async () => {
     await using other = await startScepVault();
     const at = `http://${other.plainAddress}/v1/pki/scep`;
     const before = await ScepClient.open(at);
@@ -264,7 +264,7 @@ describe('a message', () => {
     expect(again.map(commonNameOf)).toEqual(['ten']);
   });
 
-  it('can come by GET, and at every address that devices make of it', async () => {
+  it('can come by GET, and at every address that devices derive', async () => {
     const device = await newIdentity('eleven');
     const message = await client.message({
       data: await requestFor(device, await vault.codeFor('eleven')),
@@ -284,7 +284,7 @@ describe('a message', () => {
     }
   });
 
-  it('that is none gets a clear error', async () => {
+  it('that is invalid gets a clear error', async () => {
     const text = async (answer: Promise<Response>) => {
       const { status } = await answer;
       return `${status} ${await (await answer).text()}`;
@@ -324,7 +324,7 @@ describe('the vault', () => {
     expect(log).toContain('pki.enroll');
   });
 
-  it('lets devices in by a challenge that they share', async () => {
+  it('accepts devices with a shared challenge', async () => {
     const challenge = 'a well known challenge';
     await vault.data('POST sys/auth/mdm', { type: 'scep' });
     const role = {
@@ -350,7 +350,7 @@ describe('the vault', () => {
     expect(await enrolled('router-1')).toMatchObject({ name: 'router-1' });
   });
 
-  it('refuses settings that would let the wrong devices in, or none', async () => {
+  it('refuses settings that would accept the wrong devices, or none', async () => {
     const refusal = async (line: string, body: object) => {
       const { status, json } = await vault.ask(line, body);
       return `${status} ${json?.errors}`;

@@ -27,7 +27,7 @@ describe('a follower that missed more than the leader holds in memory', () => {
     expect(leader.status.peers[1]).toMatchObject({ node: 3, state: 'replicate' });
   });
 
-  test('gets a snapshot when the disk of the leader cannot read it any more', () => {
+  test('gets a snapshot if the leader can no longer read the entries from disk', () => {
     const { cluster, leader, follower, sent } = behind();
     leader.unreadable = true;
     cluster.heal();
@@ -36,7 +36,7 @@ describe('a follower that missed more than the leader holds in memory', () => {
     expect(sent('snapshot')).toHaveLength(1);
   });
 
-  test('has the log keep what it needs next while it is heard from, and no longer', () => {
+  test('makes the leader retain the entries that it needs next, only while it is heard from', () => {
     const { cluster, leader, follower } = behind();
     const held = follower.status.lastIndex;
     expect(leader.core.neededByPeers).toBe(held);
@@ -44,7 +44,7 @@ describe('a follower that missed more than the leader holds in memory', () => {
     expect(leader.core.neededByPeers).toBe(leader.status.lastIndex);
   });
 
-  test('has the log keep what follows the snapshot that it installs, for as long as that takes', () => {
+  test('makes the leader retain the entries after its snapshot, for as long as the installation takes', () => {
     const { cluster, leader, follower } = behind();
     leader.compact();
     cluster.heal();

@@ -35,7 +35,7 @@ describe('elections', () => {
     expect(answers(cluster, 'vote-response')).toMatchObject([{ to: 2, reject: true }]);
   });
 
-  test('a vote is not said before it is durable, and a crash before that may vote anew', () => {
+  test('a vote is not sent before it is durable, and a node that crashes before that may vote again', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const voter = cluster.node(3);
     voter.slowDisk = true;
@@ -131,7 +131,7 @@ describe('elections', () => {
     expect(only.status.role).toBe('leader');
   });
 
-  test('hashicorp #605: the node that we follow is not turned away when it asks itself', () => {
+  test('hashicorp #605: the node that we follow is not refused when it asks for votes itself', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(1);
     cluster.wire = [];
@@ -181,7 +181,7 @@ describe('elections', () => {
     expect(Math.max(...cluster.terms) - before).toBeLessThanOrEqual(1);
   });
 
-  test('canonical/raft #386: a second leader in one term is not heeded, and named', () => {
+  test('canonical/raft #386: a second leader in one term is ignored and reported', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(1);
     const heartbeat = {
@@ -206,7 +206,7 @@ describe('elections', () => {
     expect(cluster.node(1).status.term).toBe(1);
   });
 
-  test('hashicorp #503: a leader whose disk hangs makes way', () => {
+  test('hashicorp #503: a leader whose disk hangs steps down', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const leader = cluster.elect(1);
     leader.slowDisk = true;

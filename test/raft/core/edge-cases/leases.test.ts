@@ -56,7 +56,7 @@ describe('leases', () => {
     expect(cluster.delivered.at(-1)?.kind).toBe('read-index-response');
   });
 
-  test('a follower’s read waits for no news that would ride with entries', () => {
+  test('a follower’s read does not wait for a commit index that would be sent with entries', () => {
     const { cluster, leader } = leading();
     leader.core.expectEntries(true);
     leader.propose('a');
@@ -79,7 +79,7 @@ describe('leases', () => {
     expect(answersAlone(other.cluster, other.leader)).toBe(false);
   });
 
-  test('a leader that stood still reads the clock before it answers', () => {
+  test('a leader that was paused reads the clock before it answers', () => {
     const { cluster, leader } = leading();
     pass(cluster, LEASE_MS - 1);
     expect(answersAlone(cluster, leader)).toBe(true);
@@ -217,7 +217,7 @@ describe('leases', () => {
     expect(cluster.wire.some(granted)).toBe(true);
   });
 
-  test('a leader that told another to campaign has no leases any more, also when that came to nothing', () => {
+  test('a leader that has asked another node to campaign has no leases any more, even if that failed', () => {
     const { cluster, leader } = leading();
     cluster.drop((message) => message.kind === 'timeout-now');
     leader.core.transferLeadership(nodeId(2));
@@ -230,7 +230,7 @@ describe('leases', () => {
     expect(leader.reads.length).toBe(2);
   });
 
-  test('a peer that came back as a new process must promise anew', () => {
+  test('a peer that came back as a new process must promise again', () => {
     const { cluster, leader } = leading();
     leader.core.peerRestarted(nodeId(2));
     leader.core.peerRestarted(nodeId(3));

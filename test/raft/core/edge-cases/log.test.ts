@@ -52,7 +52,7 @@ const appendsTo = (cluster: CoreCluster, to: number) =>
   cluster.wire.filter((message) => message.kind === 'append' && message.to === to);
 
 describe('log and commit', () => {
-  test('news of a commit rides with the next entries while others are under way', () => {
+  test('the commit index is sent with the next entries while others are in flight', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const leader = cluster.elect(1);
     cluster.stabilize();
@@ -75,14 +75,14 @@ describe('log and commit', () => {
     for (const id of [1, 2, 3]) expect(cluster.node(id).commands).toEqual(['a', 'b', 'c']);
   });
 
-  test('news of a commit waits for no entries when none are under way', () => {
+  test('the commit index is sent at once when no entries are in flight', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     cluster.elect(1).propose('a');
     cluster.stabilize();
     for (const id of [1, 2, 3]) expect(cluster.node(id).commands).toEqual(['a']);
   });
 
-  test('news of a commit waits for entries that are expected, and no longer', () => {
+  test('the commit index waits for expected entries, and no longer', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const leader = cluster.elect(1);
     cluster.stabilize();
@@ -241,7 +241,7 @@ describe('log and commit', () => {
     expect(leader.propose('x').kind).toBe('accepted');
   });
 
-  test('a leader with the slowest disk takes no more than it may hold, whatever the others commit', () => {
+  test('a leader with the slowest disk accepts no more than it may hold, whatever the others commit', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3], tuning: { unappliedBytesMax: 30 } });
     const leader = cluster.elect(1);
     leader.slowDisk = true;
@@ -255,7 +255,7 @@ describe('log and commit', () => {
     expect(leader.propose('y').kind).toBe('accepted');
   });
 
-  test('e419ba5: the window’s byte count starts anew after replicate, probe, replicate', () => {
+  test('e419ba5: the window’s byte count is reset after replicate, probe, replicate', () => {
     const cluster = new CoreCluster({
       voters: [1, 2, 3],
       tuning: { appendBytesMax: 40, inflightMax: 100, unappliedBytesMax: 100_000 },
@@ -342,7 +342,7 @@ describe('log and commit', () => {
     expect(cluster.node(2).commands).toEqual(leader.commands);
   });
 
-  test('the window holds back more appends than it has places', () => {
+  test('the window holds back appends beyond its capacity', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3], tuning: { inflightMax: 3 } });
     const leader = cluster.elect(1);
     cluster.wire = [];
@@ -463,7 +463,7 @@ describe('snapshots', () => {
     expect(node.commands).toEqual(['a', 'b']);
   });
 
-  test('etcd #18055: of two snapshots in quick succession the later one stands', () => {
+  test('etcd #18055: of two snapshots in quick succession the later one wins', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const node = cluster.node(3);
     node.slowDisk = true;

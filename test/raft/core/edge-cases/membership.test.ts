@@ -38,7 +38,7 @@ describe('membership', () => {
     expect(joiner.status.role).not.toBe('leader');
   });
 
-  test('raft-dev 2015: no change before an entry of the leader’s own term is committed', () => {
+  test('raft-dev 2015: no change is accepted before an entry of the leader’s own term is committed', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4] });
     cluster.drop((message) => message.kind === 'append');
     const leader = cluster.elect(1);
@@ -51,7 +51,7 @@ describe('membership', () => {
     expect(leader.core.proposeMembership(addLearner(5)).kind).toBe('accepted');
   });
 
-  test('one change at a time, until it is applied', () => {
+  test('only one change is accepted at a time, until it is applied', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4] });
     const leader = cluster.elect(1);
     leader.slowApply = true;
@@ -111,7 +111,7 @@ describe('membership', () => {
     expect(cluster.leader?.id).toBe(2);
   });
 
-  test('db54973: a learner never campaigns, not by time nor when told to', () => {
+  test('db54973: a learner never campaigns, neither after a timeout nor on request', () => {
     const cluster = new CoreCluster({ voters: [1, 2], learners: [3] });
     const leader = cluster.elect(1);
     cluster.run(1);
@@ -161,7 +161,7 @@ describe('membership', () => {
     expect(leader.core.proposeMembership(change('promote', 4)).kind).toBe('accepted');
   });
 
-  test('openraft #2002, redisraft #2: a removed id that returns is told so, and disturbs nobody', () => {
+  test('openraft #2002, redisraft #2: a removed id that returns learns of its removal, and disturbs nobody', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4] });
     const leader = cluster.elect(1);
     cluster.partition([1, 2, 3], [4]);
@@ -178,7 +178,7 @@ describe('membership', () => {
     expect(leader.status.term).toBe(1);
   });
 
-  test('a node without a vote that missed its own removal says that it is there, and is told', () => {
+  test('a node without a vote that missed its own removal announces itself, and learns of it', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4] });
     const leader = cluster.elect(1);
     leader.core.proposeMembership(change('demote', 4));
@@ -194,7 +194,7 @@ describe('membership', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  test('a removal is told at once to who is removed, whatever else is under way', () => {
+  test('a removed node is notified at once, whatever else is under way', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4] });
     const leader = cluster.elect(1);
     leader.core.proposeMembership(change('demote', 4));
@@ -234,7 +234,7 @@ describe('membership', () => {
     },
   );
 
-  test('two voters become one without standing still', () => {
+  test('two voters become one without a pause', () => {
     const cluster = new CoreCluster({ voters: [1, 2] });
     const leader = cluster.elect(1);
     cluster.run(2);
@@ -286,7 +286,7 @@ describe('membership', () => {
     expect(cluster.leader).toBeDefined();
   });
 
-  test('two voters: a demotion takes effect, and is told, once it is on disk that it is committed', () => {
+  test('two voters: a demotion takes effect, and is announced, once its commit is on disk', () => {
     const cluster = new CoreCluster({ voters: [1, 2] });
     const leader = cluster.elect(1);
     cluster.run(2);
@@ -380,7 +380,7 @@ describe('membership', () => {
     expect(joiner.status.membership).toEqual({ voters: [1, 2], learners: [4], removed: [3] });
   });
 
-  test('answers of a stranger are not counted', () => {
+  test('answers of a non-member are not counted', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3] });
     const leader = cluster.elect(1);
     cluster.partition([1]);

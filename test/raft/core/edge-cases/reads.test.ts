@@ -110,7 +110,7 @@ describe('reads', () => {
     expect(requester.reads).toEqual([{ context: 9, index: 2 }]);
   });
 
-  test('an answer meant for this node’s last life answers nothing', () => {
+  test('an answer meant for this node’s previous process is ignored', () => {
     const { cluster } = threeLedBy1();
     const requester = cluster.node(3);
     requester.core.readIndex(1);

@@ -31,7 +31,7 @@ function survivorsGoOn(cluster: CoreCluster, ...ids: readonly number[]): CoreNod
 }
 
 describe('taking a vote away', () => {
-  test('four voters become three: with the leader lost before it told anyone, the rest elect', () => {
+  test('four voters become three: if the leader is lost before it announced the commit, the rest elect', () => {
     const { cluster, leader } = led([1, 2, 3, 4]);
     cluster.partition([1, 2, 4], [3]);
     cluster.drop(tells);
@@ -61,7 +61,7 @@ describe('taking a vote away', () => {
     expect(survivorsGoOn(cluster, 1, 4)).toBeDefined();
   });
 
-  test('no further change before the last one is settled', () => {
+  test('no further change is accepted before the last one is settled', () => {
     const { cluster, leader } = led([1, 2, 3, 4, 5]);
     leader.core.proposeMembership(demote(5));
     cluster.partition([1, 2, 3], [4, 5]);
@@ -76,7 +76,7 @@ describe('taking a vote away', () => {
     expect(leader.core.proposeMembership(demote(3)).kind).toBe('refused');
   });
 
-  test('who lost its vote and has the longest log tells the others that they are enough', () => {
+  test('a demoted node with the longest log informs the others that they are a majority', () => {
     const { cluster, leader } = led([1, 2, 3, 4]);
     cluster.partition([1, 2, 4], [3]);
     cluster.drop((message) => message.to === 2 && tells(message));
@@ -90,7 +90,7 @@ describe('taking a vote away', () => {
     expect([2, 3]).toContain(survivorsGoOn(cluster, 1)?.id);
   });
 
-  test('who knows of a promotion and has the shorter log tells the one that was promoted', () => {
+  test('a node with the shorter log that knows of a promotion informs the promoted node', () => {
     const { cluster, leader } = led([1, 2, 3], [4]);
     cluster.drop((message) => message.to === 4 && tells(message));
     leader.core.proposeMembership({ kind: 'promote', node: nodeId(4) });
@@ -114,7 +114,7 @@ describe('taking a vote away', () => {
     expect(survivorsGoOn(cluster, 1)?.id).toBe(4);
   });
 
-  test('a candidate that learns of a change in an answer asks again among those who count now', () => {
+  test('a candidate that learns of a change in an answer campaigns again among the new voters', () => {
     const { cluster, leader } = led([1, 2, 3, 4]);
     cluster.partition([1, 2, 4], [3]);
     cluster.drop((message) => message.to === 2 && tells(message));
@@ -133,7 +133,7 @@ describe('taking a vote away', () => {
     });
   });
 
-  test('what a vote says is committed is not believed of a log that differs', () => {
+  test('the commit index in a vote is not trusted if the log differs', () => {
     const { cluster, leader } = led([1, 2, 3]);
     const node = cluster.node(2);
     cluster.drop((message) => message.kind === 'append-response');
@@ -162,7 +162,7 @@ describe('taking a vote away', () => {
     });
   });
 
-  test('whatever is lost, and whenever, within what those who are left can bear: they go on', () => {
+  test('the remaining nodes continue after any loss that they can tolerate, at any moment', () => {
     for (let seed = 1; seed <= 400; seed++) {
       expect(new Shrinking(seed).run(), `seed ${seed}`).toBeDefined();
     }

@@ -114,7 +114,7 @@ describe('leadership transfer', () => {
     expect(cluster.leader?.id).toBe(3);
   });
 
-  test('the leader may crash right after it told the target', () => {
+  test('the leader may crash right after it notified the target', () => {
     const { cluster, leader } = threeLedBy1();
     leader.core.transferLeadership(nodeId(2));
     cluster.settle();

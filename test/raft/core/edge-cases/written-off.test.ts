@@ -40,7 +40,7 @@ describe('voters that are written off', () => {
       [1, 2, 3, 4],
       [1, 3],
     ],
-  ])('of %j without %j the rest goes on, with all that was committed', (voters, gone) => {
+  ])('of %j without %j the rest continues, with everything that was committed', (voters, gone) => {
     const cluster = bereaved(voters, gone);
     const left = voters.filter((id) => !gone.includes(id));
     const survivor = cluster.node(left[0] ?? 0);
@@ -58,7 +58,7 @@ describe('voters that are written off', () => {
     }
   });
 
-  test('nobody leads who lacks what another one of those left has', () => {
+  test('no node leads that lacks an entry of another remaining node', () => {
     const cluster = new CoreCluster({ voters: [1, 2, 3, 4, 5, 6, 7] });
     const leader = cluster.elect(1);
     cluster.run(2);
@@ -80,7 +80,7 @@ describe('voters that are written off', () => {
     expect(cluster.node(5).status.commit).toBeGreaterThanOrEqual(leader.status.commit);
   });
 
-  test('without the word of an operator nothing is committed by half of the voters', () => {
+  test("half of the voters commit nothing without an operator's command", () => {
     const cluster = bereaved([1, 2, 3, 4], [1, 2]);
     const survivor = cluster.node(3);
     survivor.core.writeOff(ids(1));

@@ -149,7 +149,7 @@ async function entriesOf(log: RaftLog): Promise<readonly Entry[]> {
   return found;
 }
 
-it('a log is what was written, whatever leaders, snapshots, compactions and crashes came', async () => {
+it('a log returns what was written, after any leaders, snapshots, compactions and crashes', async () => {
   for (let seed = 0; seed < 150; seed++) {
     const random = new SeededRandom(seed);
     const history = new History(random);

@@ -17,7 +17,7 @@ function endOf(bytes: Buffer): unknown {
   return next.value.end;
 }
 
-test('a last write that is whole but altered is damage, and not taken for a torn one', () => {
+test('a last write that is whole but altered counts as damage, not as torn', () => {
   const bytes = oneFrame();
   expect(endOf(bytes)).toEqual({ kind: 'clean' });
   bytes[1_000] = (bytes[1_000] ?? 0) ^ 1;

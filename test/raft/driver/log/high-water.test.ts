@@ -32,7 +32,7 @@ describe('the high-water mark', () => {
 
   const found = async () => (await HighWaterFile.open(disk, identity)).current();
 
-  test('is the last that was written, also when it is shorter than those before', async () => {
+  test('is the last one written, even if it is shorter than earlier ones', async () => {
     const file = await HighWaterFile.open(disk, identity);
     for (const index of [123_456_789, 123_456_790, 0, 1, 2]) {
       await file.write(markAt(index));
@@ -41,7 +41,7 @@ describe('the high-water mark', () => {
     await file.close();
   });
 
-  test('has room for what it holds when every number is as long as it gets', async () => {
+  test('has space for its contents when every number has its maximum length', async () => {
     const long = {
       term: 9_999_999 as Term,
       vote: 999_999 as NodeId,
@@ -60,7 +60,7 @@ describe('the high-water mark', () => {
     await file.close();
   });
 
-  test('is read as an older build wrote it, and then covered', async () => {
+  test('is read in the format of an older build, and then overwritten', async () => {
     const text = JSON.stringify({ ...markAt(5), ...identity, vote: 0, writes: 9 });
     const checksum = crc32(text).toString(16).padStart(8, '0');
     writeFileSync(join(folder, 'high-water-b'), `${checksum} ${text}\n`);

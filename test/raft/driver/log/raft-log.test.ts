@@ -52,7 +52,7 @@ function textsOf(log: RaftLog): readonly string[] {
 }
 
 describe('the log on disk', () => {
-  it('gives back after a restart what was written, with the newest of replaced entries', async () => {
+  it('returns after a restart what was written, with the newest of replaced entries', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 200 });
     await write(log, [entry(1, 1), entry(2, 1), entry(3, 1)], hard(1));
@@ -196,7 +196,7 @@ describe('the log on disk', () => {
     }
   });
 
-  it('removes what a snapshot stands for, however many segments it was', async () => {
+  it('removes the entries that a snapshot covers, however many segments they were', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 50 });
     for (let index = 1; index <= 4; index++) await write(log, [entry(index, 1)]);
@@ -244,7 +244,7 @@ describe('the log on disk', () => {
     expect(seen).toEqual(Array.from({ length: 61 - first }, (_, at) => first + at));
   });
 
-  it('keeps what somebody needs who is being caught up, up to a bound and no further', async () => {
+  it('retains the entries of a peer that is being caught up, up to a limit', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 300 });
     for (let index = 1; index <= 60; index++) await write(log, [entry(index, 1)]);
@@ -263,7 +263,7 @@ describe('the log on disk', () => {
     expect(log.diskBytes).toBeGreaterThan(bytes / 2);
   });
 
-  it('answers once from disk for a peer that lacks what memory let go', async () => {
+  it('reads from disk once for a peer that lacks entries that are no longer in memory', async () => {
     const { log } = await openLog(new SimulatedDisk().attach(), { windowBytesMax: 0 });
     for (let index = 1; index <= 9; index++) await write(log, [entry(index, 1)]);
     log.evict(6 as LogIndex);
@@ -278,7 +278,7 @@ describe('the log on disk', () => {
     expect(from(7, 1_000)).toEqual([7, 8, 9]);
   });
 
-  it('reads many frames back at once, as far as they stand together and fit', async () => {
+  it('reads many frames at once, as far as they are adjacent and fit', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 4_000, windowBytesMax: 0 });
     for (let index = 1; index <= 100; index++) await write(log, [entry(index, 1)]);
@@ -296,7 +296,7 @@ describe('the log on disk', () => {
     expect(await read(5, 101, 1)).toEqual([5]);
   });
 
-  it('opens with the newest segments, and takes back those that the state stands for', async () => {
+  it('opens with the newest segments, and later loads those that the state covers', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 300 });
     for (let index = 1; index <= 60; index++) await write(log, [entry(index, 1)]);
@@ -321,7 +321,7 @@ describe('the log on disk', () => {
     expect(disk.names().length).toBeLessThan(files.length);
   });
 
-  it('is the same log whatever the state stands for, and goes on from there', async () => {
+  it('is the same log whatever the state covers, and continues from there', async () => {
     for (let seed = 0; seed < 80; seed++) {
       const { disk, expected, applied } = await randomLog(new SeededRandom(seed));
       const { log, damage } = await openLog(disk.attach(), { applied, windowBytesMax: 0 });
@@ -352,7 +352,7 @@ describe('the log on disk', () => {
     expect(disk.names()).toHaveLength(3);
   });
 
-  it('never takes back what a snapshot replaced, though a crash left its segments there', async () => {
+  it('never reloads entries that a snapshot replaced, even if a crash left their segments', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 300 });
     for (let index = 1; index <= 30; index++) await write(log, [entry(index, 1)]);
@@ -372,7 +372,7 @@ describe('the log on disk', () => {
     }
   });
 
-  it('lets go of segments that it has not read yet when a snapshot starts it over', async () => {
+  it('releases unread segments when a snapshot restarts it', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 300 });
     for (let index = 1; index <= 30; index++) await write(log, [entry(index, 1)]);
@@ -411,7 +411,7 @@ describe('the log on disk', () => {
     expect(again.log.firstIndex()).toBe(1);
   });
 
-  it('lets go of damaged older segments only when what the state has of them is durable', async () => {
+  it('releases damaged older segments only when the state that covers them is durable', async () => {
     const disk = new SimulatedDisk();
     const { log } = await openLog(disk.attach(), { segmentBytesMax: 300 });
     for (let index = 1; index <= 30; index++) await write(log, [entry(index, 1)]);

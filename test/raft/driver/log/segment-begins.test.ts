@@ -8,7 +8,7 @@ import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 const membership = { voters: [], learners: [], removed: [] };
 
 describe('the first entry of a log that is not open', () => {
-  it('is told without the log, before and after it was compacted', async () => {
+  it('is known without opening the log, before and after it was compacted', async () => {
     const disk = new SimulatedDisk();
     expect(await logBegins(disk.attach())).toBeUndefined();
     const { log } = await RaftLog.open({

@@ -50,7 +50,7 @@ const anyMessage = fc.oneof(
 ) as unknown as fc.Arbitrary<Message>;
 
 describe('the codec of messages between nodes', () => {
-  it('gives back every batch of messages as it was', () => {
+  it('decodes every batch of messages to what was encoded', () => {
     fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 8 }), (messages) => {
         expect(decodeMessages(encodeMessages(messages))).toEqual(messages);
@@ -58,7 +58,7 @@ describe('the codec of messages between nodes', () => {
     );
   });
 
-  it('makes requests that Protocol Buffers read, whatever the length of their head', () => {
+  it('creates requests that Protocol Buffers can read, whatever the length of their head', () => {
     const group = fc.oneof(fc.nat(200), fc.nat(0xffff_ffff));
     fc.assert(
       fc.property(group, fc.array(anyMessage, { maxLength: 8 }), (groupId, messages) => {
@@ -71,7 +71,7 @@ describe('the codec of messages between nodes', () => {
     );
   });
 
-  it('never takes more bytes than it says', () => {
+  it('never needs more bytes than it estimates', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         expect(encodeMessages([message]).length).toBeLessThanOrEqual(messageBytesMax(message));
@@ -91,7 +91,7 @@ describe('the codec of messages between nodes', () => {
     );
   });
 
-  it('reads arbitrary bytes as nothing else than what encodes to them, or refuses them', () => {
+  it('decodes arbitrary bytes only if they encode back to themselves', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         let messages: readonly Message[];

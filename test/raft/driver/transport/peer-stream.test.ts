@@ -110,7 +110,7 @@ test('a peer that refuses the greeting is greeted on a new connection', async ()
   }
 });
 
-test('a way that is prepared is there before there is anything to say', async () => {
+test('a standby connection is open before the first message', async () => {
   const greeted = deferred<void>();
   const peer = await startPeer(
     () => undefined,
@@ -130,7 +130,7 @@ test('a way that is prepared is there before there is anything to say', async ()
 });
 
 // After a partition, connection attempts from before are answered late or never.
-test('a connection that is never made gets another one beside it, and is not waited for', async () => {
+test('a connection attempt that hangs gets another one beside it, and is not waited for', async () => {
   let heard: () => void = () => undefined;
   const arrived = new Promise<void>((resolve) => {
     heard = resolve;
@@ -167,7 +167,7 @@ test('a peer is reached though greeting it takes longer than any pause between a
   }
 });
 
-test('an attempt that met nobody gets another one beside it as soon as the peer is heard by another way', async () => {
+test('an unanswered attempt gets another one beside it as soon as the peer is heard from otherwise', async () => {
   const { promise: arrived, resolve: heard } = deferred<void>();
   const peer = await startPeer(() => heard());
   await using front = await startSilentFront(peer.port, 1);
@@ -196,7 +196,7 @@ test('an attempt that met nobody gets another one beside it as soon as the peer 
   }
 });
 
-test('a knock that is answered brings another attempt, unless one was begun after it', async () => {
+test('an answered probe starts another attempt, unless one was started after it', async () => {
   const { promise: arrived, resolve: heard } = deferred<void>();
   const peer = await startPeer(() => heard());
   await using front = await startSilentFront(peer.port, 2);

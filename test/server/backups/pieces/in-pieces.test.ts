@@ -50,7 +50,7 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(all);
 }
 
-it('sends what changed since the last proved backup, and each is whole without the others', async () => {
+it('a backup sends only what changed since the last proved one, and is complete without the others', async () => {
   await using made = await backups();
   const first = await made.next();
   expect(first.expected.sentBytes).toBeGreaterThan(first.expected.bytes);
@@ -70,7 +70,7 @@ it('sends what changed since the last proved backup, and each is whole without t
   expect(await describeSnapshot(found.bytes)).toMatchObject({ records: RECORDS + 2 });
 });
 
-it('removes a pack once no backup needs it, and none that a list may still come for', async () => {
+it('a pack is removed once no backup needs it, unless a list may still refer to it', async () => {
   await using made = await backups();
   const first = await made.next();
   made.note(first);
@@ -96,7 +96,7 @@ it('removes a pack once no backup needs it, and none that a list may still come 
   expect(await made.attempt(fifth)).toMatchObject({ kind: 'proved' });
 });
 
-it('finds whatever byte is changed in list or pack, and shares nothing with a damaged backup', async () => {
+it('any changed byte in a list or pack is found, and nothing is shared with a damaged backup', async () => {
   await using made = await backups();
   const first = await made.next();
   made.note(first);
@@ -136,7 +136,7 @@ it('finds whatever byte is changed in list or pack, and shares nothing with a da
   expect(next.expected.sentBytes).toBeGreaterThan(next.expected.bytes);
 });
 
-it('tells whoever took the list alone what belongs to it', async () => {
+it('a list that was copied without its packs says which files belong to it', async () => {
   await using made = await backups();
   const { name } = await made.next();
   const elsewhere = join(made.folder, name);
@@ -150,7 +150,7 @@ it('tells whoever took the list alone what belongs to it', async () => {
   await expect(describeSnapshot(piped)).rejects.toThrow('pieces lie beside it where it was made');
 });
 
-it('keeps what is there, and leaves nothing, where the list of a new one cannot be written', async () => {
+it('existing backups stay and nothing is left behind if the list of a new one cannot be written', async () => {
   await using made = await backups();
   made.note(await made.next());
   const before = readdirSync(made.address);

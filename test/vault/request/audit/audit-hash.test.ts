@@ -34,7 +34,7 @@ const spec = {
 } as const satisfies MessageSpec;
 
 describe('hashes of the audit log', () => {
-  test('stand for long texts, and nothing does for what the request tells as well', () => {
+  test('replace long texts, and values that the request already has are left out', () => {
     const answer = {
       sealed: { type: 'string', hashedAbove: 4, about },
       opened: { type: 'string', sensitive: true, unaudited: true, about },
@@ -45,19 +45,19 @@ describe('hashes of the audit log', () => {
     expect(hashedJson(answer, { sealed: 'abcde' }, hash)).toBe(`{"sealed":"${hashed('abcde')}"}`);
   });
 
-  test('stand for a field that is too long for a record', () => {
+  test('replace a field that is too long for a record', () => {
     const policies = Array.from({ length: 10_000 }, (_, at) => `policy-${at}-of-a-long-list`);
     const told = JSON.parse(hashedJson(spec, { path: 'a', policies, version: 3 }, hash)) as object;
     expect(told).toEqual({ path: 'a', policies: hashed(JSON.stringify(policies)), version: 3 });
   });
 
-  test('fields that every object has are no fields of a message', () => {
+  test('ignore the properties that every object has', () => {
     const payload = { constructor: 'a', toString: 'b', version: 3, ['__proto__']: 'c' };
     expect(hashedJson(spec, payload, hash)).toBe('{"version":3}');
     expect(hashedJson(spec, { valueOf: 'a' }, hash)).toBe('{}');
   });
 
-  test('numbers are told as JSON has them', () => {
+  test('leave numbers as JSON has them', () => {
     const version = fc.oneof(fc.double(), fc.integer(), fc.constantFrom(1e21, 1e-7, 2 ** 53));
     fc.assert(
       fc.property(version, (number) => {
@@ -67,7 +67,7 @@ describe('hashes of the audit log', () => {
     );
   });
 
-  test('sensitive values are hashed one by one, names and other values stay readable, defaults go unsaid', () => {
+  test('cover each sensitive value, while names and other values stay readable and defaults are left out', () => {
     const told = hashedJson(
       spec,
       {
@@ -99,7 +99,7 @@ describe('hashes of the audit log', () => {
     });
   });
 
-  test('what the spec does not know is left out, and what has the wrong type is hashed', () => {
+  test('cover values of the wrong type, and undeclared fields are left out', () => {
     const payload = {
       surprise: 'SECRET',
       path: { hidden: 'SECRET' },
@@ -114,7 +114,7 @@ describe('hashes of the audit log', () => {
     expect(Object.keys(JSON.parse(text) as object)).not.toContain('surprise');
   });
 
-  test('is JSON whatever text and numbers are told, and tells them as they are', () => {
+  test('give valid JSON for any text and numbers, and keep them unchanged', () => {
     fc.assert(
       fc.property(
         fc.string({ unit: 'binary', minLength: 1 }),
@@ -132,7 +132,7 @@ describe('hashes of the audit log', () => {
     );
   });
 
-  test('no sensitive value is ever in what is told', () => {
+  test('never leave a sensitive value in a record', () => {
     const secret = fc.string({ minLength: 6, maxLength: 20 }).map((text) => `<${text}>`);
     fc.assert(
       fc.property(secret, (value) => {

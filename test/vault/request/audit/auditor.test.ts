@@ -57,7 +57,7 @@ it('a sink that hangs keeps one request waiting for a moment, and the next ones 
   written.resolve();
 });
 
-it('while all hang a request waits for the first that writes', async () => {
+it('while all sinks hang, a request waits for the first that writes', async () => {
   const clock = new SteppedClock();
   const writes = [deferred<void>(), deferred<void>()];
   const sinks = writes.map(({ promise }, at) => sink(`${at}`, () => promise));
@@ -78,7 +78,7 @@ it('while all hang a request waits for the first that writes', async () => {
   expect(done).toBe(2);
 });
 
-it('a request goes on only with its record on a disk, where a sink syncs', async () => {
+it('a request continues only after its record is on disk, if a sink syncs', async () => {
   const clock = new SteppedClock();
   const written = deferred<void>();
   const synced = { ...sink('synced', () => written.promise), isSynced: true };
@@ -96,7 +96,7 @@ it('a request goes on only with its record on a disk, where a sink syncs', async
   expect(outcome).toContain('The disk is full');
 });
 
-it('the failure of a sink that does not sync refuses nothing where another does', async () => {
+it('the failure of a sink that does not sync refuses nothing if another sink syncs', async () => {
   const synced = { ...sink('synced', () => Promise.resolve()), isSynced: true };
   const failing = sink('failing', () => Promise.reject(new Error('The disk is full')));
   const parts = { clock: new SteppedClock(), log: quietLogger, metrics: quietMetrics };

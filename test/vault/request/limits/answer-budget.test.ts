@@ -21,7 +21,7 @@ import { json } from '../../../harness/vault.ts';
 const MIB = 1024 * 1024;
 
 describe('answers that cannot go out yet', () => {
-  it('are bounded by their bytes; reads beyond that read nothing until there is room', async () => {
+  it('are limited by their bytes, and further reads wait until there is capacity', async () => {
     await loadSodium();
     const random = new SystemRandom();
     using empty = newKeyring(random);
@@ -86,7 +86,7 @@ describe('answers that cannot go out yet', () => {
     await vault.stop();
   });
 
-  it('let those that wait go on in order, one for each that has room', async () => {
+  it('let waiting reads continue in order, as capacity becomes free', async () => {
     const budget = new AnswerBudget(10);
     const done: number[] = [];
     const releases: (() => void)[] = [];

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { LoginGuard } from '../../../../src/vault/request/limits/login-guard.ts';
 import { ManualClock } from '../../../harness/manual-clock.ts';
 
-it('logins that fail from more and more addresses take no more memory: who was held up first is forgotten', async () => {
+it('failed logins from ever more addresses use bounded memory, and the oldest are forgotten', async () => {
   const guard = new LoginGuard(new ManualClock());
   const fails = async (address: string) => (await guard.enter(address))(false);
   const first = '198.51.100.1:1';

@@ -10,7 +10,7 @@ function busy(ms: number): void {
 }
 
 describe('work that is ready all at once', () => {
-  it('leaves room in between for what else the event loop has to do', async () => {
+  it("leaves time in between for the event loop's other work", async () => {
     const turns = new TurnBudget(systemClock);
     const done: number[] = [];
     let room = 0;
@@ -28,12 +28,12 @@ describe('work that is ready all at once', () => {
     expect(room).toBeGreaterThan(5);
   });
 
-  it('of next to no time goes on at once, whatever its number', () => {
+  it('that takes almost no time runs at once, however much there is', () => {
     const turns = new TurnBudget(new SteppedClock());
     for (let at = 0; at < 10_000; at++) expect(turns.enter()).toBeUndefined();
   });
 
-  it('that comes while others wait goes behind them', async () => {
+  it('that arrives while other work waits is queued behind it', async () => {
     const clock = new SteppedClock();
     const turns = new TurnBudget(clock);
     expect(turns.enter()).toBeUndefined();

@@ -42,7 +42,7 @@ it('leases of a mount are refused past its quota, until one ends, and no others 
   expect(await give('db')).toBe('cluster.too-many-leases');
 });
 
-it('a quota of a path counts what lies there, and takes that from the one of its mount', async () => {
+it('a quota of a path counts the leases there, which then do not count for its mount', async () => {
   await put('db-ci', 'db/creds/ci*', 1);
   expect(await give('db', 'ci-1')).toBe('ok');
   expect(await give('db', 'ci-2')).toBe('cluster.too-many-leases');
@@ -62,7 +62,7 @@ it('quotas of leases and of rates follow their mount to where it is moved', asyn
   });
 });
 
-it('tokens count in the namespace that they are made in', async () => {
+it('tokens count in the namespace in which they are created', async () => {
   await v.call('namespace.create', { path: 'team' });
   await put('team', 'team', 1);
   const make = () => v.codeOf('token.create', { policies: ['default'] }, { namespace: 'team' });
@@ -71,7 +71,7 @@ it('tokens count in the namespace that they are made in', async () => {
   expect(await v.codeOf('token.create', { policies: ['default'] })).toBe('ok');
 });
 
-it('of many who ask at once no more are let in than there may be', async () => {
+it('concurrent requests never exceed a quota of leases', async () => {
   await v.call('namespace.create', { path: 'crowd' });
   await put('crowd', 'crowd', 5);
   const make = () => v.codeOf('token.create', { policies: ['default'] }, { namespace: 'crowd' });
@@ -150,7 +150,7 @@ it('logins are counted by their role, and not for the auth method a second time'
   await v.call('cluster.deleteRateQuota', { name: 'w' });
 });
 
-it('a vault begins with a quota for all, which can be changed', async () => {
+it('a new vault has a global quota, which can be changed', async () => {
   expect((await v.call('cluster.listLeaseQuotas')).names).toContain('default');
   await put('default', '', 1);
   expect(await give('other')).toBe('cluster.too-many-leases');

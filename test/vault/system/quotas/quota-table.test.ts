@@ -23,7 +23,7 @@ const ask = (path: string, more: Partial<{ role: string; who: string; address: s
   role: () => more.role ?? '',
 });
 
-describe('of several quotas the most exact one counts', () => {
+describe('the most specific of several quotas applies', () => {
   const quotas = [
     scope(''),
     scope('team/', { namespace: 'team' }),
@@ -53,13 +53,13 @@ describe('of several quotas the most exact one counts', () => {
     expect(table.find(ask(path, more))?.name).toBe(name);
   });
 
-  it('and one of a namespace alone says nothing of those below it', () => {
+  it('and one for a namespace alone does not apply to those below it', () => {
     const own = new QuotaTable([scope('team/', { namespace: 'team', inheritable: false })]);
     expect(own.find({ ...ask('team/kv/x'), namespace: 'team' })).toBeDefined();
     expect(own.find({ ...ask('team/sub/kv/x'), namespace: 'team/sub' })).toBeUndefined();
   });
 
-  it('as a look at each of them would find', () => {
+  it('as a linear search would find', () => {
     const word = fc.constantFrom('a', 'b', 'ab');
     const path = fc.array(word, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('/'));
     const written = fc.oneof(
@@ -95,7 +95,7 @@ describe('a rate', () => {
     ...more,
   });
 
-  it('is counted for each by itself, and anew with each interval', () => {
+  it('is counted for each client separately, and again in each interval', () => {
     const clock = new SteppedClock();
     const limiter = new RateLimiter(clock);
     const take = (who: string) => limiter.take(quota(), who).isAllowed;
@@ -106,7 +106,7 @@ describe('a rate', () => {
     expect(limiter.take(quota(), 'a')).toMatchObject({ isAllowed: true, limit: 2, left: 1 });
   });
 
-  it('blocks whoever is over it for as long as was said, and no longer for asking again', () => {
+  it('blocks a client that exceeds it for the configured time, which retries do not extend', () => {
     const clock = new SteppedClock();
     const limiter = new RateLimiter(clock);
     const take = () => limiter.take(quota({ blockMs: 5000 }), 'a');

@@ -28,8 +28,8 @@ const counting = () => {
   return { clock, traffic, ask, sum };
 };
 
-describe('who asks how much', () => {
-  it('is told by identity, whatever tokens it has, with what failed and how much it was', () => {
+describe('the traffic of clients', () => {
+  it('is reported by identity across its tokens, with failures and bytes', () => {
     const { clock, traffic, ask } = counting();
     for (let at = 0; at < 10; at++) ask(`ana-${at}`, `192.0.2.1:${5000 + at}`, 'kv.get', at === 0);
     clock.advance(2000);
@@ -50,7 +50,7 @@ describe('who asks how much', () => {
     });
   });
 
-  it('is of the last seconds', () => {
+  it('covers the last seconds', () => {
     const { clock, ask, sum } = counting();
     ask('a', '192.0.2.1:1');
     clock.advance(5000);
@@ -62,7 +62,7 @@ describe('who asks how much', () => {
     expect(sum()).toBe(0);
   });
 
-  it('shows who takes a new token each time, and loses no request', () => {
+  it('shows a client that uses a new token each time, and loses no request', () => {
     const { traffic, ask, sum } = counting();
     for (let at = 0; at < 20_000; at++) {
       ask(`new-${at}`, '198.51.100.7:1', 'userpass.login');
