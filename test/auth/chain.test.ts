@@ -55,11 +55,11 @@ describe('an authority with name constraints', () => {
 
   it.each<[string, Partial<CertificateOptions>, boolean]>([
     ['the domain itself', { dns: ['shop.example'] }, true],
-    ['what is below it', { dns: ['web.SHOP.example'] }, true],
+    ['a permitted subdomain', { dns: ['web.SHOP.example'] }, true],
     ['one name too many', { dns: ['web.shop.example', 'bank.example'] }, false],
     ['a name that ends alike', { dns: ['workshop.example'] }, false],
-    ['what is excluded', { dns: ['secret.shop.example'] }, false],
-    ['a common name that stands for a host', { name: 'CN=bank.example' }, false],
+    ['an excluded name', { dns: ['secret.shop.example'] }, false],
+    ['a common name that is a host name', { name: 'CN=bank.example' }, false],
     ['a common name of no host', { name: 'CN=web' }, true],
     ['a mailbox there', { emails: ['ana@shop.example'] }, true],
     ['a mailbox elsewhere', { emails: ['ana@mail.shop.example'] }, false],

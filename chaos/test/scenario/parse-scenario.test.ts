@@ -100,7 +100,7 @@ test.each([
   ['an unknown check', '[linearizable]', '[linear]', ':16:10: unknown check "linear"'],
   ['a fault after the end', 'at: 1s', 'at: 11s', ':12:9: is after the end'],
   ['a parameter of no fault', 'on: leader', 'on: leader\n    with: { hard: 1 }', ':16:13:'],
-  ['YAML that is none', 'purpose: To be read.', 'purpose: [', 'sample.yaml:'],
+  ['invalid YAML', 'purpose: To be read.', 'purpose: [', 'sample.yaml:'],
   ['no target', '    on: leader\n', '', ':12:5: kill needs "on"'],
 ])('%s is reported with its position in the file', (_, from, to, expected) => {
   expect(changed(from, to).join('\n')).toContain(expected);

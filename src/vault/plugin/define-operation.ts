@@ -33,7 +33,7 @@ export interface OperationOptions<
   /** Requires `sudo` in addition to the capability: always, or for some requests. */
   needsSudo?(request: MessageOf<Request>): boolean;
   /** Whether the request uses `sudo`, if the handler checks for it itself so that it can explain a refusal. */
-  asksForSudo?(request: MessageOf<Request>): boolean;
+  requestsSudo?(request: MessageOf<Request>): boolean;
   /** Computes the path for policies, if a template isn't enough. */
   policyPath?(request: MessageOf<Request>): string;
   /**
@@ -121,7 +121,7 @@ export interface Operation extends OperationFace {
    */
   readonly repeat: 'always' | 'by-id' | 'never';
   needsSudo(request: Payload): boolean;
-  asksForSudo(request: Payload): boolean;
+  requestsSudo(request: Payload): boolean;
   policyPath(request: Payload): string;
   /** Finds the other paths of a request. Undefined if it can't have any. */
   readonly otherPaths: OtherPathFinder | undefined;
@@ -202,7 +202,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
         ? { ...options.response, warnings }
         : options.response,
     needsSudo: (request) => options.needsSudo?.(typed(request)) ?? false,
-    asksForSudo: (request) => options.asksForSudo?.(typed(request)) ?? false,
+    requestsSudo: (request) => options.requestsSudo?.(typed(request)) ?? false,
     policyPath,
     otherPaths: otherPathsOf(options, templatesOf(path), policyPath),
     alsoNeeds:

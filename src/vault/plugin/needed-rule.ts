@@ -18,7 +18,7 @@ export function neededRule(operation: Operation, payload: Payload): NeededRule |
     }),
   );
   const wanted = capability === 'create-or-update' ? ['create', 'update'] : [capability];
-  const isSudo = operation.needsSudo(request) || operation.asksForSudo(request);
+  const isSudo = operation.needsSudo(request) || operation.requestsSudo(request);
   return {
     path: operation.policyPath(request),
     capabilities: isSudo ? [...wanted, 'sudo'] : wanted,

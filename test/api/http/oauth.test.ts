@@ -69,7 +69,7 @@ describe('the profile of an OAuth issuer', () => {
     ['both kinds of keys', { jwks_uri: 'https://127.0.0.1:1/keys' }],
     ['keys without TLS', { use_jwks: true, public_keys: [], jwks_uri: 'ftp://127.0.0.1:1/keys' }],
     ['a shared secret', { supported_algorithms: ['HS256'] }],
-    ['a key that is none', { public_keys: [{ key_id: 'k1', pem: 'x' }] }],
+    ['an invalid key', { public_keys: [{ key_id: 'k1', pem: 'x' }] }],
     ['another type of tokens', { jwt_type: 'transaction_token' }],
     ['storage in one cluster only', { local: true }],
   ])('is refused with %s', async (_, more) => {

@@ -35,7 +35,7 @@ it.each([
     403,
   ],
   [
-    'a wish for a field that is not given',
+    'a required field that is missing',
     { 'transit/*': may, 'transit/random': `${may} required_parameters = ["format"]` },
     403,
   ],

@@ -238,7 +238,7 @@ describe('a backup', () => {
 
   it.each([
     ['a key that is too short', backup({}, { key: base64('abc') }), 'does not have 3 bytes'],
-    ['a key that is no text', backup({}, { key: 5 }), 'cut off or changed'],
+    ['a key that is not a text', backup({}, { key: 5 }), 'cut off or changed'],
     ['an HMAC key in no base 64', backup({}, { hmac_key: '%' }), 'damaged'],
     ['more versions than it has', backup({ latest_version: 999_999_999 }), 'version 2 is missing'],
     ['more versions than can be', backup({ latest_version: 1e12 }), 'cut off or changed'],

@@ -108,7 +108,7 @@ describe('node configuration', () => {
   it.each([
     ['a replica that bootstraps', { bootstrap: true, kind: 'replica' }, 'bootstrap'],
     ['a wildcard without advertise', { api: { listen: '0.0.0.0:1' } }, 'api.advertise'],
-    ['a port that is none', { peer: { listen: 'a:70000' } }, 'peer.listen'],
+    ['an invalid port', { peer: { listen: 'a:70000' } }, 'peer.listen'],
     ['an address without a port', { peer: { listen: 'localhost' } }, 'host:port'],
     ['a name with a slash', { name: '../x' }, '"name"'],
     [

@@ -139,7 +139,7 @@ describe('a signed token is refused', () => {
     ['with the name of no key', () => agents.sign('robot', {}, { kid: undefined }), 'kid'],
     ['of another kind', () => agents.sign('robot', {}, { typ: 'secevent+jwt' }), 'typ'],
     [
-      'with details that are no list',
+      'with details that are not a list',
       () => agents.sign('robot', { authorization_details: {} }),
       'list',
     ],

@@ -34,7 +34,7 @@ export function createOperation(parts: TokenParts): Operation {
     alsoInPath: ['role', 'asOrphan'],
     capability: 'update',
     addsData: true,
-    asksForSudo: (request) => outlivesCreator(request) || request.id !== '',
+    requestsSudo: (request) => outlivesCreator(request) || request.id !== '',
     request: messages.createRequest,
     response: authAnswer,
     run: {
