@@ -38,7 +38,7 @@ describe('what is written can be read again', () => {
 test.each([
   ['a: [', 'the text is not YAML, see line 1'],
   ['a: &a [*a]', 'used before its value is complete'],
-  ['['.repeat(1_000), 'no YAML'],
+  ['['.repeat(1_000), 'not YAML'],
   [`${'['.repeat(500)}${']'.repeat(500)}`, 'nested too deep'],
 ])('unusable YAML is refused: %#', (yaml, why) => {
   expect(() => parsedYaml(yaml)).toThrow(why);
