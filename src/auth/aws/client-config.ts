@@ -3,6 +3,7 @@ import { safeAddress } from '../../egress/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
+  type MessageOf,
   type MessageSpec,
   revision,
   type WriteContext,
@@ -13,18 +14,7 @@ import { mountField } from '../names.ts';
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { client: 1, role: 2, identity: 3, account: 4, key: 5 } as const;
 
-export interface ClientConfig {
-  readonly accessKey: string;
-  readonly secretKey: string;
-  readonly nodeIdentity: string;
-  readonly stsEndpoint: string;
-  readonly stsRegion: string;
-  readonly useStsRegionFromClient: boolean;
-  readonly iamEndpoint: string;
-  readonly iamServerIdHeaderValue: string;
-  readonly allowedStsHeaderValues: readonly string[];
-  readonly maxRetries: number;
-}
+export type ClientConfig = MessageOf<typeof clientFields>;
 
 /** Clients send -1 for the default. */
 const RETRIES_BY_DEFAULT = 0xffff_ffff;

@@ -3,6 +3,7 @@ import { safeAddress } from '../../egress/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
+  type MessageOf,
   type MessageSpec,
   revision,
   type WriteContext,
@@ -13,15 +14,7 @@ import { mountField } from '../names.ts';
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
-export interface AzureConfig {
-  readonly tenantId: string;
-  readonly resource: string;
-  readonly environment: string;
-  readonly clientId: string;
-  readonly clientSecret: string;
-  readonly useManagedIdentity: boolean;
-  readonly customEndpoint: Readonly<Record<string, string>>;
-}
+export type AzureConfig = MessageOf<typeof fields>;
 
 const SERVERS = ['authority', 'management'];
 

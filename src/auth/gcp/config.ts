@@ -1,22 +1,13 @@
 import { safeAddress } from '../../egress/index.ts';
 import { googleKeyIn, requireGoogleAlone, serverAddress } from '../../google/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
-import type { MessageSpec, WriteContext } from '../../vault/index.ts';
+import { type MessageOf, type MessageSpec, type WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
-export interface GcpConfig {
-  /** The JSON file of a service account's key; "": none. */
-  readonly credentials: string;
-  readonly useInstanceIdentity: boolean;
-  readonly iamAlias: string;
-  readonly iamMetadata: readonly string[];
-  readonly gceAlias: string;
-  readonly gceMetadata: readonly string[];
-  readonly customEndpoint: Readonly<Record<string, string>>;
-}
+export type GcpConfig = MessageOf<typeof fields>;
 
 /** Google's own servers, by the names that `custom_endpoint` uses. */
 const SERVERS = {

@@ -1,6 +1,7 @@
 import {
   decodeRecord,
   defineOperation,
+  type MessageOf,
   message,
   type Operation,
   type ReadContext,
@@ -102,12 +103,7 @@ export function breadth(parts: HolderParts): Operation {
   });
 }
 
-interface GrantDescription {
-  readonly path: string;
-  readonly capabilities: readonly string[];
-  readonly lastUsedAtMs: number;
-  readonly unused: readonly string[];
-}
+type GrantDescription = MessageOf<typeof grant>;
 
 type HolderBreadth = ReturnType<typeof describeHolder>;
 

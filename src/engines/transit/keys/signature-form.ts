@@ -1,4 +1,5 @@
 import type { HashName, SignatureForm } from '../../../key-pairs/index.ts';
+import { type MessageOf } from '../../../vault/index.ts';
 import { invalid } from './faults.ts';
 import { isRsa, type KeyType } from './key-type.ts';
 
@@ -47,13 +48,7 @@ export const formFields = {
   },
 } as const;
 
-export interface RequestedForm {
-  readonly hashAlgorithm: string;
-  readonly prehashed: boolean;
-  readonly signatureAlgorithm: string;
-  readonly marshalingAlgorithm: string;
-  readonly saltLength: string;
-}
+export type RequestedForm = MessageOf<typeof formFields>;
 
 export interface WantedForm extends SignatureForm {
   /** Whether the signature is in the format of JWS instead of X.509. */

@@ -1,6 +1,7 @@
 import {
   defineOperation,
   type ManagedKeys,
+  type MessageOf,
   type Operation,
   type WriteContext,
 } from '../../../vault/index.ts';
@@ -125,14 +126,7 @@ export function usable(key: KeyRecord): KeyRecord {
   throw refused('use', 'it is marked as deleted, restore it first');
 }
 
-interface RequestedSettings {
-  readonly minDecryptionVersion: number | undefined;
-  readonly minEncryptionVersion: number | undefined;
-  readonly deletionAllowed: boolean | undefined;
-  readonly exportable: boolean | undefined;
-  readonly allowPlaintextBackup: boolean | undefined;
-  readonly autoRotatePeriodMs: number | undefined;
-}
+type RequestedSettings = MessageOf<typeof settings>;
 
 function configured(key: KeyRecord, request: RequestedSettings): KeyRecord {
   const { latest, minAvailable = 0 } = key;

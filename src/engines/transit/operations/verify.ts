@@ -1,6 +1,12 @@
 import { createPublicKey } from 'node:crypto';
 import { verifySignature, x509Signature } from '../../../key-pairs/index.ts';
-import { defineOperation, message, type Operation, revision } from '../../../vault/index.ts';
+import {
+  defineOperation,
+  type MessageOf,
+  message,
+  type Operation,
+  revision,
+} from '../../../vault/index.ts';
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
 import { invalid } from '../keys/faults.ts';
 import { pairTypeOf } from '../keys/key-type.ts';
@@ -42,12 +48,7 @@ const valid = {
 const item = message('TransitVerifyItem', { ...fields, ...itemFields });
 const result = message('TransitVerifiedItem', { valid, ...resultFields });
 
-interface Claim {
-  readonly input: Uint8Array | undefined;
-  readonly context: Uint8Array;
-  readonly signature: string;
-  readonly hmac: string;
-}
+type Claim = MessageOf<typeof fields>;
 
 export function verifyOperation(): Operation {
   return defineOperation({
