@@ -29,14 +29,14 @@ export function addressGroup(address: string): string {
  * without proof counts as that node, because the node could invent any number of addresses.
  */
 export function addressGroupOfPeer(peer: string): string {
-  const shown = peer.indexOf(REPORTED_SEPARATOR);
-  if (shown >= 0) return peer.slice(0, shown);
+  const separatorAt = peer.indexOf(REPORTED_SEPARATOR);
+  if (separatorAt >= 0) return peer.slice(0, separatorAt);
   const colon = peer.lastIndexOf(':');
   return addressGroup(colon < 0 ? peer : peer.slice(0, colon));
 }
 
 /** A client's address that another node reports but cannot prove to have seen: `node-3/192.0.2.1:5`. */
-export function shownAddress(node: number, peer: string): string {
+export function reportedAddress(node: number, peer: string): string {
   return `node-${node}${REPORTED_SEPARATOR}${peer}`;
 }
 

@@ -1,6 +1,7 @@
 import {
   type Clock,
   equalBytes,
+  errorMessage,
   hex,
   type Random,
   StrongroomError,
@@ -202,7 +203,7 @@ export async function rotateRoot(
       const { context } = readEnvelope(records, layout, name, kind);
       changes.set(slotRecord(name), await sealForKey(clusterId, key, context, next, random));
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       log.warn({ slot: name, reason }, 'This slot is not yet sealed under the new root key');
       behind.push(name);
     }
@@ -291,7 +292,7 @@ async function sealSlot(
       if (counts.shares > 0) {
         throw new StrongroomError(
           'seal.slot-unfit',
-          `Cannot make shares for slot "${config.name}": only shamir slots have them, this one is of kind ${config.kind}`,
+          `Cannot create shares for slot "${config.name}": only shamir slots have them, this one is of kind ${config.kind}`,
         );
       }
       const key = parts.slots.requireKey(config.name);

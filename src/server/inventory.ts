@@ -39,7 +39,7 @@ export async function inventoryRun(
   const gauges = gaugesOf(foundation);
   const posts = metrics.counter({
     name: 'strongroom_ending_webhook_posts_total',
-    help: 'Messages to webhooks for what ends soon, by whether they were taken.',
+    help: 'Messages to webhooks about items that expire soon, by whether they were accepted.',
     labels: ['outcome'],
   });
   const hooks: { readonly hook: Webhook; readonly address: ReceiverAddress }[] = [];
@@ -79,7 +79,7 @@ export async function inventoryRun(
     const unsent = await inventory.unsent(name, theirs);
     for (let at = 0; at < unsent.length; at += ENDINGS_IN_MESSAGE) {
       const some = unsent.slice(at, at + ENDINGS_IN_MESSAGE);
-      const endings = some.map(shownOf);
+      const endings = some.map(describeEnding);
       const message = utf8Bytes(JSON.stringify({ webhook: name, event: 'ending', endings }));
       await sendByPost(address, 'application/json', message);
       posts.add(1, { outcome: 'taken' });
@@ -89,7 +89,7 @@ export async function inventoryRun(
 }
 
 /** The fields that a receiver gets. */
-function shownOf({ kind, namespace, path, name, owner, endsAtMs, within }: EndingSoon) {
+function describeEnding({ kind, namespace, path, name, owner, endsAtMs, within }: EndingSoon) {
   return { kind, namespace, path, name, owner, endsAtMs, within };
 }
 
@@ -99,17 +99,17 @@ type Webhook = Foundation['config']['inventory']['webhooks'][number];
 function gaugesOf(foundation: Foundation) {
   const secrets = leaderGauge(foundation, {
     name: 'strongroom_secrets',
-    help: 'Secrets by the age of their value: up to 30 days, 90 days, a year, or older. The node that leads counts them.',
+    help: 'Secrets by the age of their value: up to 30 days, 90 days, a year, or older. The leader counts them.',
     labels: ['age'],
   });
   const ending = leaderGauge(foundation, {
     name: 'strongroom_ending_soon',
-    help: 'What ends within 2 or 14 days and no program renews, by its kind. The node that leads counts it.',
+    help: 'Items that expire within 2 or 14 days and that no program renews, by kind. The leader counts them.',
     labels: ['kind', 'within'],
   });
   const reach = leaderGauge(foundation, {
     name: 'strongroom_reach_secrets',
-    help: 'How many secrets an identity can read: half of them no more than this (0.5), and so on. The node that leads estimates it.',
+    help: 'Number of secrets that an identity can read, by quantile, as estimated by the leader.',
     labels: ['quantile'],
   });
   return {

@@ -30,11 +30,11 @@ export { authAnswer } from './plugin/auth-answer.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
 export { anyOrder, moreField, pageFields, pageOf, revision } from './plugin/common-fields.ts';
 export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
-export type { Copied, CopiedValue } from './plugin/copied.ts';
+export type { Copied } from './plugin/copied.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { asDuty } from './plugin/duty-context.ts';
-export { httpNames, isDuration, SWITCHED_OFF_MS, shownName } from './plugin/http-names.ts';
+export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export { IDLE_METHODS } from './plugin/idle-methods.ts';
 export type { InForce } from './plugin/in-force.ts';
 export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';
@@ -100,11 +100,11 @@ export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
 export {
   type ApprovableRequest,
+  describeProgress,
   type Participant,
   participantFields,
   participantOf,
   type RequestState,
-  shownProgress,
   stateOfRequest,
 } from './system/approvals/approvable-request.ts';
 export { approvalSteps } from './system/approvals/approval-steps.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type ShownChange,
+  type ReportedChange,
   type WatchInput,
   type WatchOutput,
   watchComplete,
@@ -10,7 +10,7 @@ import { Scribe, verdict } from './evidence.ts';
 
 /** One writer (0) and several watchers (10 and up). Each watcher receives the changes after its position. */
 class Story extends Scribe<WatchInput, WatchOutput> {
-  readonly changes: ShownChange[] = [];
+  readonly changes: ReportedChange[] = [];
   revision = 0;
   readonly positions = new Map<number, number>();
 
@@ -34,7 +34,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
   /** A batch with all changes since the last one. Tests can alter it. */
   hears(
     watcher: number,
-    change: (events: readonly ShownChange[]) => readonly ShownChange[] = (all) => all,
+    change: (events: readonly ReportedChange[]) => readonly ReportedChange[] = (all) => all,
   ): this {
     const after = this.positions.get(watcher) ?? 0;
     const events = change(this.changes.filter((one) => one.revision > after));
@@ -48,7 +48,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
     return this.ok(watcher, 'told', { kind: 'watch', after }, { kind: 'compacted', floor });
   }
 
-  #make(path: string): ShownChange {
+  #make(path: string): ReportedChange {
     const version = this.changes.filter((one) => one.path === path).length + 1;
     const change = { kind: 'put', path, version, revision: ++this.revision };
     this.changes.push(change);
@@ -60,24 +60,24 @@ const story = () => new Story();
 const judged = ({ entries }: Story) => verdict(watchComplete, entries);
 
 describe('the checker of watches', () => {
-  test('accepts what is told in order, over several batches, with unknown changes', async () => {
+  test('accepts events in order, over several batches, with changes of unknown outcome', async () => {
     const shown = story().lists(10).puts('a').makes('b').hears(10).puts('a').hears(10);
     expect(await judged(shown)).toBe('ok');
   });
 
-  test('rejects a change that is missing from the middle, with the change and the batch past it', async () => {
+  test('rejects a skipped change, and names it and the following batch', async () => {
     const shown = story()
       .lists(10)
       .puts('a')
       .puts('b')
       .puts('c')
-      .hears(10, ([a, , c]) => [a, c] as ShownChange[]);
+      .hears(10, ([a, , c]) => [a, c] as ReportedChange[]);
     expect(await judged(shown)).toBe(
       'tried: watcher 10 did not receive the put of b at revision 2 (2)',
     );
   });
 
-  test('rejects a change of unknown outcome that only one of two watchers was told', async () => {
+  test('rejects a change of unknown outcome that only one of two watchers received', async () => {
     const shown = story()
       .lists(10)
       .lists(11)
@@ -87,7 +87,7 @@ describe('the checker of watches', () => {
     expect(await judged(shown)).toContain('watcher 11 did not receive the put of a');
   });
 
-  test('rejects what is told twice, or out of order', async () => {
+  test('rejects events that are repeated or out of order', async () => {
     const twice = story()
       .lists(10)
       .puts('a')
@@ -103,7 +103,7 @@ describe('the checker of watches', () => {
     expect(await judged(reversed)).toContain('twice, or out of order');
   });
 
-  test('rejects what nobody did, and what was done otherwise', async () => {
+  test('rejects an event without a change, and one that differs from its change', async () => {
     const invented = story()
       .lists(10)
       .puts('a')
@@ -117,37 +117,37 @@ describe('the checker of watches', () => {
     const changed = story()
       .lists(10)
       .puts('a')
-      .hears(10, ([a]) => [{ ...(a as ShownChange), version: 9 }]);
+      .hears(10, ([a]) => [{ ...(a as ReportedChange), version: 9 }]);
     expect(await judged(changed)).toContain('two watchers report revision 1 differently');
   });
 
-  test('rejects one unknown change that is told as two', async () => {
+  test('rejects one change of unknown outcome that is reported as two', async () => {
     const shown = story()
       .lists(10)
       .makes('a')
-      .hears(10, ([a]) => [a as ShownChange]);
+      .hears(10, ([a]) => [a as ReportedChange]);
     shown.revision = 2;
     shown.hears(10, () => [{ kind: 'put', path: 'a', version: 2, revision: 2 }]);
     expect(await judged(shown)).toContain('but never written');
   });
 
-  test('rejects a watcher that hears nothing to the end', async () => {
+  test('rejects a watcher that receives nothing until the end', async () => {
     const shown = story().lists(10).puts('a').hears(10).puts('b');
     expect(await judged(shown)).toContain('received nothing after revision 1');
   });
 
-  test('accepts compaction of what was not told, and rejects it of what is kept', async () => {
+  test('accepts a refusal for compacted revisions, and rejects one for retained revisions', async () => {
     const gap = story().lists(10).puts('a').hears(10).puts('b').isCompacted(10, 2).lists(10);
     expect(await judged(gap.puts('c').hears(10))).toBe('ok');
     const wrong = story().lists(10).puts('a').hears(10).isCompacted(10, 1);
     expect(await judged(wrong)).toContain('refused as compacted');
   });
 
-  test('proves nothing when nobody was told anything', async () => {
+  test('proves nothing if no watcher received an event', async () => {
     expect(await judged(story().puts('a'))).toBe('undecided');
   });
 
-  test('accepts every honest stream, and rejects it when one event is dropped, doubled or moved', async () => {
+  test('accepts every correct stream, and rejects it when one event is dropped, doubled or moved', async () => {
     const steps = fc.array(fc.constantFrom('put', 'unknown', 'hear 10', 'hear 11'), {
       minLength: 1,
       maxLength: 30,
@@ -159,10 +159,13 @@ describe('the checker of watches', () => {
         expect(await judged(honest)).toBe('ok');
         const at = pick % 3;
         const corruptions = [
-          (events: readonly ShownChange[]) => events.filter((_, index) => index !== at),
-          (events: readonly ShownChange[]) =>
+          (events: readonly ReportedChange[]) => events.filter((_, index) => index !== at),
+          (events: readonly ReportedChange[]) =>
             events.flatMap((one, index) => (index === at ? [one, one] : [one])),
-          (events: readonly ShownChange[]) => [...events.slice(at + 1), ...events.slice(0, at + 1)],
+          (events: readonly ReportedChange[]) => [
+            ...events.slice(at + 1),
+            ...events.slice(0, at + 1),
+          ],
         ];
         for (const corrupt of corruptions) {
           const bad = play(plan)

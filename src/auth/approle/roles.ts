@@ -27,7 +27,7 @@ export function roleOperations(): readonly Operation[] {
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
-      shown(role) {
+      describe(role) {
         const { roleId: _, localSecretIds = false, ...rest } = role;
         return { ...rest, localSecretIds };
       },
@@ -90,7 +90,7 @@ function roleIds(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'approle.getRoleId',
-      summary: 'The role id of a role',
+      summary: 'Returns the role id of a role',
       capability: 'read',
       request: messages.roleRequest,
       response: messages.roleIdResponse,

@@ -1,4 +1,4 @@
-import { invalidRequest, newUuid } from '../../lib/index.ts';
+import { invalidRequest, jsonObjectIn, newUuid } from '../../lib/index.ts';
 import {
   decodeRecord,
   defineOperation,
@@ -53,7 +53,7 @@ function tidy(): Operation {
     pathTemplate: 'auth/{mount}/tidy/secret-id',
     capability: 'update',
     auth,
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: messages.tidyRequest,
     response: messages.change,
     run: { kind: 'write', handle: () => ({}) },
@@ -154,14 +154,9 @@ function requireWithinRole(
 
 function metadataFrom(text: string): Readonly<Record<string, string>> {
   if (text === '') return {};
-  try {
-    const parsed: unknown = JSON.parse(text);
-    const isObject = typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed);
-    if (isObject && Object.values(parsed).every((value) => typeof value === 'string'))
-      return parsed as Readonly<Record<string, string>>;
-  } catch {
-    // The parser's message is left out, because it can contain the input.
-  }
+  const parsed = jsonObjectIn(text);
+  if (parsed !== undefined && Object.values(parsed).every((value) => typeof value === 'string'))
+    return parsed as Readonly<Record<string, string>>;
   throw invalidRequest('The metadata is not a JSON object of texts');
 }
 
@@ -199,7 +194,7 @@ function lookups(): readonly Operation[] {
       run: {
         kind: 'read',
         handle: ({ storage, mount, nowMs }, request) =>
-          shown(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
+          describeSecretId(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
       },
     }),
     defineOperation({
@@ -214,7 +209,7 @@ function lookups(): readonly Operation[] {
       run: {
         kind: 'read',
         handle: ({ storage, mount, nowMs }, request) =>
-          shown(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
+          describeSecretId(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
       },
     }),
   ];
@@ -301,7 +296,7 @@ function found(
   return stored;
 }
 
-function shown(stored: SecretId) {
+function describeSecretId(stored: SecretId) {
   return {
     secretIdAccessor: stored.accessor,
     secretIdTtlMs: stored.ttlMs,

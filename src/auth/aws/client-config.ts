@@ -3,6 +3,7 @@ import { safeAddress } from '../../egress/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
+  type MessageOf,
   type MessageSpec,
   revision,
   type WriteContext,
@@ -13,18 +14,7 @@ import { mountField } from '../names.ts';
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { client: 1, role: 2, identity: 3, account: 4, key: 5 } as const;
 
-export interface ClientConfig {
-  readonly accessKey: string;
-  readonly secretKey: string;
-  readonly nodeIdentity: string;
-  readonly stsEndpoint: string;
-  readonly stsRegion: string;
-  readonly useStsRegionFromClient: boolean;
-  readonly iamEndpoint: string;
-  readonly iamServerIdHeaderValue: string;
-  readonly allowedStsHeaderValues: readonly string[];
-  readonly maxRetries: number;
-}
+export type ClientConfig = MessageOf<typeof clientFields>;
 
 /** Clients send -1 for the default. */
 const RETRIES_BY_DEFAULT = 0xffff_ffff;
@@ -43,13 +33,14 @@ export const clientFields = {
   nodeIdentity: text(
     'Instead of a key, the role of the node: "environment" (pod, container) or "instance" (EC2)',
   ),
-  stsEndpoint: text('Address of STS; "": that of AWS'),
+  stsEndpoint: text('Address of STS; "": AWS\'s own'),
   stsRegion: text('Region of STS; "": the global one, in us-east-1'),
   useStsRegionFromClient: {
     type: 'bool',
-    about: "Ask AWS's STS in the region that the client has signed for, whatever is set above",
+    about:
+      'Call STS in the region that the client has signed for, regardless of the settings above',
   },
-  iamEndpoint: text('Address of IAM; "": that of AWS'),
+  iamEndpoint: text('Address of IAM; "": AWS\'s own'),
   iamServerIdHeaderValue: text(
     'Required value of the signed header X-Vault-AWS-IAM-Server-ID; "": not checked',
   ),
@@ -92,7 +83,7 @@ const config = mountConfig<ClientConfig>({
   kind: kinds.client,
   path: 'config/client',
   summaries: [
-    'Configures how AWS is asked about those who log in',
+    'Configures how the vault calls AWS to check logins',
     'Shows that configuration, but never the secret key',
   ],
   fields: clientFields,
@@ -117,7 +108,7 @@ export const clientOperations = [
   ...config.operations,
   defineOperation({
     name: 'aws.deleteConfig',
-    summary: 'Deletes the configuration for AWS, with the key; logins then ask the global STS',
+    summary: 'Deletes the configuration for AWS, including the key; logins then use the global STS',
     pathTemplate: 'auth/{mount}/config/client',
     capability: 'delete',
     auth: 'aws',

@@ -15,8 +15,8 @@ import {
 import { warnings } from '../mount-config.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -35,15 +35,19 @@ const fields = {
   },
   resolveAwsUniqueIds: {
     type: 'bool',
-    about: 'Bind to their unique ids, so that one of the same name made later is refused',
+    about:
+      'Bind the role to their unique ids, so that a later role or user with the same name is refused',
   },
 } as const satisfies MessageSpec;
 
 const responseFields = {
   ...fields,
   boundIamPrincipalId: { type: { list: 'string' }, about: 'The unique ids that it is bound to' },
-  roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
-  ...shownTokenSettings,
+  roleId: {
+    type: 'string',
+    about: 'The id of this role, which can be the alias of all its callers',
+  },
+  ...readableTokenSettings,
 } as const satisfies MessageSpec;
 
 export interface AwsRole extends TokenSettings, MessageOf<typeof fields> {
@@ -83,17 +87,17 @@ export const roles = new NamedRecords<AwsRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: responseFields,
+  readableFields: responseFields,
   listAlsoAt: 'auth/{mount}/roles',
   http: { fixed },
 });
 
 export function roleOperations(): readonly Operation[] {
-  const shown = ({ uniqueIds, ...role }: AwsRole) => ({
+  const describe = ({ uniqueIds, ...role }: AwsRole) => ({
     ...role,
     boundIamPrincipalId: Object.values(uniqueIds),
   });
-  return [putRole(), ...roles.others({ shown })];
+  return [putRole(), ...roles.others({ describe })];
 }
 
 export function boundOf({ boundIamPrincipalArn: patterns, uniqueIds: ids }: AwsRole): Bound {

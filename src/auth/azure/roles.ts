@@ -10,8 +10,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -23,7 +23,7 @@ const BOUNDS_MAX = 100;
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const fields = {
   boundServicePrincipalIds: texts('Accepted service principals, by object id; "*": all'),
-  boundGroupIds: texts('Groups, one of which the caller is in, by object id; "*": all'),
+  boundGroupIds: texts('The caller must be in one of these groups, by object id; "*": all'),
   boundSubscriptionIds: texts("Accepted subscriptions of the caller's resource"),
   boundResourceGroups: texts('Accepted resource groups'),
   boundLocations: texts('Accepted locations of virtual machines and scale sets'),
@@ -39,7 +39,7 @@ export const roles = new NamedRecords<AzureRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: { ...fields, ...shownTokenSettings },
+  readableFields: { ...fields, ...readableTokenSettings },
 });
 
 export function roleOperations(): readonly Operation[] {

@@ -10,8 +10,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -64,7 +64,7 @@ export const roles = new NamedRecords<CertRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: { ...fields, ...shownTokenSettings },
+  readableFields: { ...fields, ...readableTokenSettings },
 });
 
 /** Operations on roles, which define the accepted certificates and what their tokens can do. */
@@ -110,7 +110,7 @@ async function requireReachable(
   const odd = ocspServersOverride.find((address) => responderAt(address) === undefined);
   if (odd !== undefined)
     throw invalidRequest(
-      `Cannot ask ${JSON.stringify(odd)}: an OCSP responder has an address such as "http://ocsp.example"`,
+      `Cannot use ${JSON.stringify(odd)}: an OCSP responder needs an address such as "http://ocsp.example"`,
     );
   const isPinned = trusted !== undefined && trusted.authoritiesBelowMax === undefined;
   if (ocsp.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))

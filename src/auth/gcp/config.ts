@@ -1,22 +1,13 @@
 import { safeAddress } from '../../egress/index.ts';
 import { googleKeyIn, requireGoogleAlone, serverAddress } from '../../google/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
-import type { MessageSpec, WriteContext } from '../../vault/index.ts';
+import { type MessageOf, type MessageSpec, type WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
-export interface GcpConfig {
-  /** The JSON file of a service account's key; "": none. */
-  readonly credentials: string;
-  readonly useInstanceIdentity: boolean;
-  readonly iamAlias: string;
-  readonly iamMetadata: readonly string[];
-  readonly gceAlias: string;
-  readonly gceMetadata: readonly string[];
-  readonly customEndpoint: Readonly<Record<string, string>>;
-}
+export type GcpConfig = MessageOf<typeof fields>;
 
 /** Google's own servers, by the names that `custom_endpoint` uses. */
 const SERVERS = {
@@ -45,7 +36,7 @@ const alias = (other: string, whose: string) =>
   ({
     type: 'string',
     max: 64,
-    about: `What identifies ${whose}: "role_id" (all of a role are one) or "${other}"`,
+    about: `What identifies ${whose}: "role_id" (one alias for all callers of a role) or "${other}"`,
   }) as const;
 
 const fields = {
@@ -53,11 +44,11 @@ const fields = {
     type: 'string',
     max: 16_384,
     sensitive: true,
-    about: 'JSON file with the key of a service account, as which the vault asks Google',
+    about: 'JSON file with the key of the service account with which the vault calls Google',
   },
   useInstanceIdentity: {
     type: 'bool',
-    about: "Ask Google as the machine or pod of the vault's node instead",
+    about: "Call Google with the identity of the node's machine or pod instead",
   },
   iamAlias: alias('unique_id', 'a service account'),
   iamMetadata: metadata(OF_ACCOUNTS),
@@ -105,7 +96,7 @@ const config = mountConfig<GcpConfig>({
   auth: 'gcp',
   kind: kinds.config,
   summaries: [
-    'Configures how Google is asked about those who log in',
+    'Configures how the vault calls Google to check logins',
     'Shows the configuration, but never the key',
   ],
   fields,
@@ -114,7 +105,7 @@ const config = mountConfig<GcpConfig>({
   usual: USUAL,
   showsDefaults: true,
   checked: validConfig,
-  shown({ credentials }) {
+  describe({ credentials }) {
     if (credentials === '') return {};
     const { email, keyId, projectId } = googleKeyIn(credentials);
     return { clientEmail: email, privateKeyId: keyId, projectId };

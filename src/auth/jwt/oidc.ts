@@ -56,7 +56,12 @@ function begin(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     },
     response: {
       revision,
-      authUrl: { type: 'string', sensitive: true, max: 16_384, about: 'Open it in a browser' },
+      authUrl: {
+        type: 'string',
+        sensitive: true,
+        max: 16_384,
+        about: 'The address to open in a browser',
+      },
     },
     run: {
       kind: 'login',
@@ -105,9 +110,24 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     auth: type,
     request: {
       mount: mountField,
-      state: { type: 'string', sensitive: true, max: 8192, about: 'What the browser returned' },
-      code: { type: 'string', sensitive: true, max: 8192, about: 'What the browser returned' },
-      clientNonce: { type: 'string', sensitive: true, max: 256, about: 'The nonce from the start' },
+      state: {
+        type: 'string',
+        sensitive: true,
+        max: 8192,
+        about: 'A value that the browser returned',
+      },
+      code: {
+        type: 'string',
+        sensitive: true,
+        max: 8192,
+        about: 'A value that the browser returned',
+      },
+      clientNonce: {
+        type: 'string',
+        sensitive: true,
+        max: 256,
+        about: 'The nonce that was sent when the login began',
+      },
       nonce: {
         type: 'string',
         sensitive: true,
@@ -205,7 +225,10 @@ async function redeem(
     throw wrongCredentials(
       'The ID token is not for this login: aud, azp, nonce, iat, at_hash or auth_time is wrong',
     );
-  return { ...(await shownOf(callOptions, issuer, config, accessToken, claims['sub'])), ...claims };
+  return {
+    ...(await userInfoOf(callOptions, issuer, config, accessToken, claims['sub'])),
+    ...claims,
+  };
 }
 
 async function tokensFor(
@@ -235,7 +258,7 @@ async function tokensFor(
 /**
  * Claims from the userinfo endpoint, because many issuers only list groups there. They must be about the same person.
  */
-async function shownOf(
+async function userInfoOf(
   { reach, signal }: IssuerContext,
   { userinfo_endpoint }: Issuer,
   { oidcDiscoveryCaPem: ca, oidcDiscoveryUrl }: JwtConfig,

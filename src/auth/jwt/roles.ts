@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { jsonObjectIn, StrongroomError } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -13,8 +13,8 @@ import {
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -40,7 +40,7 @@ const fields = {
   boundClaimsType: text('"string", or "glob" for patterns with "*"'),
   groupsClaim: text('The claim with the groups'),
   maxAgeMs: { type: 'uint64', about: 'Maximum time since the last login at the provider' },
-  clockSkewLeewayMs: leeway('How far clocks may differ; 0: a minute; 1: not at all'),
+  clockSkewLeewayMs: leeway('Allowed difference between clocks; 0: a minute; 1: none'),
   expirationLeewayMs: leeway('How long a token is accepted after it has expired'),
   notBeforeLeewayMs: leeway('How long a token is accepted before it becomes valid'),
   boundAudiences: texts('Accepted audiences'),
@@ -83,7 +83,7 @@ export class JwtRoles extends NamedRecords<JwtRole> {
       request: { mount: mountField, name: nameField },
       names: roleNames,
       store: eachAlone(({ mount }) => mount.area(kinds.role)),
-      shownFields: { ...fields, ...shownTokenSettings },
+      readableFields: { ...fields, ...readableTokenSettings },
       http: { fixed },
     });
     this.#isLenient = isLenient;
@@ -144,7 +144,7 @@ function check(role: JwtRole, isLenient: boolean): void {
     throw refused("'bound_audiences' must be set: tokens for other services would be accepted");
   if (role.roleType === 'oidc' && role.allowedRedirectUris.length === 0)
     throw refused("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified.");
-  const names = Object.values(objectIn(role.claimMappings) ?? { no: 0 });
+  const names = Object.values(jsonObjectIn(role.claimMappings || '{}') ?? { no: 0 });
   if (!names.every((one) => typeof one === 'string'))
     throw refused("'claim_mappings' is an object of texts");
   // Two claims must not map to one name, because policies may depend on which of them is used.
@@ -155,21 +155,11 @@ function check(role: JwtRole, isLenient: boolean): void {
 }
 
 function areBounds({ boundClaims }: JwtRole): boolean {
-  return Object.values(objectIn(boundClaims) ?? { no: [] }).every((value) => {
+  return Object.values(jsonObjectIn(boundClaims || '{}') ?? { no: [] }).every((value) => {
     const values: readonly unknown[] = Array.isArray(value) ? value : [value];
     const isPlain = (one: unknown) => ['string', 'number', 'boolean'].includes(typeof one);
     return values.length > 0 && values.every(isPlain);
   });
-}
-
-/** Parses a JSON object. Returns undefined for any other text. */
-function objectIn(text: string): object | undefined {
-  try {
-    const found: unknown = JSON.parse(text || '{}');
-    return typeof found === 'object' && !Array.isArray(found) ? (found ?? undefined) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function refused(why: string): StrongroomError {

@@ -14,8 +14,8 @@ import { isSameSecret, type MessageSpec, type Operation } from '../../vault/inde
 import { mountConfig } from '../mount-config.ts';
 import {
   type RequestedSettings,
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -139,12 +139,12 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
     requestOnly: {
       ...tokenSettings,
       clientTlsCert: {
-        ...text('PEM: the certificate that the directory is shown', 65_536),
+        ...text('The client certificate for the directory, in PEM', 65_536),
         optional: true,
       },
-      clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true, optional: true },
+      clientTlsKey: { ...text('Its private key, in PEM', 65_536), sensitive: true, optional: true },
     },
-    responseOnly: shownTokenSettings,
+    responseOnly: readableTokenSettings,
     warnings: (config, request) => [
       ...warningsOf(config, request),
       ...reachWarnings(config, outside),

@@ -18,8 +18,8 @@ import { requireSamePolicies } from '../renewal.ts';
 import {
   grantOf,
   policiesOf,
+  readableTokenSettings,
   settingsFrom,
-  shownTokenSettings,
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
@@ -57,7 +57,7 @@ const roles = new NamedRecords<Role>({
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(ROLE)),
   // Terraform's provider takes the name from the answer.
-  shownFields: { ...fields, name: nameField, ...shownTokenSettings },
+  readableFields: { ...fields, name: nameField, ...readableTokenSettings },
 });
 
 /** Logs devices in with a shared challenge password, which they send to the PKI engine by SCEP. */
@@ -65,11 +65,11 @@ export function scep(): Plugin {
   return {
     kind: 'auth',
     type: auth,
-    about: 'Lets devices in by a shared challenge, for SCEP.',
+    about: 'Logs SCEP devices in with a shared challenge.',
     operations: [
       login,
       putRole,
-      ...roles.others({ shown: (role, _, name) => ({ ...role, name }) }),
+      ...roles.others({ describe: (role, _, name) => ({ ...role, name }) }),
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: { role: { number: ROLE, policiesOf } },
@@ -84,7 +84,7 @@ const login: Operation = defineOperation({
   auth,
   request: {
     mount: mountField,
-    role: { ...nameField, about: 'The role; by default, the first whose challenge it is' },
+    role: { ...nameField, about: 'The role; by default, the first one with this challenge' },
     challenge,
   },
   response: authAnswer,
@@ -139,7 +139,7 @@ const putRole: Operation = roles.put({
     });
     if (authType !== 'static-challenge')
       throw invalidRequest(
-        'auth_type has to be "static-challenge": other services are not asked about devices',
+        'auth_type has to be "static-challenge": checking devices at other services is not supported',
       );
     if (changed.challenge.length < CHALLENGE_MIN)
       throw invalidRequest(

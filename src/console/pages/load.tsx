@@ -30,17 +30,7 @@ export function LoadPage() {
   );
 }
 
-interface Row {
-  readonly entityId: string;
-  readonly accessor: string;
-  readonly name: string;
-  readonly address: string;
-  readonly namespace: string;
-  readonly mount: string;
-  readonly operation: string;
-  readonly requestsPerSecond: string;
-  readonly failuresPerSecond: string;
-}
+type Row = AnswerOf<'cluster.top'>['rows'][number];
 
 const GROUPS = [
   ['identity', 'Person or program'],
@@ -116,7 +106,7 @@ function Traffic() {
 }
 
 function groupOf(row: Row, by: string): string {
-  const many = (text: string) => (text === '*' ? 'Too many to tell apart' : text);
+  const many = (text: string) => (text === '*' ? 'Too many to list' : text);
   const inside = row.namespace === '' ? '' : `${row.namespace}: `;
   switch (by) {
     case 'address':
@@ -204,7 +194,7 @@ function Locked() {
           caption="Locked out"
           rows={loaded.value.names}
           keyOf={({ name, accessor }) => `${accessor} ${name}`}
-          empty="Nobody. Whoever types a wrong password too often appears here."
+          empty="Nobody. People who type a wrong password too often appear here."
           columns={[
             { title: 'Name', isName: true, show: ({ name }) => name },
             { title: 'Logs in by', show: ({ method }) => method },

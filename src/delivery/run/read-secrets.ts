@@ -1,4 +1,11 @@
-import { hasCode, type Payload, parseExactly, StrongroomError, utf8Text } from '../../lib/index.ts';
+import {
+  errorMessage,
+  hasCode,
+  type Payload,
+  parseExactly,
+  StrongroomError,
+  utf8Text,
+} from '../../lib/index.ts';
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import { locationText, type SecretLocation } from './wanted.ts';
 
@@ -72,9 +79,8 @@ function combineFailures(
   if (!(first?.error instanceof StrongroomError)) return first?.error;
   const { code, details, traits } = first.error;
   if (hasCode(first.error, 'client.unreachable')) return first.error;
-  const shown = failures.map(({ location, error }) => {
-    const why = error instanceof Error ? error.message : String(error);
-    return `Cannot read ${location === undefined ? '' : locationText(location)}: ${why}`;
+  const lines = failures.map(({ location, error }) => {
+    return `Cannot read ${location === undefined ? '' : locationText(location)}: ${errorMessage(error)}`;
   });
-  return new StrongroomError(code, shown.join('; '), { details, traits, cause: first.error });
+  return new StrongroomError(code, lines.join('; '), { details, traits, cause: first.error });
 }

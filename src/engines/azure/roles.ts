@@ -45,7 +45,10 @@ const fields = {
       'Delete such an application at once, instead of after 30 days in which it can be restored',
   },
   ...lifetimeFields,
-  explicitMaxTtlMs: { type: 'uint64', about: 'The same, by another name; the shorter one counts' },
+  explicitMaxTtlMs: {
+    type: 'uint64',
+    about: 'Another name for the maximum lifetime; the shorter of the two applies',
+  },
 } as const satisfies MessageSpec;
 
 export type AzureRole = MessageOf<typeof fields>;
@@ -60,7 +63,7 @@ const fixed = {
 
 export const roles = engineRoles<AzureRole>('azurecredentials', kinds.role, {
   isCreatedByEither: true,
-  shownFields: fields,
+  readableFields: fields,
   http: { fixed },
 });
 
@@ -92,7 +95,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
     }),
     ...roles.others({
       // Roles that older releases stored have neither `azureRoles` nor `azureGroups`.
-      shown: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
+      describe: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
         ...role,
         azureRoles,
         azureGroups,

@@ -51,12 +51,12 @@ export const kinds = {
 /** The names of Google's servers whose addresses `custom_endpoint` can replace. */
 const SERVERS = [...Object.keys(SERVICES), 'iamcredentials'];
 
-const shownFields = {
+const readableFields = {
   ttlMs: { type: 'uint64', about: 'Lifetime of keys without renewal; 0: as set for the mount' },
   maxTtlMs: { type: 'uint64', about: 'Their maximum lifetime; 0: as set for the mount' },
   useInstanceIdentity: {
     type: 'bool',
-    about: "Ask Google as the machine or pod of the vault's node, without credentials",
+    about: "Call Google with the identity of the node's machine or pod, without credentials",
   },
   customEndpoint: {
     type: 'map',
@@ -66,7 +66,7 @@ const shownFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-export type GoogleConfig = MessageOf<typeof shownFields>;
+export type GoogleConfig = MessageOf<typeof readableFields>;
 
 const ONLY = 'config';
 const configs = new MountRecords<GoogleConfig>(kinds.config);
@@ -114,19 +114,19 @@ export function configOperations(): readonly Operation[] {
       addsData: true,
       request: {
         mount: mountField,
-        ...changeOf(shownFields),
+        ...changeOf(readableFields),
         credentials: {
           type: 'string',
           max: 16_384,
           sensitive: true,
-          about: 'JSON file with the key of a service account; "": the one that the vault has',
+          about: 'JSON file with the key of a service account; "": keep the stored one',
         },
       },
       response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
         async handle(c, { credentials, ...request }) {
-          const config = changedFields(shownFields, request, configs.read(c, ONLY));
+          const config = changedFields(readableFields, request, configs.read(c, ONLY));
           const stored = ownKeyAt(c);
           const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
           check(config, key, c.caller.namespace.path !== '');
@@ -149,7 +149,7 @@ export function configOperations(): readonly Operation[] {
       summary: 'Shows the configuration, but never the key',
       capability: 'read',
       request: { mount: mountField },
-      response: { revision, ...shownFields },
+      response: { revision, ...readableFields },
       run: { kind: 'read', handle: (c) => configs.read(c, ONLY) ?? {} },
     }),
   ];

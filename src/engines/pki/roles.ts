@@ -10,7 +10,8 @@ import {
   type WriteContext,
 } from '../../vault/index.ts';
 import { type CertificatePolicy, isObjectId } from '../../x509/index.ts';
-import { otherNameOf, shown } from './allowed-names.ts';
+import { roleField } from '../common-fields.ts';
+import { otherNameOf, quotedName } from './allowed-names.ts';
 import { withoutEmptyTexts } from './empty-texts.ts';
 import { refused } from './errors.ts';
 import { keyPairTypeFor } from './key-choice.ts';
@@ -21,7 +22,7 @@ import { kinds } from './records.ts';
 import { type Role, roleDefaults, roleFields } from './role-fields.ts';
 import { unknownUsages } from './usages.ts';
 
-const name = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
+const name = roleField;
 
 export const roles = new NamedRecords<Role>({
   type: 'pki',
@@ -29,7 +30,7 @@ export const roles = new NamedRecords<Role>({
   path: '{mount}/roles/{name}',
   request: { mount, name },
   store: eachAlone(({ mount: at }) => at.area(kinds.role)),
-  shownFields: roleFields,
+  readableFields: roleFields,
 });
 
 export type NamedRole = Role & { readonly name: string };
@@ -37,7 +38,7 @@ export type NamedRole = Role & { readonly name: string };
 /** @throws StrongroomError `request.invalid` */
 export function requireRole(at: ReadIn, name: string): NamedRole {
   const role = roles.read(at, name);
-  if (role === undefined) throw refused(`There is no role ${shown(name)}`);
+  if (role === undefined) throw refused(`There is no role ${quotedName(name)}`);
   return { ...role, name };
 }
 
@@ -103,10 +104,10 @@ export function checkRole(input: Role): Role {
   if (![0, 256, 384, 512].includes(role.signatureBits))
     throw refused(`signature_bits can be 256, 384 or 512`);
   for (const id of role.extKeyUsageOids)
-    if (!isObjectId(id)) throw refused(`"${id}" in ext_key_usage_oids is no object identifier`);
+    if (!isObjectId(id)) throw refused(`"${id}" in ext_key_usage_oids is not an object identifier`);
   for (const network of role.allowedIpSansCidr)
     if (!isNetwork(network))
-      throw refused(`${network} in allowed_ip_sans_cidr is no network: write 10.0.0.0/8`);
+      throw refused(`${network} in allowed_ip_sans_cidr is not a network: write 10.0.0.0/8`);
   if (role.allowedOtherSans.join() !== '*') role.allowedOtherSans.map(otherNameOf);
   role.policyIdentifiers.map(policyIn);
   if (!['permit', 'duration', 'forbid'].includes(role.notBeforeBound))

@@ -5,8 +5,8 @@ import { flag, jsonOrText } from '../common-fields.ts';
 function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
   return {
     ...field,
-    toHttp: (value, role: { readonly keyType?: string }) =>
-      role.keyType === keyType ? (field.toHttp?.(value, role) ?? value) : undefined,
+    toHttp: (value, role: { readonly keyType?: string }, raw) =>
+      role.keyType === keyType ? (field.toHttp?.(value, role, raw) ?? value) : undefined,
   };
 }
 
@@ -39,7 +39,7 @@ const ofCertificates = {
     'Allow the value of a template to be several names, separated by commas',
   ),
   ttlMs: { type: 'uint64', about: 'Lifetime of certificates; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'How long they last at most; 0: as the mount says' },
+  maxTtlMs: { type: 'uint64', about: 'Maximum lifetime of certificates; 0: as set for the mount' },
   notBeforeDurationMs: {
     type: 'uint64',
     optional: true,
@@ -85,7 +85,7 @@ export const roleFields = { ...shared, ...ofPasswords, ...ofCertificates } as co
 
 export type Role = MessageOf<typeof roleFields>;
 
-export const shownRole: MessageSpec = {
+export const readableRole: MessageSpec = {
   ...shared,
   ...only('otp', ofPasswords),
   ...only('ca', ofCertificates),
@@ -107,8 +107,8 @@ function lengthsSent(sent: unknown): unknown {
   );
 }
 
-function keyLengths(shown: Readonly<Record<string, string>>): unknown {
-  return Object.fromEntries(Object.entries(shown).map(([type, text]) => [type, lengthsIn(text)]));
+function keyLengths(lengths: Readonly<Record<string, string>>): unknown {
+  return Object.fromEntries(Object.entries(lengths).map(([type, text]) => [type, lengthsIn(text)]));
 }
 
 export function lengthsIn(text: string): readonly number[] {

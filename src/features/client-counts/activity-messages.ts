@@ -13,7 +13,7 @@ const mount = message('CounterMountClients', {
 });
 const namespace = message('CounterNamespaceClients', {
   id: { type: 'string', about: 'Its id' },
-  path: { type: 'string', about: 'Where it is' },
+  path: { type: 'string', about: 'Path of the namespace' },
   ...counts,
   mounts: {
     type: { list: { message: mount } },
@@ -78,7 +78,7 @@ export const getSettingsResponse = message(
   'CounterGetSettingsResponse',
   {
     revision,
-    isOn: { ...isOn, toHttp: (shown: boolean) => (shown ? 'default-enabled' : 'disable') },
+    isOn: { ...isOn, toHttp: (isEnabled: boolean) => (isEnabled ? 'default-enabled' : 'disable') },
     ...settings,
   },
   () => ({ queries_available: true }),

@@ -9,9 +9,9 @@ export interface ListedParts {
 }
 
 const listedMount = message('ListedMount', {
-  path: { type: 'string', about: 'Where it is' },
+  path: { type: 'string', about: 'Path of the mount' },
   type: { type: 'string', about: 'The type, such as "oidc"' },
-  description: { type: 'string', about: 'For people' },
+  description: { type: 'string', about: 'Text for people to read' },
   options: { type: 'map', about: 'Options of that type' },
 });
 
@@ -20,7 +20,7 @@ export function listedMounts({ storage, namespaces }: ListedParts): Operation {
   return defineOperation({
     name: 'namespace.listedMounts',
     summary:
-      'Engines and auth methods shown to callers without a token (listing visibility "unauth")',
+      'Lists the engines and auth methods that callers without a token may see (listing visibility "unauth")',
     pathTemplate: 'sys/internal/ui/mounts',
     capability: 'read',
     access: 'anonymous',
@@ -42,12 +42,12 @@ export function listedMounts({ storage, namespaces }: ListedParts): Operation {
         if (namespace.isAbsent === true) return {};
         using view = storage.view();
         const { secrets, auth } = await describedMounts(view, namespace.uuid);
-        const shown = (mounts: typeof auth) =>
+        const describe = (mounts: typeof auth) =>
           mounts
             .filter(isListed)
             .map(({ path, type, description, options }) => ({ path, type, description, options }));
         const needsToken = auth.every(({ type }) => type === 'token');
-        return { secrets: shown(secrets), auth: shown(auth), needsToken };
+        return { secrets: describe(secrets), auth: describe(auth), needsToken };
       },
     },
   });

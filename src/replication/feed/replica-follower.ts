@@ -5,6 +5,7 @@ import {
   type Cancellation,
   type Clock,
   deferred,
+  errorMessage,
   hasCode,
   hex,
   InvariantError,
@@ -19,7 +20,7 @@ import type { NodeId, SelfIdentity } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { Counter, Logger, Metrics } from '../../telemetry/index.ts';
 import { Freshness } from '../consistency/freshness.ts';
-import { FollowedSource, type ShownBySource } from './followed-source.ts';
+import { FollowedSource, type ProvenSource } from './followed-source.ts';
 import { type ReplicaLagMetrics, replicaLagMetrics } from './lag-metrics.ts';
 import { RecentEntries } from './recent-entries.ts';
 
@@ -51,7 +52,7 @@ export interface ReplicaFollowerOptions {
   /** How often to look for a better source than the present one. */
   readonly betterMs?: number;
   /** Whether to accept data from a source, according to its proofs; default: from every source. */
-  readonly mayFeed?: (shown: ShownBySource) => boolean;
+  readonly mayFeed?: (proven: ProvenSource) => boolean;
   /** Called when this replica cannot continue: its state diverged, or its disk failed. */
   readonly onFailed?: (error: unknown) => void;
 }
@@ -124,7 +125,7 @@ export class ReplicaFollower implements AsyncDisposable {
     });
     this.#snapshots = metrics.counter({
       name: 'strongroom_replication_snapshots_total',
-      help: 'Snapshots that this replica was fed',
+      help: 'Snapshots that this replica has received',
     });
   }
 
@@ -360,7 +361,7 @@ export class ReplicaFollower implements AsyncDisposable {
     if (!fatal) {
       this.#avoid(source.node);
       // A lost source is normal whenever a voter restarts. Only staleness shows a real problem.
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       log.info({ source: source.node, why }, 'Lost the source; switching to the next');
       return;
     }

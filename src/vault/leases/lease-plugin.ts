@@ -20,7 +20,8 @@ export function leasePlugin(parts: LeaseParts): Plugin {
   return {
     kind: 'system',
     type: 'lease',
-    about: 'Leases of what engines issue for a limited time: look them up, renew and revoke them.',
+    about:
+      'Leases of credentials that engines issue for a limited time: look them up, renew and revoke them.',
     operations: [
       ...lookupOperations(parts),
       renewOperation(parts),
@@ -94,7 +95,7 @@ function tidy({ wake }: LeaseParts): Operation {
     summary: 'Removes expired leases now; this also happens automatically',
     pathTemplate: 'sys/leases/tidy',
     capability: 'update',
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: messages.tidyRequest,
     response: messages.changeResponse,
     run: {

@@ -69,7 +69,7 @@ describe('the profile of an OAuth issuer', () => {
     ['both kinds of keys', { jwks_uri: 'https://127.0.0.1:1/keys' }],
     ['keys without TLS', { use_jwks: true, public_keys: [], jwks_uri: 'ftp://127.0.0.1:1/keys' }],
     ['a shared secret', { supported_algorithms: ['HS256'] }],
-    ['a key that is none', { public_keys: [{ key_id: 'k1', pem: 'x' }] }],
+    ['an invalid key', { public_keys: [{ key_id: 'k1', pem: 'x' }] }],
     ['another type of tokens', { jwt_type: 'transaction_token' }],
     ['storage in one cluster only', { local: true }],
   ])('is refused with %s', async (_, more) => {
@@ -86,7 +86,7 @@ describe('the profile of an OAuth issuer', () => {
     expect(refused.text).not.toContain(secret.slice(40, 80));
   });
 
-  it('is one for each issuer, however it is spelled', async () => {
+  it('is unique for each issuer, however the issuer is spelled', async () => {
     await put(profile());
     const other = { ...profile(), issuer_id: 'https://IDP.example' };
     const path = '/v1/sys/config/oauth-resource-server/second';
@@ -98,7 +98,7 @@ describe('the profile of an OAuth issuer', () => {
   });
 });
 
-it('signed tokens need no activation, which clients ask for all the same', async () => {
+it('signed tokens need no activation, but clients can still request it', async () => {
   const flags = { activated: ['oauth-resource-server'], unactivated: [] };
   const path = '/v1/sys/activation-flags';
   const activated = await http.ask(`PUT ${path}/oauth-resource-server/activate`, {});

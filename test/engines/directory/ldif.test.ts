@@ -65,7 +65,7 @@ changetype: delete`;
     ]);
   });
 
-  it('gives Active Directory a password as it wants it', () => {
+  it('encodes a password as Active Directory requires', () => {
     const [record] = filled(`dn: cn=a,dc=b
 changetype: modify
 replace: unicodePwd
@@ -75,7 +75,7 @@ unicodePwd::{{ printf "%q" .Password | utf16le | base64 }}
     expect(change?.values[0]).toEqual(Buffer.from('"pässword"', 'utf16le'));
   });
 
-  it('keeps what was put in within its value, whatever it says', () => {
+  it('keeps an inserted text within its value, whatever it contains', () => {
     const made = template(
       'dn: cn={{.DisplayName}},dc=shop\ncn: {{.DisplayName}}\nmember: cn={{.DisplayName}},dc=shop\nsn: a',
     );
@@ -112,7 +112,7 @@ unicodePwd::{{ printf "%q" .Password | utf16le | base64 }}
     ['dn: {{.Username}},dc=shop\ncn: a', 'line 1: in a distinguished name'],
     ['dn: cn=a\nchangetype: modrdn\nnewrdn: b', 'line 2: a changetype is'],
     ['dn: cn=a\njpegPhoto:< file:///etc/passwd', 'line 2: a value is not read'],
-    ['dn: cn=a\nuserPassword:: {{.Password}}', 'line 2: what follows "::"'],
+    ['dn: cn=a\nuserPassword:: {{.Password}}', 'line 2: the text after "::"'],
     ['dn: cn=a\nchangetype: modify\nreplace: sn\ncn: b', 'line 4: "sn" is changed there'],
     ['dn: cn=a\ncn: {{.Secret}}', 'it names an unknown value'],
     ['dn: cn=a\ncn: {{.Username', 'line 2: an action is not closed'],

@@ -65,7 +65,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     expect(await statusOf(given.username)).toBe(404);
   });
 
-  it('its name may have a slash and an at-sign, and must be nobody else’s', async () => {
+  it("a login's name may have a slash and an at-sign, and must be unused", async () => {
     const named = (usernameTemplate: string) =>
       v.call('rabbitmq.putConnection', connection({ usernameTemplate }));
     await named('a/b@c?d#{{ random 8 }}%2F');
@@ -79,7 +79,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await named('');
   });
 
-  it('over TLS it looks who answers, before it says its password', async () => {
+  it("the broker's certificate is checked before the password is sent", async () => {
     const configure = (host: string, tlsCa: string) =>
       v.call('rabbitmq.putConnection', {
         ...connection(),
@@ -95,14 +95,14 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await v.call('rabbitmq.putConnection', connection());
   });
 
-  it('one that was removed by hand counts as revoked', async () => {
+  it('a login that was removed by hand counts as revoked', async () => {
     const { leaseId, username } = await login();
     await broker.ask('DELETE', pathOf(username));
     await v.call('lease.revoke', { leaseId });
     expect(await v.codeOf('lease.lookup', { leaseId })).toBe('lease.not-found');
   });
 
-  it('nothing is left of one that may not be made as its role says', async () => {
+  it('nothing is left of a login that cannot be created as its role says', async () => {
     const vhosts = '{"/": {"read": ".*"}, "nowhere": {"read": ".*"}}';
     await v.call('rabbitmq.putRole', { mount, name: 'broken', vhosts });
     const before = await users();
@@ -110,7 +110,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     expect(await users()).toEqual(before);
   });
 
-  it('what cannot be used is refused with an example of what can', async () => {
+  it('invalid settings are refused with an example of valid ones', async () => {
     const put = (more: object) => v.call('rabbitmq.putRole', { mount, name: 'wrong', ...more });
     await expect(put({})).rejects.toThrow('both tags and vhosts not specified');
     for (const vhosts of ['{', '[]', '{"/": "all"}', '{"/": {"reads": ""}}', '{"..": {}}'])
@@ -124,9 +124,9 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await expect(wrong({ connectionUri: '' })).rejects.toThrow('missing connection_uri');
     await expect(wrong({ username: 'other', password: '' })).rejects.toThrow('missing password');
     await v.call('rabbitmq.putRole', { mount, name: 'odd', vhosts: '{"/": {"read": "["}}' });
-    await expect(login('odd')).rejects.toThrow('a pattern of the role is no regular expression');
+    await expect(login('odd')).rejects.toThrow('a pattern of the role is not a regular expression');
     const { username, password } = await login();
-    await expect(wrong({ username, password })).rejects.toThrow('is no administrator');
+    await expect(wrong({ username, password })).rejects.toThrow('is not an administrator');
   });
 
   it("the vault's own password changes, and it stays an administrator", async () => {
@@ -150,7 +150,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await login();
   });
 
-  it('logins end where they were made, whatever is configured by then', async () => {
+  it('logins are revoked at the broker that created them, whatever is configured by then', async () => {
     const { leaseId, username } = await login();
     const away = connection({ connectionUri: 'http://127.0.0.1:1', verifyConnection: false });
     await v.call('rabbitmq.putConnection', away);

@@ -79,7 +79,7 @@ describe('holders of shares', () => {
     return restarted.state() === 'unsealed';
   };
 
-  describe('make new ones', () => {
+  describe('create new shares', () => {
     const desk = (): RekeyControls & Disposable => {
       const stored = new Map<string, Uint8Array>();
       return new Rekey({
@@ -100,23 +100,26 @@ describe('holders of shares', () => {
       });
     };
     const agree = async (rekey: RekeyControls, nonce = '') => {
-      await rekey.give(stranger, { share: shares[0] ?? '', nonce });
-      return rekey.give(stranger, { share: shares[2] ?? '', nonce });
+      await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce });
+      return rekey.submitShare(stranger, { share: shares[2] ?? '', nonce });
     };
 
-    it('which open after a restart, and the former ones do not', async () => {
+    it('which unseal after a restart, while the previous ones do not', async () => {
       using rekey = desk();
       const { nonce } = await rekey.start(admin, wish);
       expect(
-        await rekey.give(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' }),
+        await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' }),
       ).toMatchObject({
         started: true,
         sharesNeeded: 2,
         sharesGiven: 1,
       });
       // A repeated share only counts once.
-      await rekey.give(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' });
-      const made = await rekey.give(stranger, { share: shares[1] ?? '', nonce: nonce ?? '' });
+      await rekey.submitShare(stranger, { share: shares[0] ?? '', nonce: nonce ?? '' });
+      const made = await rekey.submitShare(stranger, {
+        share: shares[1] ?? '',
+        nonce: nonce ?? '',
+      });
       expect(made).toMatchObject({ complete: true });
       expect(made.newShares).toHaveLength(3);
       expect(await rekey.status()).toMatchObject({ started: false });
@@ -124,7 +127,7 @@ describe('holders of shares', () => {
       expect(await opensWith(shares)).toBe(false);
     });
 
-    it('which count only once they were brought back, where that is asked for', async () => {
+    it('which take effect only after they are confirmed, if that is required', async () => {
       using rekey = desk();
       const { nonce } = await rekey.start(admin, { ...wish, requireVerification: true });
       const { newShares = [], verificationNonce = '' } = await agree(rekey, nonce);
@@ -146,7 +149,7 @@ describe('holders of shares', () => {
       expect(await opensWith(newShares)).toBe(true);
     });
 
-    it('though no stranger can begin, or end what they began', async () => {
+    it('in an attempt that no unauthenticated client can start or cancel', async () => {
       using rekey = desk();
       const denied = { code: 'auth.permission-denied' };
       await expect(rekey.start(stranger, wish)).rejects.toMatchObject(denied);
@@ -165,7 +168,7 @@ describe('holders of shares', () => {
       expect(await rekey.status()).toMatchObject({ started: false });
     });
 
-    it('not with another nonce, and not for ever', async () => {
+    it('only with the right nonce, and within a time limit', async () => {
       using rekey = desk();
       await rekey.start(admin, wish);
       await expect(agree(rekey, 'other')).rejects.toThrow('The nonce does not belong');
@@ -207,7 +210,7 @@ describe('holders of shares', () => {
     });
   });
 
-  describe('give a root token', () => {
+  describe('create a root token', () => {
     const made: string[] = [];
     const desk = (isOpenToAll = false): RootAttemptControls & Disposable =>
       new RootAttempt({
@@ -225,7 +228,7 @@ describe('holders of shares', () => {
         .map((byte, at) => byte ^ pad.charCodeAt(at))
         .toString();
 
-    it('which strangers may begin and give up only where the configuration says so', async () => {
+    it('in an attempt that unauthenticated clients may start and cancel only if the configuration allows it', async () => {
       const asked = { otp: '', pgpKey: new Uint8Array(), share: '' };
       using closed = desk();
       await expect(closed.start(stranger, asked)).rejects.toThrow('requires a token');
@@ -238,17 +241,17 @@ describe('holders of shares', () => {
       ['of their own', 'BMjzW3wAsEzINXCM05Wbas3u9zSl'],
       ['of the older length', 'RSMGkAqBH5WnVLrDTbZ+UQ=='],
       ['that is made for them', ''],
-    ])('to who has the one-time pad %s', async (_, otp) => {
+    ])('for the caller who has the one-time pad %s', async (_, otp) => {
       using desk1 = desk();
       const begun = await desk1.start(admin, { otp, pgpKey: new Uint8Array(), share: '' });
       const nonce = begun.nonce ?? '';
       const pad = otp === '' ? (begun.otp ?? '') : otp;
       expect(begun.otpLength).toBe(pad.length);
-      expect(await desk1.give(stranger, { share: shares[0] ?? '', nonce })).toMatchObject({
+      expect(await desk1.submitShare(stranger, { share: shares[0] ?? '', nonce })).toMatchObject({
         sharesGiven: 1,
         sharesNeeded: 2,
       });
-      const { encodedToken = '', complete } = await desk1.give(stranger, {
+      const { encodedToken = '', complete } = await desk1.submitShare(stranger, {
         share: shares[1] ?? '',
         nonce,
       });
@@ -258,7 +261,7 @@ describe('holders of shares', () => {
       expect(await desk1.status()).toMatchObject({ started: false });
     });
 
-    it('and to no stranger, nor with a pad that covers too little', async () => {
+    it('but not for an unauthenticated client, or with a pad that is too short', async () => {
       using desk1 = desk();
       const asked = { otp: '', pgpKey: new Uint8Array(), share: '' };
       await expect(desk1.start(stranger, asked)).rejects.toMatchObject({

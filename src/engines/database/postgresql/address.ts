@@ -1,5 +1,6 @@
 import type { Login } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
+import { decodeUrlPart } from '../addresses.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
@@ -65,7 +66,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
   const hosts = host.split(',').map((one, at) => {
     const number = Number(ports[at] || ports[0] || PORT);
     if (!Number.isInteger(number) || number < 1 || number > 65_535)
-      throw invalidRequest('connection_url has a port that is no number from 1 to 65535');
+      throw invalidRequest('connection_url has a port that is not a number from 1 to 65535');
     return { host: one || 'localhost', port: number };
   });
   return {
@@ -111,13 +112,7 @@ function fromUri(text: string, isEscaped: boolean): Settings {
   const [, , userinfo, location = ''] = URI.exec(text) ?? [];
   const [, hosts = '', database = '', query = ''] =
     /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(location) ?? [];
-  const decoded = (part: string) => {
-    try {
-      return isEscaped ? decodeURIComponent(part) : part;
-    } catch {
-      throw invalidRequest('connection_url has a "%" that escapes nothing: write %25');
-    }
-  };
+  const decoded = (part: string) => (isEscaped ? decodeUrlPart(part) : part);
   const settings: Record<string, string> = {};
   for (const pair of query.split('&').filter((one) => one !== '')) {
     const at = pair.indexOf('=');

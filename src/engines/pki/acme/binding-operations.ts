@@ -29,10 +29,10 @@ const id = {
 const about = {
   keyType: { type: 'string', about: 'The signature type: always "hs" (HMAC)' },
   acmeDirectory: { type: 'string', about: 'The directory that it is for, below the mount' },
-  createdAtMs: { type: 'uint64', httpName: 'created_on', about: 'When it was made' },
+  createdAtMs: { type: 'uint64', httpName: 'created_on', about: 'When it was created' },
 } as const;
 
-const shownOf = ({ directoryPath: path, createdAtMs }: BindingRecord) => ({
+const describeBinding = ({ directoryPath: path, createdAtMs }: BindingRecord) => ({
   keyType: 'hs',
   acmeDirectory: `${path}/directory`,
   createdAtMs,
@@ -67,7 +67,7 @@ export const bindingOperations: readonly Operation[] = [
           ...(c.caller.identity === undefined ? {} : { madeBy: c.caller.identity.id }),
         };
         writeRecord(c, 'acmeBinding', [newId], record);
-        return { id: newId, key, ...shownOf(record) };
+        return { id: newId, key, ...describeBinding(record) };
       },
     },
   }),
@@ -101,7 +101,7 @@ export const bindingOperations: readonly Operation[] = [
         );
         const items = names.flatMap((one) => {
           const found = readRecord<BindingRecord>(c, 'acmeBinding', [one]);
-          return found === undefined ? [] : [{ id: one, ...shownOf(found) }];
+          return found === undefined ? [] : [{ id: one, ...describeBinding(found) }];
         });
         return { items, more };
       },

@@ -12,7 +12,7 @@ import { mount } from '../messages.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 import type { CertificateRecord, LatestRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
-import { folderOfHour, pathOfSerial, shownSerial } from '../serial-number.ts';
+import { folderOfHour, formatSerial, pathOfSerial } from '../serial-number.ts';
 
 const WITHIN_MS = 30 * 86_400_000;
 /**
@@ -24,7 +24,7 @@ const READS_MAX = 500;
 const endingCertificate = message('PkiEndingCertificate', {
   serial: { type: 'string', httpName: 'serial_number', about: 'Serial number' },
   names: { type: { list: 'string' }, about: 'The subject' },
-  endsAtMs: { type: 'uint64', about: 'When it ends' },
+  endsAtMs: { type: 'uint64', about: 'When it expires' },
   holder: { type: 'string', about: 'The display name of the requester' },
   role: { type: 'string', about: 'The role with which it was issued' },
 });
@@ -106,6 +106,6 @@ function endingOne(at: ReadIn, serial: string) {
   if (latest !== undefined && latest !== serial) return undefined;
   const der = Buffer.from(record.certificate, 'base64');
   const { notAfterMs } = readCertificate(der);
-  const shown = { names: certificateNames(der), endsAtMs: notAfterMs, holder, role };
-  return { serial: shownSerial(serial), ...shown, issuedAtMs };
+  const facts = { names: certificateNames(der), endsAtMs: notAfterMs, holder, role };
+  return { serial: formatSerial(serial), ...facts, issuedAtMs };
 }

@@ -10,6 +10,7 @@ import {
   readCertificate,
   readRequestPem,
 } from '../../../x509/index.ts';
+import { roleField } from '../../common-fields.ts';
 import { certificateNames } from '../certificate-names.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
@@ -24,21 +25,25 @@ import { chainOf } from '../plan-certificate.ts';
 import type { CertificateRecord } from '../records.ts';
 import { revocationOf, revoke } from '../revocations.ts';
 import { requireRole } from '../roles.ts';
-import { folderOfHour, pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
+import { folderOfHour, formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 import { issuing } from './issue.ts';
 
 /** The most certificates that one transaction reads while it searches for those of a device. */
 const READS_MAX = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
-const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
+const role = roleField;
 
 export const enrollAnswer = {
   revision,
   certificate: { type: 'string', about: 'In PEM' },
   bag,
-  serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
-  endsAtMs: { type: 'uint64', about: 'When it ends' },
+  serial: {
+    type: 'string',
+    httpName: 'serial_number',
+    about: 'Its serial number, such as "4f:01:…"',
+  },
+  endsAtMs: { type: 'uint64', about: 'When it expires' },
 } as const;
 
 /**
@@ -90,7 +95,7 @@ type Issued = Awaited<ReturnType<typeof issueCertificate>>;
 const answerOf = ({ certificate, serial, notAfterMs }: Issued) => ({
   certificate: certificatePem(certificate),
   bag: certificateBag([certificate]),
-  serial: shownSerial(serial),
+  serial: formatSerial(serial),
   endsAtMs: notAfterMs,
 });
 
@@ -164,7 +169,7 @@ export const revokeDevice: Operation = defineOperation({
     serials: {
       type: { list: 'string' },
       httpName: 'serial_numbers',
-      about: 'The numbers of the certificates that are revoked now',
+      about: 'The serial numbers of the revoked certificates',
     },
   },
   run: {
@@ -193,7 +198,7 @@ export const revokeDevice: Operation = defineOperation({
           return { found, next: more ? (names.at(-1) ?? '') : '' };
         });
         for (const { serial, crlId } of result.found) {
-          serials.push(shownSerial(serial));
+          serials.push(formatSerial(serial));
           lists.add(crlId);
         }
         after = result.next;

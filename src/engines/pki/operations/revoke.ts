@@ -8,22 +8,27 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { type ReadCertificate, readCertificate } from '../../../x509/index.ts';
-import { shown } from '../allowed-names.ts';
+import { quotedName } from '../allowed-names.ts';
 import { crlConfig } from '../crl/crl-config.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
 import { storeCertificate } from '../issue-certificate.ts';
 import { allIssuers, hasSigned, type Issuer } from '../issuers.ts';
-import { mount, sentPem, warnings } from '../messages.ts';
+import { mount, sentPem, unixSeconds, warnings } from '../messages.ts';
 import { readRecord, type WriteIn } from '../mount-records.ts';
 import type { CertificateRecord, RevocationRecord } from '../records.ts';
 import { revoke } from '../revocations.ts';
-import { pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
+import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
 const request = {
   mount,
-  serial: { type: 'string', max: 128, httpName: 'serial_number', about: 'Its number: "4f:01:…"' },
+  serial: {
+    type: 'string',
+    max: 128,
+    httpName: 'serial_number',
+    about: 'Its serial number, such as "4f:01:…"',
+  },
   certificate: sentPem("The certificate itself in PEM, for one that isn't stored"),
 } as const;
 
@@ -34,10 +39,7 @@ const revocation = message(
     revokedAtMs: {
       type: 'uint64',
       httpName: 'revocation_time',
-      toHttp: (_: never, answer: Readonly<Record<string, unknown>>) =>
-        answer['revokedAtMs'] === undefined
-          ? undefined
-          : Math.floor(Number(answer['revokedAtMs']) / 1000),
+      toHttp: unixSeconds,
       about: 'When it was revoked',
     },
     state: { type: 'string', httpUnset: 'left-out', about: '"revoked"' },
@@ -141,7 +143,7 @@ function storedOne(at: WriteIn, text: string): FoundCertificate {
       ? undefined
       : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
   if (record === undefined)
-    throw refused(`No certificate with the number ${shown(text)} is stored`);
+    throw refused(`No certificate with the number ${quotedName(text)} is stored`);
   const read = readCertificate(Buffer.from(record.certificate, 'base64'));
   return { read, crlId: record.crlId, isNew: false };
 }
@@ -156,7 +158,7 @@ async function ownOne(at: WriteIn, read: ReadCertificate): Promise<FoundCertific
   }
   const issuer = (await allIssuers(at)).find((one) => hasSigned(one, { certificate: read }));
   if (issuer === undefined)
-    throw refused(`No issuer of this mount has signed certificate ${shownSerial(read.serial)}`);
+    throw refused(`No issuer of this mount has signed certificate ${formatSerial(read.serial)}`);
   return { read, crlId: issuer.record.crlId, isNew: true };
 }
 

@@ -23,15 +23,25 @@ const count = (about: string, httpName: string) => ({ type: 'uint64', httpName, 
 const statusFields = {
   revision,
   state: { type: 'string', about: '"Inactive", "Running", "Finished" or "Cancelled"' },
-  startedAtMs: { type: 'uint64', httpName: 'time_started', httpUnset: 'null', about: 'Its start' },
-  finishedAtMs: { type: 'uint64', httpName: 'time_finished', httpUnset: 'null', about: 'Its end' },
+  startedAtMs: {
+    type: 'uint64',
+    httpName: 'time_started',
+    httpUnset: 'null',
+    about: 'When it started',
+  },
+  finishedAtMs: {
+    type: 'uint64',
+    httpName: 'time_finished',
+    httpUnset: 'null',
+    about: 'When it ended',
+  },
   certificates: count('Certificates that were removed', 'cert_store_deleted_count'),
   revocations: count('Revocations that were removed', 'revoked_cert_deleted_count'),
   issuers: count('Issuers that were removed', 'expired_issuer_deleted_count'),
   ...tidyFields,
 } as const;
 
-function shown(at: ReadIn) {
+function describeTidy(at: ReadIn) {
   const status = tidyStatus(at);
   if (status === undefined) return { state: 'Inactive' };
   const { options, state, startedAtMs, finishedAtMs, certificates, revocations, issuers } = status;
@@ -54,7 +64,7 @@ export const tidyOperations: readonly Operation[] = [
     pathTemplate: '{mount}/tidy',
     capability: 'update',
     engine: 'pki',
-    http: { tells: 'begun' },
+    http: { responseForm: 'begun' },
     request: { mount, ...changeOf(tidyFields) },
     response: { revision, warnings },
     run: {
@@ -88,7 +98,7 @@ export const tidyOperations: readonly Operation[] = [
             state: 'Cancelled',
             finishedAtMs: c.nowMs,
           });
-        return shown(c);
+        return describeTidy(c);
       },
     },
   }),
@@ -100,7 +110,7 @@ export const tidyOperations: readonly Operation[] = [
     engine: 'pki',
     request: { mount },
     response: statusFields,
-    run: { kind: 'read', handle: shown },
+    run: { kind: 'read', handle: describeTidy },
   }),
   defineOperation({
     ...auto,

@@ -1,15 +1,16 @@
 import {
   defineOperation,
   type ManagedKeys,
+  type MessageOf,
   type Operation,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { describeChangedKey, keyResponse } from '../keys/describe-key.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import { type KeyRecord, VERSION } from '../keys/key-record.ts';
 import { addManagedVersion, managedFields } from '../keys/managed-key.ts';
 import { requireEffect, requirePeriod } from '../keys/new-key-record.ts';
 import { rotated } from '../keys/new-version.ts';
-import { keyResponse, shownChanged } from '../keys/shown-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 import { keys } from './keys.ts';
 
@@ -54,14 +55,17 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
           key.isManaged === true
             ? addManagedVersion(c, managed, name, key, request)
             : await rotated(c, name, key);
-        return await shownChanged(c, name, changedKey);
+        return await describeChangedKey(c, name, changedKey);
       },
     },
   }),
   defineOperation({
     ...face('trimKey', 'trim'),
     summary: 'Deletes old versions of a key permanently',
-    request: { ...keyFields, minAvailableVersion: { type: 'uint32', about: 'Oldest to keep' } },
+    request: {
+      ...keyFields,
+      minAvailableVersion: { type: 'uint32', about: 'The oldest version to keep' },
+    },
     run: {
       kind: 'write',
       handle: (c, request) =>
@@ -113,7 +117,7 @@ function requireKey(c: WriteContext, name: string): KeyRecord {
 async function changed(c: WriteContext, name: string, change: (key: KeyRecord) => KeyRecord) {
   const key = change(requireKey(c, name));
   keys.write(c, name, key);
-  return await shownChanged(c, name, key);
+  return await describeChangedKey(c, name, key);
 }
 
 /** @throws StrongroomError `transit.refused` */
@@ -122,14 +126,7 @@ export function usable(key: KeyRecord): KeyRecord {
   throw refused('use', 'it is marked as deleted, restore it first');
 }
 
-interface RequestedSettings {
-  readonly minDecryptionVersion: number | undefined;
-  readonly minEncryptionVersion: number | undefined;
-  readonly deletionAllowed: boolean | undefined;
-  readonly exportable: boolean | undefined;
-  readonly allowPlaintextBackup: boolean | undefined;
-  readonly autoRotatePeriodMs: number | undefined;
-}
+type RequestedSettings = MessageOf<typeof settings>;
 
 function configured(key: KeyRecord, request: RequestedSettings): KeyRecord {
   const { latest, minAvailable = 0 } = key;

@@ -34,7 +34,12 @@ export const rekeyStatus = message('RekeyState', {
   },
 });
 
-const share = { type: 'string', max: 256, sensitive: true, about: 'Of a shamir slot' } as const;
+const share = {
+  type: 'string',
+  max: 256,
+  sensitive: true,
+  about: 'A key share of a shamir slot',
+} as const;
 
 export const rekeyStatusRequest = {} as const satisfies MessageSpec;
 export const startRekeyRequest = {
@@ -60,7 +65,7 @@ export const startRekeyRequest = {
 export const cancelRequest = message('CancelAttemptRequest', {
   nonce: { ...nonce, about: 'The nonce of the attempt, if you have no token with permission' },
 });
-export const giveRequest = message('GiveShareRequest', { share, nonce });
+export const shareRequest = message('GiveShareRequest', { share, nonce });
 export const rekeyBackupRequest = {} as const satisfies MessageSpec;
 export const rekeyBackupResponse = {
   nonce,

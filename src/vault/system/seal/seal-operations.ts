@@ -32,7 +32,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin 
 }
 
 /** Hides a seal's faults from untrusted callers, because they name files, tokens and modules. */
-function shownTo(context: CallContext, status: SealStatus): SealStatus {
+function visibleTo(context: CallContext, status: SealStatus): SealStatus {
   if (context.isTrusted()) return status;
   const reason = (status.reason ?? '') === '' ? '' : WITHHELD;
   return { ...status, reason, slots: [], nodes: [], caKey: '' };
@@ -52,7 +52,7 @@ function openOperations(seal: SealControls): readonly Operation[] {
       run: {
         kind: 'node',
         at: 'here',
-        handle: async (context) => shownTo(context, await seal.status(context)),
+        handle: async (context) => visibleTo(context, await seal.status(context)),
       },
     }),
     defineOperation({
@@ -82,7 +82,7 @@ function openOperations(seal: SealControls): readonly Operation[] {
       run: {
         kind: 'node',
         at: 'here',
-        handle: async (context, request) => shownTo(context, await seal.unseal(context, request)),
+        handle: async (context, request) => visibleTo(context, await seal.unseal(context, request)),
       },
     }),
   ];
@@ -97,7 +97,7 @@ function slotOperations(seal: SealControls): readonly Operation[] {
       capability: 'update',
       needsSudo: always,
       rootNamespaceOnly: true,
-      http: { tells: 'nothing' },
+      http: { responseForm: 'nothing' },
       request: messages.sealSealRequest,
       response: messages.sealStatusResponse,
       run: { kind: 'node', at: 'leader', handle: (context) => seal.seal(context) },
@@ -181,7 +181,7 @@ function rotateOperations(seal: SealControls): readonly Operation[] {
       pathTemplate: 'sys/key-status',
       capability: 'read',
       rootNamespaceOnly: true,
-      http: { tells: 'twice' },
+      http: { responseForm: 'twice' },
       request: messages.sealRotationsRequest,
       response: messages.sealKeyStatusResponse,
       run: { kind: 'node', at: 'leader', handle: () => seal.keyStatus() },
@@ -200,7 +200,7 @@ function rotations(seal: SealControls): readonly Operation[] {
       needsSudo: always,
       rootNamespaceOnly: true,
       repeat: 'never',
-      http: { tells: 'nothing' },
+      http: { responseForm: 'nothing' },
       request: messages.sealRotateRequest,
       response: messages.sealRotateResponse,
       run: { kind: 'node', at: 'leader', handle: () => seal.rotateKeyring() },

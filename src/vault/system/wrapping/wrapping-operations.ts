@@ -37,7 +37,12 @@ const token = {
   about: 'The token that opens the answer once',
 } as const;
 const ttlMs = { type: 'uint64', about: 'How long it can be opened' } as const;
-const path = { type: 'string', sensitive: true, max: 4096, about: 'What was asked for' } as const;
+const path = {
+  type: 'string',
+  sensitive: true,
+  max: 4096,
+  about: 'The path of the wrapped request',
+} as const;
 const body = {
   type: 'string',
   sensitive: true,
@@ -57,7 +62,7 @@ const ran = {
     about: "For approved requests: the request message in protobuf's JSON",
   },
 } as const;
-const shown = message('WrappingToldResponse', {
+const lookupResponse = message('WrappingToldResponse', {
   revision,
   token: { ...token, about: 'The token that opens the answer once; empty for a lookup' },
   ttlMs,
@@ -125,7 +130,7 @@ function wrap({ newToken }: WrappingParts): Operation {
     capability: 'update',
     addsData: true,
     request: { body, ttlMs, path },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'write',
       handle({ storage, namespace, nowMs }, request) {
@@ -183,7 +188,7 @@ function lookup(parts: WrappingParts, approvals: ApprovalParts): Operation {
     pathTemplate: 'sys/wrapping/lookup',
     ...anonymous,
     request: { token },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'node',
       at: 'leader',
@@ -272,7 +277,7 @@ function rewrap(parts: WrappingParts): Operation {
     pathTemplate: 'sys/wrapping/rewrap',
     ...anonymous,
     request: { token },
-    response: shown,
+    response: lookupResponse,
     run: {
       kind: 'node',
       at: 'leader',
