@@ -1,4 +1,4 @@
-import { StrongroomError } from '../lib/index.ts';
+import { usageError } from './errors/usage.ts';
 import type { CliIo } from './io.ts';
 
 export const AWS_FIELDS = ['role', 'region', 'header_value', 'credential_source'] as const;
@@ -15,15 +15,13 @@ export async function awsIdentity(
 ): Promise<Readonly<Record<string, string>>> {
   const { awsCredentials, CREDENTIAL_SOURCES, signedIdentity } = await import('../aws/index.ts');
   if (!Object.keys(typed).every((name) => AWS_FIELDS.some((one) => one === name)))
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Invalid login fields: this method takes ${AWS_FIELDS.join('=..., ')}=..., and takes credentials from the environment`,
     );
   const { role = '', region, header_value: headerValue, credential_source: named } = typed;
   const source = CREDENTIAL_SOURCES.find((one) => one === named);
   if (named !== undefined && source === undefined)
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Invalid login fields: credential_source is one of ${CREDENTIAL_SOURCES.join(', ')}`,
     );
   const credentials = await awsCredentials(env, source);

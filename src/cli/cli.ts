@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { type Payload, StrongroomError } from '../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
+import { usageError } from './errors/usage.ts';
 import type { ApiClient, CliIo } from './io.ts';
 import { callEitherKv } from './kv-refusals.ts';
 import { Options } from './options.ts';
@@ -46,15 +47,13 @@ export class Cli {
     const options = new Options(command.optsWithGlobals());
     const wanted = io.env['STRONGROOM_FORMAT'] ?? '';
     if (wanted !== '' && !(formats as readonly string[]).includes(wanted)) {
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         `Cannot use STRONGROOM_FORMAT ${JSON.stringify(wanted)}: write ${formats.join(', ')}`,
       );
     }
     const format = formatOf(io, options);
     if (format === 'csv' && !hasCsv(command))
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         `Cannot write this as csv: only lists for a spreadsheet can be; write ${formats.join(', ')}`,
       );
     return new Cli(io, options, format, await rendererOf(format));

@@ -1,5 +1,5 @@
-import { StrongroomError } from '../lib/index.ts';
 import { AWS_FIELDS, awsIdentity } from './aws-identity.ts';
+import { usageError } from './errors/usage.ts';
 import type { CliIo } from './io.ts';
 
 type Fields = Readonly<Record<string, string>>;
@@ -29,8 +29,7 @@ export async function cloudIdentity(
   if (method === 'aws') return await awsIdentity(io, typed);
   const known: readonly string[] = CLOUD_FIELDS[method];
   if (!Object.keys(typed).every((name) => known.includes(name)) || typed['role'] === undefined)
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Invalid login fields: this method takes ${known.join('=..., ')}=..., and at least the role`,
     );
   const options = { nowMs: Date.now(), environment: io.env };
@@ -44,8 +43,7 @@ export async function cloudIdentity(
   const { AZURE_SOURCES, azureIdentity } = await import('../azure/index.ts');
   const { resource = '', client_id: clientId } = typed;
   if (resource === '')
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       "Say for whom Azure issues the token: resource=..., as in the method's configuration",
     );
   const source = oneOf(AZURE_SOURCES, 'credential_source', typed);
@@ -59,8 +57,5 @@ function oneOf<const Value extends string>(
 ): Value | undefined {
   const value = known.find((one) => one === typed[name]);
   if (typed[name] === undefined || value !== undefined) return value;
-  throw new StrongroomError(
-    'cli.usage',
-    `Invalid login fields: ${name} is one of ${known.join(', ')}`,
-  );
+  throw usageError(`Invalid login fields: ${name} is one of ${known.join(', ')}`);
 }

@@ -1,7 +1,8 @@
 import { Command, Option } from 'commander';
-import { invariant, type Payload, StrongroomError } from '../lib/index.ts';
+import { invariant, type Payload } from '../lib/index.ts';
 import type { RequestOf, ResponseOf, UnaryName } from '../wire/index.ts';
 import type { Act, Cli, Handler } from './cli.ts';
+import { usageError } from './errors/usage.ts';
 import type { PathRequest } from './io.ts';
 import { type ListIn, listAll } from './list-all.ts';
 import { allowCsv } from './output/csv.ts';
@@ -119,9 +120,7 @@ async function runOperation(
   cli: Cli,
   args: readonly string[],
 ): Promise<void> {
-  if (row.refusal !== undefined && !cli.options.flag('yes')) {
-    throw new StrongroomError('cli.usage', row.refusal(...args));
-  }
+  if (row.refusal !== undefined && !cli.options.flag('yes')) throw usageError(row.refusal(...args));
   if (row.wrapped !== undefined && cli.options.has('wrapTtl')) {
     if (!cli.options.flag('showPolicy')) {
       const answer = await sendPathRequest(cli, await row.wrapped(cli, ...args));

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { packageFolder, StrongroomError } from '../lib/index.ts';
+import { packageFolder } from '../lib/index.ts';
+import { usageError } from './errors/usage.ts';
 import type { Format, View } from './output/document.ts';
 
 /** The terminal, as the chaos commands use it. */
@@ -71,8 +72,7 @@ export async function loadChaos(): Promise<ChaosCommands> {
   const isSource = import.meta.url.endsWith('.ts');
   const url = new URL(isSource ? 'chaos/cli/commands.ts' : 'dist-chaos/chaos.js', packageFolder);
   if (!existsSync(url)) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'This build of strongroom has no chaos: run it where the operator tools are installed, or from a clone after npm run build',
     );
   }

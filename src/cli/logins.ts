@@ -7,6 +7,7 @@ import {
 } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
 import { CLOUD_FIELDS, cloudIdentity } from './cloud-identity.ts';
+import { usageError } from './errors/usage.ts';
 import { readKeyValues } from './input/key-values.ts';
 import { readSecretText } from './input/secret-text.ts';
 import type { CliIo, PathRequest, Target } from './io.ts';
@@ -107,7 +108,7 @@ async function loginByTable(
       : { [secret]: ofJob ?? (await readSecretText(io, from, secret.replace('_', ' '))) }),
   };
   const name = inPath === undefined ? '' : `/${fields[inPath] ?? ''}`;
-  if (name === '/') throw new StrongroomError('cli.usage', `Say who you are: ${inPath}=NAME`);
+  if (name === '/') throw usageError(`Say who you are: ${inPath}=NAME`);
   const at = `auth/${path}/login${name}`;
   return await send({ method: 'PUT', path: at, body: stringifyExactly(body) });
 }
@@ -134,8 +135,7 @@ function orMistyped(error: unknown, method: string): unknown {
 function noCode(response: http.Envelope): StrongroomError {
   const { id = '', factors = [] } = waitingLogin(response) ?? {};
   const codes = factors.map(([first]) => `${first?.id}=CODE`).join();
-  return new StrongroomError(
-    'cli.usage',
+  return usageError(
     `Cannot ask for the code of the second factor, there is no terminal: within five minutes "strongroom write sys/mfa/validate mfa_request_id=${id} mfa_payload=${codes}" gives the token`,
   );
 }
@@ -149,8 +149,7 @@ function fieldsOf(
   const entries = given.map((one): [string, string] => {
     const [, name = '', value = ''] = /^([a-z_]+)=(.*)$/s.exec(one) ?? [];
     if (names.includes(name)) return [name, value];
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Invalid login fields: this method takes ${names.map((field) => `${field}=...`).join(' ')}`,
     );
   });

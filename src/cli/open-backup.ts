@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { StrongroomError } from '../lib/index.ts';
 import {
   clientOf,
   type LocalCluster,
@@ -8,6 +7,7 @@ import {
   writeSecret,
 } from '../local-cluster/index.ts';
 import { snapshotAt } from './commands/operator/snapshot.ts';
+import { usageError } from './errors/usage.ts';
 import { readSecretText } from './input/secret-text.ts';
 import type { CliIo } from './io.ts';
 
@@ -34,7 +34,7 @@ export async function openBackup(
 /** Creates a new root token, because only the tokens of the snapshot are valid now, and the user may not have any. */
 async function makeRootToken(cluster: LocalCluster): Promise<void> {
   const [founder] = cluster.nodes;
-  if (founder === undefined) throw new StrongroomError('cli.usage', 'There is no node');
+  if (founder === undefined) throw usageError('There is no node');
   const { holdRoot } = await import('../server/index.ts');
   await using client = await clientOf(cluster);
   const { clusterId, records } = await client.call('recovery.begin', {});

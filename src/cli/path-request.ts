@@ -8,6 +8,7 @@ import {
 import type { http } from '../wire/index.ts';
 import type { Cli } from './cli.ts';
 import { leaseFields, wrappingFields } from './envelope-fields.ts';
+import { usageError } from './errors/usage.ts';
 import { trimSlashes } from './input/secret-path.ts';
 import type { PathRequest } from './io.ts';
 import { durationText } from './output/times.ts';
@@ -19,7 +20,7 @@ export async function sendPathRequest<Data = Payload>(
   request: PathRequest,
 ): Promise<http.Envelope<Data> | undefined> {
   const path = trimSlashes(request.path).replace(/^v1\//, '');
-  if (path === '') throw new StrongroomError('cli.usage', 'Cannot request an empty path');
+  if (path === '') throw usageError('Cannot request an empty path');
   const wrapTtlMs = options.number('wrapTtl');
   const wrapping = wrapTtlMs === undefined ? {} : { wrapTtlMs };
   const text = await io.request(resolveTarget(io, options), { ...wrapping, ...request, path });

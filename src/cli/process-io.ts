@@ -3,6 +3,7 @@ import { isAbsolute } from 'node:path';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { StrongroomError } from '../lib/index.ts';
 import { unwritable } from './errors/file-trouble.ts';
+import { usageError } from './errors/usage.ts';
 import { textOf } from './input/secret-text.ts';
 import type { ApiClient, CliIo, Target } from './io.ts';
 import { lookupOutside } from './name-lookup.ts';
@@ -119,12 +120,8 @@ async function readStdin(signal: AbortSignal): Promise<string> {
   let bytes = 0;
   for await (const chunk of stdinUntil(signal)) {
     bytes += (chunk as Buffer).length;
-    if (bytes > STDIN_BYTES_MAX) {
-      throw new StrongroomError(
-        'cli.usage',
-        `Cannot read more than ${STDIN_BYTES_MAX} bytes from standard input`,
-      );
-    }
+    if (bytes > STDIN_BYTES_MAX)
+      throw usageError(`Cannot read more than ${STDIN_BYTES_MAX} bytes from standard input`);
     chunks.push(chunk as Buffer);
   }
   return textOf(Buffer.concat(chunks), 'standard input');

@@ -46,7 +46,7 @@ import { versionCommand } from './commands/version.ts';
 import { watchCommand } from './commands/watch.ts';
 import { exitStatus, exitStatusOf } from './errors/exit-status.ts';
 import { explainFailure } from './errors/explain.ts';
-import { usageError } from './errors/usage.ts';
+import { commanderError } from './errors/usage.ts';
 import { normaliseFlags } from './input/arguments.ts';
 import { plainWords } from './input/wanted-help.ts';
 import type { CliIo } from './io.ts';
@@ -132,7 +132,7 @@ function configure(command: Command, io: CliIo, outcome: Outcome, path: string):
       writeErr: (text) => io.err(text),
       // Commander's usage errors are stored, and printed in the requested format when the command has ended.
       outputError: (text) => {
-        outcome.misuse = usageError(path, text);
+        outcome.misuse = commanderError(path, text);
       },
       getOutHelpWidth: io.columns,
       getErrHelpWidth: io.columns,

@@ -1,6 +1,7 @@
 import { StrongroomError } from '../lib/index.ts';
 import type { messages, RequestOf } from '../wire/index.ts';
 import type { Cli } from './cli.ts';
+import { usageError } from './errors/usage.ts';
 import { parseDuration } from './input/durations.ts';
 import type { CallOptions } from './io.ts';
 import { renderTable, textOf } from './output/table.ts';
@@ -116,7 +117,7 @@ function momentOf(text: string | undefined): number {
   if (/^\d{4}-/.test(text)) {
     const ms = Date.parse(text);
     if (Number.isFinite(ms)) return ms;
-    throw new StrongroomError('cli.usage', `Cannot read ${JSON.stringify(text)} as a date`);
+    throw usageError(`Cannot read ${JSON.stringify(text)} as a date`);
   }
   return Date.now() - parseDuration(text);
 }

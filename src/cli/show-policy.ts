@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { StrongroomError } from '../lib/index.ts';
+import { usageError } from './errors/usage.ts';
 import { type Needed, withImpliedRights } from './implied-rights.ts';
 import { atItsMount } from './input/mounts.ts';
 import type { CliIo } from './io.ts';
@@ -55,19 +56,14 @@ export function requireCluster(command: Command): void {
   }
   const name = words.join(' ');
   if (words[0] === 'ceremony') {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot show a policy for "${name}": its script says what is done; ask for that of "operator slot", "operator rotate" and "operator seal"`,
     );
   }
   const why = PATHS.includes(name) ? OF_PATHS : OTHERS[name];
-  if (why !== undefined)
-    throw new StrongroomError('cli.usage', `Cannot show a policy for "${name}": ${why}`);
+  if (why !== undefined) throw usageError(`Cannot show a policy for "${name}": ${why}`);
   if (!LOCAL.some((local) => `${name} `.startsWith(`${local} `))) return;
-  throw new StrongroomError(
-    'cli.usage',
-    `Cannot show a policy for "${name}": it works on this machine, and needs none`,
-  );
+  throw usageError(`Cannot show a policy for "${name}": it works on this machine, and needs none`);
 }
 
 /** Prints the policy that a token needs for a command, without running the command. */

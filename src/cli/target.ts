@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { StrongroomError, shellWord } from '../lib/index.ts';
+import { shellWord } from '../lib/index.ts';
+import { usageError } from './errors/usage.ts';
 import { parseDuration } from './input/durations.ts';
 import { readTextFile } from './input/secret-text.ts';
 import type { CliIo, Target } from './io.ts';
@@ -34,12 +35,8 @@ export function resolveTarget(io: CliIo, options: Options): Target {
   const insecure =
     options.flag('insecurePlaintext') ||
     ['1', 'true'].includes(environment('INSECURE_PLAINTEXT') ?? '');
-  if (!insecure && parsed.some((one) => one.scheme === 'http')) {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot use ${written}: an address without TLS needs --insecure-plaintext`,
-    );
-  }
+  if (!insecure && parsed.some((one) => one.scheme === 'http'))
+    throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);
   return {
     addresses: parsed.map((one) => one.address),
     caPem: caFile === undefined ? undefined : readTextFile(caFile),
@@ -72,8 +69,7 @@ function parseAddress(text: string): { readonly scheme: string; readonly address
   );
   const host = match?.[2];
   if (host === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${JSON.stringify(text)} as an address: write host:port, or several with commas`,
     );
   }
@@ -89,8 +85,7 @@ function parseAddress(text: string): { readonly scheme: string; readonly address
  */
 function checkedToken(token: string | undefined): string | undefined {
   if (token === undefined || /^[\x21-\x7e]*$/.test(token)) return token;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot use the token: it holds a space, a line break or another character that no token has; copy it again',
   );
 }

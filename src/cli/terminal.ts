@@ -1,5 +1,5 @@
 import { on } from 'node:events';
-import { StrongroomError } from '../lib/index.ts';
+import { usageError } from './errors/usage.ts';
 
 /** The signals for control characters, which a terminal in raw mode passes on as text. */
 const signals: Readonly<Record<string, NodeJS.Signals>> = {
@@ -117,7 +117,7 @@ export class Terminal {
           if (signal !== undefined) return void process.kill(process.pid, signal);
           if (char === END && isText && typed !== '') return done(() => resolve(typed));
           if (char === END) {
-            return done(() => reject(new StrongroomError('cli.usage', 'Nothing was typed')));
+            return done(() => reject(usageError('Nothing was typed')));
           }
           typed = char === '\u007f' || char === '\b' ? typed.slice(0, -1) : typed + char;
         }

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { openBroker } from '../../broker/index.ts';
 import { agentLog } from '../../delivery/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { ownLogin } from '../program-run/program-login.ts';
 import { loginOf } from '../program-run/program-plan.ts';
 import { ProgramSession } from '../program-run/program-session.ts';
@@ -42,6 +42,6 @@ function tlsOf({ options }: Pick<Cli, 'options'>) {
   const [certificate, key] = [options.text('tlsCert'), options.text('tlsKey')];
   if (certificate === undefined && key === undefined) return undefined;
   if (certificate === undefined || key === undefined)
-    throw new StrongroomError('cli.usage', 'Give both --tls-cert and --tls-key');
+    throw usageError('Give both --tls-cert and --tls-key');
   return { cert: readFileSync(certificate), key: readFileSync(key) };
 }

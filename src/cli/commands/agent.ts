@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { collectList } from '../input/key-values.ts';
 import { runAgentCommand } from '../run-agent.ts';
 
@@ -21,8 +21,7 @@ export const agentCommand: CommandTable = {
     },
     async run({ io, options }) {
       const configs = options.list('config');
-      if (configs.length === 0)
-        throw new StrongroomError('cli.usage', 'Name a configuration, as --config=agent.hcl');
+      if (configs.length === 0) throw usageError('Name a configuration, as --config=agent.hcl');
       return await runAgentCommand(
         {
           configs,

@@ -1,9 +1,9 @@
 import type { VerifyOptions } from '../../audit/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import { type ComparedHeads, fetchHeads, headsAsText, headsFromFile } from '../audit-heads.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { renderKeyValues } from '../output/table.ts';
@@ -126,10 +126,7 @@ async function committedHeads(cli: Cli): Promise<Committed> {
   const file = cli.options.text('heads');
   if (which === undefined) {
     if (file === undefined) return { nodesCompared: 0, differences: [] };
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot determine the node of these heads: give --node as well',
-    );
+    throw usageError('Cannot determine the node of these heads: give --node as well');
   }
   const node = await nodeId(cli, which);
   const known =
@@ -141,15 +138,13 @@ async function committedHeads(cli: Cli): Promise<Committed> {
   const sinks = [...new Set(all.map((head) => head.sink))];
   const sink = cli.options.text('sink') ?? sinks[0];
   if (cli.options.text('sink') === undefined && sinks.length > 1) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot determine which sink wrote the files, node ${node} has ${sinks.join(', ')}: give --sink`,
     );
   }
   if (!all.some((head) => head.sink === sink)) {
     const which = sink === undefined ? '' : ` and sink "${sink}"`;
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot compare the files: the cluster has committed no head of node ${node}${which}; a node that is new has one after some seconds`,
     );
   }

@@ -1,7 +1,7 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { messages } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 import { holdersTable } from '../output/holders-table.ts';
 import { renderSection, renderTable, safeForTerminal } from '../output/table.ts';
@@ -41,8 +41,7 @@ async function breadth(cli: Cli, who = ''): Promise<void> {
       .map((grant) => ({ policy: one.name, ...grant })),
   );
   if (who !== '' && holders.length === 0) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot list what ${JSON.stringify(who)} can reach: no policy, person, group, role or token has this name or id here`,
     );
   }

@@ -3,6 +3,7 @@ import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import { showBrokerLog } from '../broker/show-log.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 import { collectList } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -176,7 +177,7 @@ async function serviceOf(
 function headerOf(line: string): { readonly header: string; readonly format: string } {
   const [, header = '', format = ''] = /^([^:\s]+):\s*(.+)$/.exec(line) ?? [];
   if (header !== '') return { header, format };
-  throw new StrongroomError('cli.usage', 'Write a header as "X-Api-Key: {value}"');
+  throw usageError('Write a header as "X-Api-Key: {value}"');
 }
 
 /**
@@ -202,8 +203,7 @@ function rulesOf(wanted: {
 function requestsOf(text: string): Pick<Rule, 'methods' | 'paths'> {
   const [, methods = '', path = ''] = /^([A-Za-z,-]*)\s*(\/\S*)?$/.exec(text.trim()) ?? [];
   if (methods === '' && path === '')
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot read ${JSON.stringify(text)}: write "GET /repos/*", "DELETE" or "/admin/*"`,
     );
   return { methods: methods === '' ? [] : methods.split(','), paths: path === '' ? [] : [path] };

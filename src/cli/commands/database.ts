@@ -1,7 +1,8 @@
-import { StrongroomError, shellWord } from '../../lib/index.ts';
+import { shellWord } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { durationText } from '../output/times.ts';
@@ -99,10 +100,7 @@ async function login(cli: Cli, role: string): Promise<void> {
   const answer = await cli.call('database.login', { mount, name: role });
   if (cli.options.flag('env')) {
     if (cli.format !== 'table')
-      throw new StrongroomError(
-        'cli.usage',
-        'Cannot use --env with --format: it has one of its own',
-      );
+      throw usageError('Cannot use --env with --format: it has one of its own');
     cli.io.out(settings(answer));
     return;
   }

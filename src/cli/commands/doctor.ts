@@ -1,6 +1,6 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
 import { days } from '../doctor/check.ts';
+import { usageError } from '../errors/usage.ts';
 
 export const doctorCommand: CommandTable = {
   doctor: {
@@ -11,7 +11,7 @@ export const doctorCommand: CommandTable = {
         parse(text) {
           const day = days.find((one) => String(one) === text);
           if (day !== undefined) return day;
-          throw new StrongroomError('cli.usage', `Cannot use --day: it is ${days.join(', ')}`);
+          throw usageError(`Cannot use --day: it is ${days.join(', ')}`);
         },
       },
       '--prometheus <url>': 'where Prometheus is, to see whether it has the alerts',

@@ -1,7 +1,7 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { messages } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { listAll } from '../list-all.ts';
 import { copyTable, driftTable, driftTitle } from '../output/drift-table.ts';
 
@@ -20,7 +20,7 @@ export const driftCommands: CommandTable = {
 async function drift(cli: Cli, path?: string): Promise<void> {
   const { options } = cli;
   if (options.flag('all') === (path !== undefined))
-    throw new StrongroomError('cli.usage', 'Name a secret, such as secret/app/db, or use --all');
+    throw usageError('Name a secret, such as secret/app/db, or use --all');
   if (path === undefined) return await driftOfAll(cli);
   const consumer = options.text('forget');
   if (consumer !== undefined) {

@@ -2,6 +2,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { collectList, collectPair } from '../input/key-values.ts';
 import { paging } from '../list-all.ts';
 import { printItems } from '../print-items.ts';
@@ -151,7 +152,7 @@ export const identityCommands: CommandTable = {
 
 function disabledBy({ options }: Cli): { readonly disabled?: boolean } {
   if (options.flag('disable') && options.flag('enable'))
-    throw new StrongroomError('cli.usage', 'Cannot do both: give --disable or --enable');
+    throw usageError('Cannot do both: give --disable or --enable');
   if (options.flag('disable')) return { disabled: true };
   return options.flag('enable') ? { disabled: false } : {};
 }
@@ -183,5 +184,5 @@ async function accessorOf(cli: Cli, auth: string): Promise<string> {
   const { mounts } = await cli.call('namespace.listAuth', {});
   const found = mounts.find(({ path }) => path === bare(auth));
   if (found !== undefined) return found.accessor;
-  throw new StrongroomError('cli.usage', `Cannot find an auth method at ${JSON.stringify(auth)}`);
+  throw usageError(`Cannot find an auth method at ${JSON.stringify(auth)}`);
 }

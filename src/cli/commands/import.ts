@@ -3,6 +3,7 @@ import type { ImportOptions, ImportOutcome, Proof, Remark, Tally } from '../../m
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
@@ -47,11 +48,10 @@ export const importCommands: CommandTable = {
 async function importFromVault(cli: Cli): Promise<number> {
   const { io, options } = cli;
   const [isPlan, isProof] = [options.flag('plan'), options.flag('verify')];
-  if (isPlan && isProof)
-    throw new StrongroomError('cli.usage', 'Choose one of --plan and --verify');
+  if (isPlan && isProof) throw usageError('Choose one of --plan and --verify');
   const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('atOnce')];
   if (perSecondMax === 0 || atOnceMax === 0)
-    throw new StrongroomError('cli.usage', 'Cannot use 0: --rate and --at-once must be at least 1');
+    throw usageError('Cannot use 0: --rate and --at-once must be at least 1');
   const { namespace, ...target } = resolveTarget(io, options);
   const [{ importVault }, { VaultHttp }] = await Promise.all([
     import('../../migration/index.ts'),
@@ -118,13 +118,11 @@ async function sourceOf(cli: Cli) {
   const { io, options } = cli;
   const address = options.text('from') ?? sourceVariable(cli, 'ADDR');
   if (address === undefined)
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'The source vault is not named: set VAULT_ADDR, or give --from https://HOST:8200',
     );
   if (!/^(?:https?|unix):\/\//i.test(address))
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${JSON.stringify(address)} as an address: write https://HOST:PORT`,
     );
   const tokenSource = options.text('fromToken');

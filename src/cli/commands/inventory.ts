@@ -1,7 +1,7 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount, parseDuration } from '../input/durations.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
@@ -46,11 +46,11 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
   if (options.flag('ending')) {
     const others = ['unowned', 'olderThan', 'unreadFor', 'endsWithin', 'limit', 'all'];
     if (others.some((name) => options.has(name)))
-      throw new StrongroomError('cli.usage', 'Use --ending alone, or with a path');
+      throw usageError('Use --ending alone, or with a path');
     return await ending(cli, path);
   }
   if (options.flag('all') && options.has('limit'))
-    throw new StrongroomError('cli.usage', 'Use --all or --limit, not both');
+    throw usageError('Use --all or --limit, not both');
   const limit = options.flag('all') ? ITEMS_MAX : (options.number('limit') ?? LISTED) || LISTED;
   const request = {
     below: path,

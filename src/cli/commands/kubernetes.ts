@@ -1,8 +1,9 @@
 import { hostname } from 'node:os';
-import { StrongroomError, SystemRandom, waitingClock } from '../../lib/index.ts';
+import { SystemRandom, waitingClock } from '../../lib/index.ts';
 import type { VaultHttpOptions } from '../../vault-http/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
 
 // The code for Kubernetes is loaded on demand, because no other command needs it.
@@ -60,11 +61,7 @@ async function csiProvider(cli: Cli): Promise<void> {
   const { ownCluster, runCsiProvider } = await loadKubernetes();
   using cluster = await ownCluster(cli.io.env);
   const node = cli.io.env['NODE_NAME'] ?? '';
-  if (node === '')
-    throw new StrongroomError(
-      'cli.usage',
-      'NODE_NAME says on which node this runs, and is not set',
-    );
+  if (node === '') throw usageError('NODE_NAME says on which node this runs, and is not set');
   const socket = cli.options.text('socket') ?? '';
   const podsFolder = cli.options.text('pods');
   const parts = { api: cluster.api, vault: vaultOf(cli), socket, node, podsFolder };

@@ -1,7 +1,8 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
+import type { Payload } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount, parseDuration } from '../input/durations.ts';
 import { collectList, collectPair } from '../input/key-values.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
@@ -102,10 +103,7 @@ function parseOfflineTtl(text: string): number {
 /** @throws StrongroomError `cli.usage` */
 function parseBoolean(text: string): boolean {
   if (text === 'true' || text === 'false') return text === 'true';
-  throw new StrongroomError(
-    'cli.usage',
-    `Cannot read ${JSON.stringify(text)}: write true or false`,
-  );
+  throw usageError(`Cannot read ${JSON.stringify(text)}: write true or false`);
 }
 
 function limits(cli: Cli) {

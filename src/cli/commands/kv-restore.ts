@@ -3,6 +3,7 @@ import type { messages, RequestOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -79,12 +80,8 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   await restoreStep({ step: 'ask' });
   const { searchSnapshot, takeSecretsBack } = await snapshotTools();
   const from = options.text('from') ?? '';
-  if (from === '-' && !options.flag('yes')) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot read standard input twice: add --yes, or name a file',
-    );
-  }
+  if (from === '-' && !options.flag('yes'))
+    throw usageError('Cannot read standard input twice: add --yes, or name a file');
   const shares: string[] = [];
   for (const one of options.list('sharesFrom')) {
     shares.push(await readSecretText(io, one, 'share'));

@@ -10,6 +10,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount, parseVersions } from '../input/durations.ts';
 import { collectList, type JsonObject, readKeyValues } from '../input/key-values.ts';
 import { folderPath, type SecretPath } from '../input/secret-path.ts';
@@ -147,9 +148,8 @@ async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   const secret = secretOf(cli, path);
   const removed = options.list('removeData').map((key) => [key, null] as const);
   const values = { ...(await readKeyValues(data, io)), ...Object.fromEntries(removed) };
-  if (Object.keys(values).length === 0) {
-    throw new StrongroomError('cli.usage', 'Nothing to change: give data or --remove-data');
-  }
+  if (Object.keys(values).length === 0)
+    throw usageError('Nothing to change: give data or --remove-data');
   const answer =
     options.text('method') === 'rw'
       ? await readAndWrite(cli, secret, values)

@@ -1,8 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { childProgram, StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import { childProgram, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import type { ZippedFile } from '../output/zip.ts';
@@ -37,10 +38,7 @@ exec "$node" "$folder/main.js" "\${0##*/}"
 async function writeLayer(cli: Cli, file = 'strongroom-lambda.zip'): Promise<void> {
   const program = childProgram('functions/extension/main');
   if (!program.endsWith('.js'))
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot make a layer from the sources: build them first',
-    );
+    throw usageError('Cannot make a layer from the sources: build them first');
   const folder = dirname(program);
   const modules = (await readdir(folder)).filter((name) => name.endsWith('.js')).sort();
   const files: ZippedFile[] = [

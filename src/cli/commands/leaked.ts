@@ -9,6 +9,7 @@ import {
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount, parseDuration } from '../input/durations.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -125,8 +126,7 @@ export async function remedyOf(
     if (stored === undefined) {
       const remedy = await revokeToken(cli, text);
       if (isOurToken(text) || remedy.hadEnded !== true) return remedy;
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         'Cannot find what leaked: it is no token, and no value that the vault recognises. If you know the secret, name its path',
       );
     }
@@ -259,7 +259,7 @@ async function revokeLeases(cli: Cli, path: string): Promise<Remedy> {
     const answer = await cli.call('lease.revokePrefix', { prefix: path });
     const [nothing] = answer.warnings;
     // Revoking nothing is an error, because after a mistyped path the leaked secret still works.
-    if (nothing !== undefined) throw new StrongroomError('cli.usage', nothing);
+    if (nothing !== undefined) throw usageError(nothing);
     await reportLeak(cli, { path, sinceMs, ended: true });
     return { done: `Revoked all that was issued below ${safeForTerminal(path)}` };
   }
@@ -282,16 +282,14 @@ async function remedyOfName(cli: Cli, name: string): Promise<Remedy> {
   const [account, another] = await inEach(namespaces, (one) => accountsOf(one, name));
   if (another !== undefined) {
     const locations = [account, another].map((one) => one && locationText(one)).join(', ');
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Several accounts are called ${JSON.stringify(name)}. Give the path of the one that leaked: ${locations}, ...`,
     );
   }
   if (account !== undefined) return await rotateRole(account);
   const answer = await cli.call('token.revoke', { accessor: name });
   if (!answer.hadEnded) return { done: 'Revoked the token' };
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot find what leaked: there is no login, account or token of this name. Name a secret with its mount, such as secret/app/db',
   );
 }

@@ -1,7 +1,7 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { Input, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { listAll, paging } from '../list-all.ts';
 import { renderTable } from '../output/table.ts';
@@ -81,12 +81,8 @@ async function revoke(cli: Cli, argument = ''): Promise<void> {
   const isForced = options.flag('force');
   const path = bare(argument);
   if (!options.flag('prefix')) {
-    if (isForced) {
-      throw new StrongroomError(
-        'cli.usage',
-        'Cannot use --force without --prefix: it drops all leases below a path',
-      );
-    }
+    if (isForced)
+      throw usageError('Cannot use --force without --prefix: it drops all leases below a path');
     const answer = await cli.call('lease.revoke', { leaseId: path, inBackground });
     cli.printDone('Revoked', answer);
     return;

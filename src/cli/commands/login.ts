@@ -1,6 +1,7 @@
-import { type Payload, StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import { type Payload, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 import { loginWith, methods } from '../logins.ts';
@@ -30,8 +31,7 @@ async function login(cli: Cli, ...fields: string[]): Promise<void> {
   const { io, options } = cli;
   const file = tokenFile(io);
   if (file === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot store the token: this user has no home folder; set HOME, or give the token to commands as STRONGROOM_TOKEN',
     );
   }
@@ -60,7 +60,7 @@ async function checked(
   [from, ...more]: readonly string[],
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const { io } = cli;
-  if (more.length > 0) throw new StrongroomError('cli.usage', 'Cannot use more than one token');
+  if (more.length > 0) throw usageError('Cannot use more than one token');
   const token = await readSecretText(io, from, 'token');
   await using client = await io.connect(asNobody(io, cli, token));
   const { token: _, ...answer } = await client.call('token.lookupSelf', {}, { signal: io.signal });
@@ -76,7 +76,7 @@ function targetOf(cli: Cli): Target {
   const { io, options } = cli;
   const [cert, key] = [options.text('clientCert'), options.text('clientKey')];
   if ((cert === undefined) !== (key === undefined))
-    throw new StrongroomError('cli.usage', 'Give both --client-cert and --client-key');
+    throw usageError('Give both --client-cert and --client-key');
   const client =
     cert === undefined || key === undefined
       ? {}

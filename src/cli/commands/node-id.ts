@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount } from '../input/durations.ts';
 
 /**
@@ -13,5 +13,5 @@ export async function nodeId(cli: Cli, which: string): Promise<number> {
   const found = members.find((one) => one.name === which);
   if (found !== undefined) return found.node;
   const names = members.map((one) => one.name).join(', ');
-  throw new StrongroomError('cli.usage', `No member is named ${JSON.stringify(which)}: ${names}`);
+  throw usageError(`No member is named ${JSON.stringify(which)}: ${names}`);
 }

@@ -1,7 +1,8 @@
-import { StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import { utf8Bytes } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { collectList } from '../input/key-values.ts';
 import { readTextFile } from '../input/secret-text.ts';
@@ -168,8 +169,7 @@ async function mountsOf(cli: Cli): Promise<readonly string[]> {
   const { secrets } = await cli.call('namespace.reachableMounts', {});
   const mounts = secrets.filter(({ type }) => type === 'pki').map(({ path }) => bare(path));
   if (mounts.length > 0) return mounts;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'There is no mount of type pki that you may use: "strongroom secrets enable pki" makes one',
   );
 }

@@ -1,8 +1,9 @@
-import { StrongroomError, shellWord, utf8Bytes } from '../../lib/index.ts';
+import { shellWord, utf8Bytes } from '../../lib/index.ts';
 import { capabilities } from '../capabilities.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
 import { destinationOf } from '../output/destination.ts';
@@ -101,8 +102,7 @@ async function test(cli: Cli, ...files: string[]): Promise<number> {
     return await runExpectations(cli, files);
   }
   if (path === undefined || capability === undefined || others.length > 0) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot try the policy: --path and --capability belong together, and to one file',
     );
   }
@@ -124,5 +124,5 @@ async function test(cli: Cli, ...files: string[]): Promise<number> {
 async function policyText(cli: Cli, file: string): Promise<string> {
   const text = file === '-' ? await cli.io.readStdin() : readTextFile(file);
   if (text.trim() !== '') return text;
-  throw new StrongroomError('cli.usage', 'Cannot use an empty policy: write at least one path');
+  throw usageError('Cannot use an empty policy: write at least one path');
 }

@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { resolveTarget } from '../target.ts';
 
 export const printCommands: CommandTable = {
@@ -9,8 +9,7 @@ export const printCommands: CommandTable = {
     run: async ({ io, options }) => {
       const { token } = resolveTarget(io, options);
       if (token === undefined || token === '') {
-        throw new StrongroomError(
-          'cli.usage',
+        throw usageError(
           'Cannot print a token: there is none; set STRONGROOM_TOKEN or run "strongroom login -"',
         );
       }

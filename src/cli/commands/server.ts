@@ -2,6 +2,7 @@ import { tmpdir } from 'node:os';
 import { Command } from 'commander';
 import { InvariantError, type Payload, StrongroomError, systemClock } from '../../lib/index.ts';
 import type { NodeConfig, NodeConfigInput } from '../../server/config/index.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import { type DevFlags, devNode } from './dev-server.ts';
 
@@ -24,11 +25,10 @@ export function serverCommand(io: CliIo): Command {
       // Exits explicitly, because connections of closed clients would keep the process alive for some seconds.
       if (flags.dev === true || flags.devTls === true) process.exit(await runDevServer(io, flags));
       if (config === undefined) {
-        throw new StrongroomError('cli.usage', 'Cannot start a node without a configuration', {
-          details: {
-            next: 'name it with -c FILE; for development "strongroom server --dev" needs none',
-          },
-        });
+        throw usageError(
+          'Cannot start a node without a configuration',
+          'name it with -c FILE; for development "strongroom server --dev" needs none',
+        );
       }
       const { readNodeConfig } = await import('../../server/index.ts');
       process.exit(await runServer(() => readNodeConfig(config), io));

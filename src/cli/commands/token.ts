@@ -2,6 +2,7 @@ import { type Payload, StrongroomError } from '../../lib/index.ts';
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseCount, parseDuration } from '../input/durations.ts';
 import { collectList, collectPair } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -159,12 +160,8 @@ async function renew(cli: Cli, which?: string): Promise<void> {
 async function revoke(cli: Cli, which?: string): Promise<void> {
   const { options } = cli;
   const named = await namedToken(cli, which);
-  if ((named === undefined) !== options.flag('self')) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Name the token to revoke: give one of "-", @FILE, --accessor and --self',
-    );
-  }
+  if ((named === undefined) !== options.flag('self'))
+    throw usageError('Name the token to revoke: give one of "-", @FILE, --accessor and --self');
   const leavesOrphans = options.flag('orphan') || options.text('mode') === 'orphan';
   cli.printDone('Revoked', await end(cli, named, leavesOrphans));
 }
@@ -186,9 +183,8 @@ async function end(
 /** Returns the token that is named by `-`, `@FILE` or its accessor. Undefined: the caller's own. */
 async function namedToken(cli: Cli, from: string | undefined): Promise<NamedToken | undefined> {
   const accessor = cli.options.text('accessor');
-  if (accessor !== undefined && from !== undefined) {
-    throw new StrongroomError('cli.usage', 'Cannot use both a token and --accessor: give one');
-  }
+  if (accessor !== undefined && from !== undefined)
+    throw usageError('Cannot use both a token and --accessor: give one');
   if (accessor !== undefined) return { accessor };
   return from === undefined ? undefined : { token: await readSecretText(cli.io, from, 'token') };
 }

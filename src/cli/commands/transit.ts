@@ -1,7 +1,8 @@
-import { bytesOfBase64, StrongroomError } from '../../lib/index.ts';
+import { bytesOfBase64 } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readMessage } from '../input/message-bytes.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -190,8 +191,7 @@ async function verify(cli: Cli, name = '', claim = '', from?: string): Promise<n
 
 async function importKey(cli: Cli, name = '', from = ''): Promise<void> {
   const bytes = bytesOfBase64(await readSecretText(cli.io, from, 'key'));
-  if (bytes === undefined)
-    throw new StrongroomError('cli.usage', 'Cannot import the key: it is not in base 64');
+  if (bytes === undefined) throw usageError('Cannot import the key: it is not in base 64');
   const where = { mount: cli.options.text('mount') };
   // The engine's wrapping key may have to be created first, so the call gets a longer timeout.
   const { publicKey } = await cli.makeKeys('transit.getWrappingKey', where);

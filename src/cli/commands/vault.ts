@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { StrongroomError } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 /**
  * Lists `strongroom vault` in the help. The command itself runs before commander, because it parses flags differently.
@@ -10,8 +10,7 @@ export function vaultCommand(): Command {
     .argument('[words...]')
     .allowUnknownOption()
     .action(() => {
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         'Cannot read flags before "vault": write them after it, as strongroom vault -address=URL ...',
       );
     });

@@ -1,6 +1,7 @@
 import { type DatabaseAddress, parseDatabaseAddress } from '../../database-setup/index.ts';
-import { hasCode, StrongroomError } from '../../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { CallOperation } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 interface Wanted {
   readonly mount: string;
@@ -51,8 +52,7 @@ export async function connectDatabase(
 /** @throws StrongroomError `cli.usage` */
 export function addressOf(text: string): DatabaseAddress {
   const server = parseDatabaseAddress(text);
-  if ('problem' in server)
-    throw new StrongroomError('cli.usage', `Cannot use the address: ${server.problem}`);
+  if ('problem' in server) throw usageError(`Cannot use the address: ${server.problem}`);
   return server;
 }
 

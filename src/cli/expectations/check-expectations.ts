@@ -1,6 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Capability, PolicyVerdict } from '../../vault/index.ts';
 import { capabilities } from '../capabilities.ts';
+import { usageError } from '../errors/usage.ts';
 import { policyRules, policyWarningsOf } from '../show-policy.ts';
 import type { Expectation } from './read-expectations.ts';
 
@@ -89,8 +90,5 @@ async function permissionsOf(expectation: Expectation): Promise<readonly Permiss
 }
 
 function usage({ file, line }: Expectation, why: string): StrongroomError {
-  return new StrongroomError(
-    'cli.usage',
-    `Cannot check what ${file}, line ${line}, expects: ${why}`,
-  );
+  return usageError(`Cannot check what ${file}, line ${line}, expects: ${why}`);
 }

@@ -2,6 +2,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { isMap, isScalar, LineCounter, parseDocument } from 'yaml';
 import * as z from 'zod';
 import { nearestWord, type Payload, StrongroomError, schemaFault } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { readTextFile } from '../input/secret-text.ts';
 
 /** Limit of expectations in one file. */
@@ -156,14 +157,9 @@ function isPolicy(file: string): boolean {
 }
 
 function onePolicy(file: string): StrongroomError {
-  return new StrongroomError(
-    'cli.usage',
+  return usageError(
     `Cannot test ${file} by itself: it is a policy, and nothing says what is expected of it`,
-    {
-      details: {
-        next: 'ask one thing with --path and --capability; or write a file with "policies:" and "expect:", as docs/policies.md shows',
-      },
-    },
+    'ask one thing with --path and --capability; or write a file with "policies:" and "expect:", as docs/policies.md shows',
   );
 }
 
@@ -172,8 +168,5 @@ function firstLine(message: string): string {
 }
 
 function unusable(file: string, line: number, why: string): StrongroomError {
-  return new StrongroomError(
-    'cli.usage',
-    `Cannot read the expectations in ${file}, line ${line}: ${why}`,
-  );
+  return usageError(`Cannot read the expectations in ${file}, line ${line}: ${why}`);
 }

@@ -1,6 +1,7 @@
-import { hasCode, StrongroomError } from '../../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { policyWarningsOf } from '../show-policy.ts';
 import { checkExpectations, type Miss } from './check-expectations.ts';
@@ -23,8 +24,7 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
       if (text !== undefined) return text;
       // `default` and `root` need no file, because every cluster has them.
       if (name === 'default' || name === 'root') return '';
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         `Cannot test the policy "${name}": ${file} has no text for it under "policies"; --live tests the policies in the cluster`,
       );
     };

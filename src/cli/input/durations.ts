@@ -1,4 +1,5 @@
-import { durationMs, StrongroomError } from '../../lib/index.ts';
+import { durationMs } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 /**
  * Reads `1h30m`, `1.5h`, `90s`, `250ms`, `7d`; a bare number is seconds, as in Vault.
@@ -9,20 +10,15 @@ import { durationMs, StrongroomError } from '../../lib/index.ts';
 export function parseDuration(text: string): number {
   const ms = durationMs(text);
   if (ms !== undefined) return ms;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot read ${JSON.stringify(text)} as a duration: write it as 90s, 1h30m or 7d`,
   );
 }
 
 /** @throws StrongroomError `cli.usage` */
 export function parseCount(text: string): number {
-  if (!/^\d{1,15}$/.test(text)) {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot read ${JSON.stringify(text)} as a number: write digits only`,
-    );
-  }
+  if (!/^\d{1,15}$/.test(text))
+    throw usageError(`Cannot read ${JSON.stringify(text)} as a number: write digits only`);
   return Number(text);
 }
 

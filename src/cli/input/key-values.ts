@@ -1,10 +1,5 @@
-import {
-  jsonFault,
-  parseExactly,
-  plainLines,
-  StrongroomError,
-  typedLine,
-} from '../../lib/index.ts';
+import { jsonFault, parseExactly, plainLines, typedLine } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import { readTextFile } from './secret-text.ts';
 
@@ -27,8 +22,7 @@ export async function readKeyValues(
   const seen = new Set<string>();
   let hasReadStdin = false;
   const stdin = () => {
-    if (hasReadStdin)
-      throw new StrongroomError('cli.usage', 'Standard input can be read only once');
+    if (hasReadStdin) throw usageError('Standard input can be read only once');
     hasReadStdin = true;
     return io.readStdin();
   };
@@ -43,8 +37,7 @@ export async function readKeyValues(
     }
     const at = arg.indexOf('=');
     if (at <= 0) {
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         'Cannot read an argument as data: write key=value, key=@FILE, key=-, @FILE.json or -',
       );
     }
@@ -78,9 +71,7 @@ export function collectPair(
   before: Readonly<Record<string, string>> = {},
 ): Record<string, string> {
   const at = text.indexOf('=');
-  if (at <= 0) {
-    throw new StrongroomError('cli.usage', `Cannot read ${JSON.stringify(text)}: write key=value`);
-  }
+  if (at <= 0) throw usageError(`Cannot read ${JSON.stringify(text)}: write key=value`);
   return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
 }
 
@@ -92,12 +83,10 @@ export function collectList(text: string, before: readonly string[] = []): strin
 function parseObject(saved: string, source: string): JsonObject {
   const text = plainLines(saved);
   const fault = jsonFault(text);
-  if (fault !== undefined) {
-    throw new StrongroomError('cli.usage', `Cannot read ${source}: it is not valid JSON, ${fault}`);
-  }
+  if (fault !== undefined)
+    throw usageError(`Cannot read ${source}: it is not valid JSON, ${fault}`);
   const value = parseExactly(text);
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new StrongroomError('cli.usage', `Cannot read ${source}: it must be a JSON object`);
-  }
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw usageError(`Cannot read ${source}: it must be a JSON object`);
   return value as JsonObject;
 }

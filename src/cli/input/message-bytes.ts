@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { homePath, StrongroomError } from '../../lib/index.ts';
+import { homePath } from '../../lib/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 
 /**
@@ -15,8 +16,7 @@ export async function readMessage(io: CliIo, from: string | undefined): Promise<
     return Buffer.concat(pieces);
   }
   if (!from.startsWith('@'))
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot accept a message as an argument, where other users of this machine can see it: write it to standard input, or name a file as @FILE',
     );
   const path = homePath(from.slice(1));

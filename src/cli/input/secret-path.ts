@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 export interface SecretPath {
   readonly mount: string;
@@ -14,8 +14,7 @@ export interface SecretPath {
 export function secretPath(argument: string, mount: string | undefined): SecretPath {
   const secret = folderPath(argument.replace(/\/+$/, ''), mount);
   if (secret.path !== '') return secret;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     "The secret's path is missing: write MOUNT/PATH, such as secret/team/db, or with --mount the path alone",
   );
 }
@@ -30,12 +29,7 @@ export function folderPath(argument: string, mount: string | undefined): SecretP
   if (mount !== undefined) return { mount: mount.replace(/^\/+|\/+$/g, ''), path: text };
   const at = text.indexOf('/');
   const found = at === -1 ? text : text.slice(0, at);
-  if (found === '') {
-    throw new StrongroomError(
-      'cli.usage',
-      'The mount is missing: write MOUNT/PATH or give --mount',
-    );
-  }
+  if (found === '') throw usageError('The mount is missing: write MOUNT/PATH or give --mount');
   return { mount: found, path: at === -1 ? '' : text.slice(at + 1) };
 }
 

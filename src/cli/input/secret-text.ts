@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { encodingFault, homePath, StrongroomError, savedText } from '../../lib/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 
 const MARK = '\ufeff';
@@ -22,7 +23,7 @@ export async function readSecretText(
 ): Promise<string> {
   const text = await readFrom(io, from, what, flag);
   const trimmed = text.trim();
-  if (trimmed === '') throw new StrongroomError('cli.usage', `The ${what} is empty`);
+  if (trimmed === '') throw usageError(`The ${what} is empty`);
   return trimmed;
 }
 
@@ -37,15 +38,13 @@ async function readFrom(
   if (from?.startsWith('@') === true) return readTextFile(from.slice(1));
   if (from?.startsWith('env:') === true) return variable(io, from.slice('env:'.length), what);
   if (from !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot accept a ${what} as an argument, where other users of this machine can see it: give "-" and write it to standard input, or name a file as @FILE`,
     );
   }
   const typed = await io.askHidden(question);
   if (typed !== undefined) return typed;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot ask for the ${what}, there is no terminal: give "${flag === undefined ? '' : `${flag} `}-" and write it to standard input, or name a file as @FILE`,
   );
 }
@@ -62,7 +61,7 @@ export async function readTyped(
 function variable(io: CliIo, name: string, what: string): string {
   const value = io.env[name] ?? '';
   if (value !== '') return value;
-  throw new StrongroomError('cli.usage', `Cannot read the ${what}: there is no variable ${name}`);
+  throw usageError(`Cannot read the ${what}: there is no variable ${name}`);
 }
 
 /**

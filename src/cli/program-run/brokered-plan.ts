@@ -1,6 +1,6 @@
 import type { OtherHosts } from '../../broker/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import type { Options } from '../options.ts';
 import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
 
@@ -52,8 +52,7 @@ export function brokeredPlan(cli: Cli, words: readonly string[]): BrokeredPlan {
   const { io, options } = cli;
   const secret = firstOf(options, ofSecrets);
   if (secret !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${secret} with --broker, which is for programs that get no secrets`,
     );
   }
@@ -77,8 +76,7 @@ export function sharedBrokerOf(options: Options): URL | undefined {
   if (text === undefined) return undefined;
   const own = firstOf(options, ofOwnBroker);
   if (own === undefined) return brokerAddress(text, options);
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot use ${own} with --broker-address, because the broker there decides what the program reaches`,
   );
 }
@@ -89,8 +87,7 @@ function brokerAddress(text: string, options: Options): URL {
   const isOwn = url !== undefined && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(url.hostname);
   const isPlain = url?.protocol === 'http:' && (isOwn || options.flag('insecurePlaintext'));
   if (url !== undefined && (url.protocol === 'https:' || isPlain)) return url;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot use --broker-address: write https://HOST:PORT, because your token is sent there',
   );
 }
@@ -98,8 +95,7 @@ function brokerAddress(text: string, options: Options): URL {
 /** @throws StrongroomError `cli.usage` for flags that only make sense with a broker. */
 export function requireNoBroker(options: Options): void {
   const flag = firstOf(options, ofBroker);
-  if (flag !== undefined)
-    throw new StrongroomError('cli.usage', `Cannot use ${flag} without --broker`);
+  if (flag !== undefined) throw usageError(`Cannot use ${flag} without --broker`);
 }
 
 function firstOf(options: Options, flags: Readonly<Record<string, string>>): string | undefined {

@@ -1,6 +1,6 @@
 import { TextScanner } from '../../leaks/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import { plainVariables } from '../../sandbox/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -27,8 +27,7 @@ export function passedVariables(
     const value = env[name];
     if (value === undefined) return [];
     if (!isSecret(name, value)) return [[name, value] as const];
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot pass on ${name}, because it looks like a secret. Store it in the vault, and let the program use it: strongroom broker add NAME SECRET`,
     );
   });

@@ -5,8 +5,9 @@ import {
   readRunFile,
   runSettings,
 } from '../../delivery/run/index.ts';
-import { homePath, StrongroomError } from '../../lib/index.ts';
+import { homePath } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo, Target } from '../io.ts';
 import type { Options } from '../options.ts';
 import { resolveTarget } from '../target.ts';
@@ -63,8 +64,7 @@ function commandOf(words: readonly string[], file: RunSettings | undefined): rea
   const { command } = file ?? {};
   if (typeof command === 'string') return ['/bin/sh', '-c', command];
   if (command !== undefined) return command;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'No program is named: write the command after "--", or as "command" in .strongroom.yaml',
   );
 }

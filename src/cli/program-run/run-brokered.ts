@@ -1,9 +1,10 @@
 import type { BrokeredService } from '../../brokering/index.ts';
 import { endAlike, hasTerminal, passSignals, statusOf } from '../../delivery/run/index.ts';
-import { homePath, StrongroomError } from '../../lib/index.ts';
+import { homePath } from '../../lib/index.ts';
 import { Sandbox } from '../../sandbox/index.ts';
 import { OwnAccess } from '../broker/own-access.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { type BrokeredPlan, brokeredPlan } from './brokered-plan.ts';
 import { passedVariables } from './passed-variables.ts';
 import { openOwnBroker } from './program-broker.ts';
@@ -73,17 +74,15 @@ export async function runBrokered(cli: Cli, words: readonly string[]): Promise<n
 function requireServices(services: readonly BrokeredService[], { only = [] }: BrokeredPlan): void {
   const missing = only.filter((name) => !services.some((service) => service.name === name));
   if (missing.length > 0) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${missing.join(', ')}: there is no such service, or your token may not use it`,
-      { details: { next: 'list those that you can use: "strongroom broker usable"' } },
+      'list those that you can use: "strongroom broker usable"',
     );
   }
   if (services.length > 0) return;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot start the program with a broker, because there is no service that your token may use',
-    { details: { next: 'create one: "strongroom broker add github secret/github#token"' } },
+    'create one: "strongroom broker add github secret/github#token"',
   );
 }
 

@@ -4,8 +4,8 @@ import {
   parseSecretFields,
   type WantedSecrets,
 } from '../../delivery/run/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import type { Options } from '../options.ts';
 import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
@@ -28,8 +28,7 @@ export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
     variables: { ...file?.variables, ...named.variables },
   };
   if (wanted.secrets.length === 0 && Object.keys(wanted.variables).length === 0) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'No secrets are named: there is no .strongroom.yaml here or above that names some; write one, or give --from MOUNT/PATH',
     );
   }
@@ -49,8 +48,7 @@ function namedSecrets(options: Options): WantedSecrets {
     secrets: options.list('from').map((text) => {
       const secret = parseSecretFields(text);
       if (secret !== undefined) return { ...secret, prefix, isUpperCase };
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         `Cannot use ${JSON.stringify(text)} as a secret: write MOUNT/PATH, such as secret/shop/db`,
       );
     }),
@@ -60,8 +58,7 @@ function namedSecrets(options: Options): WantedSecrets {
         const secret = parseFieldLocation(written);
         if (secret !== undefined && isVariableName(name)) return [name, secret];
         // The message does not repeat the text, because it may contain the value itself.
-        throw new StrongroomError(
-          'cli.usage',
+        throw usageError(
           'Cannot use --variable: write NAME=MOUNT/PATH#FIELD, such as DB_PASSWORD=secret/shop/db#password',
         );
       }),

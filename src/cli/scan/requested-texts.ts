@@ -10,8 +10,8 @@ import {
   type ScannedText,
   textsBelow,
 } from '../../leaks/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 
 interface ScanOptions {
   readonly top: string;
@@ -28,12 +28,9 @@ export async function* requestedTexts(
   const range = options.text('range');
   const [isStaged, isHistory] = [options.flag('staged'), options.flag('history')];
   if (isStaged && (isHistory || range !== undefined))
-    throw new StrongroomError('cli.usage', 'Choose one of --staged, --history and --range');
+    throw usageError('Choose one of --staged, --history and --range');
   if (range?.startsWith('-') === true)
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot use a flag for --range: name commits, such as main..HEAD',
-    );
+    throw usageError('Cannot use a flag for --range: name commits, such as main..HEAD');
   if (isStaged || isHistory || range !== undefined) {
     const staged = ['diff', '--cached', ...CHANGES_FORMAT];
     for (const { folder, below } of gitTargets(paths))

@@ -6,9 +6,9 @@ import {
   type Finding,
   type ScannedText,
 } from '../../leaks/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 
 /** Limit of digests in one request. */
 const DIGESTS_MAX = 4096;
@@ -94,8 +94,7 @@ export class StoredSecrets {
     await this.flush();
     const { key } = await this.#cli.call('leak.getKey', {}, { key: this.#key });
     if (Buffer.from(key).equals(this.#key)) return;
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot finish the scan: the vault changed the key of its scanners meanwhile. Scan again',
     );
   }

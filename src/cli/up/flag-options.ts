@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { LocalOptions } from '../../local-cluster/index.ts';
+import { usageError } from '../errors/usage.ts';
 
 /** The options of a local cluster that were set by flags. The others are undefined. */
 export type FlagOptions = Partial<Omit<LocalOptions, 'data'>>;
@@ -28,8 +28,7 @@ export function mergeOptions(before: LocalOptions, requested: FlagOptions): Loca
   const gone = missing(before.replicas, replicas);
   if (gone.length > 0) refused.push(`--replica (it has one in ${gone.join(', ')})`);
   if (refused.length === 0) return { ...before, voters, replicas };
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot follow ${refused.join(', ')}: the cluster in ${before.data} exists, and "up" only adds nodes to it; leave the flag out, or name another folder with --data`,
   );
 }

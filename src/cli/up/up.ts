@@ -19,6 +19,7 @@ import {
   stopLocalPostgres,
 } from '../../local-cluster/index.ts';
 import { formatOf } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import { openBackup } from '../open-backup.ts';
 import { Options } from '../options.ts';
@@ -52,8 +53,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   const say = (text: string) => io.err(`${text}\n`);
   const options = localOptions(flags, say);
   if (flags.restore !== undefined && foundedCluster(options.data) !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot restore into ${options.data}: a cluster is there already; name another folder with --data`,
     );
   }
@@ -108,9 +108,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
 export async function down(io: CliIo, folder: string): Promise<void> {
   const data = resolve(homePath(folder));
   const cluster = readLocalCluster(data);
-  if (cluster === undefined) {
-    throw new StrongroomError('cli.usage', `There is no local cluster in ${data}`);
-  }
+  if (cluster === undefined) throw usageError(`There is no local cluster in ${data}`);
   const [stopped] = await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(data)]);
   io.err(
     stopped === 0
@@ -203,9 +201,8 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
         ? mergeOptions({ ...before.options, data }, requested)
         : // The cluster is still empty, so every flag can be applied.
           { ...before.options, data, ...requested };
-  if (options.voters + options.replicas.length > NODES_MAX) {
-    throw new StrongroomError('cli.usage', `A local cluster has at most ${NODES_MAX} nodes`);
-  }
+  if (options.voters + options.replicas.length > NODES_MAX)
+    throw usageError(`A local cluster has at most ${NODES_MAX} nodes`);
   return options;
 }
 
@@ -233,20 +230,13 @@ function defaultSeal(say: (text: string) => void): LocalOptions['seal'] {
 
 function sealOf(typed: string): LocalOptions['seal'] {
   if (typed === 'pkcs11' || typed === 'shamir' || typed === 'dev') return typed;
-  throw new StrongroomError(
-    'cli.usage',
-    `Cannot seal with "${typed}": choose pkcs11, shamir or dev`,
-  );
+  throw usageError(`Cannot seal with "${typed}": choose pkcs11, shamir or dev`);
 }
 
 /** Parses the regions of replicas. "eu-west=2" returns that region twice. */
 function regionsOf(text: string): readonly string[] {
   const [, region = '', number = ''] = /^([a-z0-9][a-z0-9.-]{0,31})=(\d{1,2})$/.exec(text) ?? [];
-  if (region === '') {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot understand --replica ${text}: write REGION=COUNT, such as eu-west=1`,
-    );
-  }
+  if (region === '')
+    throw usageError(`Cannot understand --replica ${text}: write REGION=COUNT, such as eu-west=1`);
   return Array.from({ length: Number(number) }, () => region);
 }

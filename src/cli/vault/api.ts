@@ -10,11 +10,12 @@ import {
   whyLost,
 } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 import type { Connection } from './flags.ts';
 import { storedToken } from './token-file.ts';
 import { type FlagValues, isTrue } from './typed-command.ts';
@@ -75,7 +76,7 @@ export class Api {
   readonly #instead: Instead | undefined;
   readonly #followsRedirects: boolean;
 
-  /** @throws CommandEnd for invalid settings. */
+  /** @throws StrongroomError `cli.usage` for invalid settings. */
   constructor(io: CliIo, flags: FlagValues<Connection>) {
     const setting = (flag: Connection, variable: string) =>
       flags.text(flag) ?? (io.env[variable] || undefined);
@@ -235,7 +236,7 @@ export class Api {
     throw new Refused(status, parse(text)?.errors ?? [text], method, url);
   }
 
-  /** Sends a request, and follows one redirect, such as that of a follower to the leader. @throws CommandEnd */
+  /** Sends a request, and follows one redirect, such as that of a follower to the leader. @throws CommandFailure */
   async #open(
     method: string,
     url: URL,
@@ -258,10 +259,10 @@ export class Api {
     response.resume();
     const next = new URL(location, url);
     if (!mayRedirect)
-      throw new CommandEnd(2, `The server redirects to ${next.href}, which is not followed`);
+      throw new CommandFailure(`The server redirects to ${next.href}, which is not followed`);
     // Following a redirect from HTTPS to HTTP would send the token in plain text.
     if (url.protocol === 'https:' && next.protocol !== 'https:')
-      throw new CommandEnd(2, `The server redirects to an address without TLS: ${next.href}`);
+      throw new CommandFailure(`The server redirects to an address without TLS: ${next.href}`);
     return await this.#open(method, next, ownHeaders, write, false);
   }
 }
@@ -293,14 +294,11 @@ function explained(error: Error, { host, protocol }: URL): Error {
   return why === error.message ? error : new Error(`${host}: ${why}`, { cause: error });
 }
 
-/** @throws CommandEnd */
+/** @throws StrongroomError `cli.usage` */
 function addressOf(text: string): URL {
   const isHttp = /^https?:\/\//i.test(text) && URL.canParse(text);
   if (isHttp) return new URL(text);
-  throw new CommandEnd(
-    1,
-    `Cannot use ${JSON.stringify(text)} as an address: write https://HOST:PORT`,
-  );
+  throw usageError(`Cannot use ${JSON.stringify(text)} as an address: write https://HOST:PORT`);
 }
 
 function filesIn(folder: string): string[] {
@@ -309,12 +307,12 @@ function filesIn(folder: string): string[] {
     .map(({ name }) => readTextFile(join(folder, name)));
 }
 
-/** @throws CommandEnd */
+/** @throws StrongroomError `cli.usage` */
 function headersOf(io: CliIo, flags: FlagValues<Connection>): Record<string, string | string[]> {
   const own = Object.entries(flags.pairs('header') ?? {});
   const ours = own.find(([name]) => /^x-vault-/i.test(name));
   if (ours !== undefined)
-    throw new CommandEnd(1, `Cannot send the header ${ours[0]}: flags and variables set those`);
+    throw usageError(`Cannot send the header ${ours[0]}: flags and variables set those`);
   const namespace = flags.text('namespace') ?? io.env['VAULT_NAMESPACE'] ?? '';
   const wrap = flags.text('wrap-ttl') ?? io.env['VAULT_WRAP_TTL'] ?? '';
   const codes = [...(flags.all('mfa') ?? [])];

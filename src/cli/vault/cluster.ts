@@ -4,11 +4,11 @@ import { pipeline } from 'node:stream/promises';
 import { homePath, randomLetters, SystemRandom } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
+import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { newDestination, writeTo } from '../output/write-file.ts';
 import { required } from './api.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, printed, text } from './flags.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKey, pgpKeyIn, pgpKeys, pgpKeysIn } from './pgp-keys.ts';
@@ -378,7 +378,7 @@ async function share(c: CommandCall<'nonce'>, status: string): Promise<object> {
 function uncovered(encoded: string, otp: string): string {
   const bytes = Buffer.from(encoded, 'base64');
   if (otp === '' || bytes.length !== Buffer.byteLength(otp))
-    throw new CommandEnd(1, 'Error xoring token: the OTP has another length');
+    throw usageError('Error xoring token: the OTP has another length');
   const mask = Buffer.from(otp);
   return bytes.map((byte, at) => byte ^ (mask[at] ?? 0)).toString();
 }

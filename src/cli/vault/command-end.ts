@@ -1,10 +1,2 @@
-/** Ends a command with a message, and with the exit status that `vault` uses for it. */
-export class CommandEnd extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.name = 'Ended';
-    this.status = status;
-  }
-}
+/** Ends a command with a message and exit status 2, which `vault` uses if the server has no result. */
+export class CommandFailure extends Error {}

@@ -1,12 +1,12 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { isAboutLogins, type JsonObject, readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import type { CliIo } from '../io.ts';
 import type { Api } from './api.ts';
-import { CommandEnd } from './command-end.ts';
 import { type Connection, connection, type Flags, help, printed } from './flags.ts';
-import { type Printer } from './printer.ts';
+import type { Printer } from './printer.ts';
 import type { FlagValues } from './typed-command.ts';
 
 /** How a command of `vault` is typed. @typeParam Name the names of its flags. */
@@ -80,25 +80,22 @@ export function sharedFlags({ isLocal }: VaultCommand): Flags {
   return isLocal === true ? help : { ...connection, ...help };
 }
 
-/** @throws CommandEnd for a wrong number of arguments, before any request is sent. */
+/** @throws StrongroomError `cli.usage` for a wrong number of arguments, before any request is sent. */
 export function checkArgs({ args: named }: VaultCommand, args: readonly string[]): void {
   const least = named.filter((name) => !/^\[|^data\.\.\.$/.test(name)).length;
   const most = named.some((name) => name.includes('...')) ? Number.POSITIVE_INFINITY : named.length;
   countArgs(args, least, most);
 }
 
-/** @throws CommandEnd */
+/** @throws StrongroomError `cli.usage` */
 export function countArgs(args: readonly string[], least: number, most: number = least): void {
   if (args.length >= least && args.length <= most) return;
   const isFew = args.length < least;
   const what = isFew ? 'Not enough' : 'Too many';
-  throw new CommandEnd(
-    1,
-    `${what} arguments (expected ${isFew ? least : most}, got ${args.length})`,
-  );
+  throw usageError(`${what} arguments (expected ${isFew ? least : most}, got ${args.length})`);
 }
 
-/** @throws CommandEnd if one flag would make another one ineffective. */
+/** @throws StrongroomError `cli.usage` if one flag would make another one ineffective. */
 export function checkModes({ modes, flags }: VaultCommand, { names }: FlagValues): void {
   if (modes === undefined) return;
   const own = names.filter((name) => name in flags && !(name in printed));
@@ -107,21 +104,20 @@ export function checkModes({ modes, flags }: VaultCommand, { names }: FlagValues
   const lost = own.find((name) => name !== mode && counting?.includes(name) === false);
   if (lost === undefined) return;
   const others = Object.keys(modes).filter((name) => modes[name]?.includes(lost) === true);
-  throw new CommandEnd(
-    1,
+  throw usageError(
     mode === undefined
       ? `The flag -${lost} has no effect without -${others.join(' or -')}`
       : `Cannot use -${mode} with -${lost}`,
   );
 }
 
-/** Parses the arguments after the path, such as "key=value". @throws CommandEnd */
+/** Parses the arguments after the path, such as "key=value". @throws StrongroomError `cli.usage` */
 export async function dataOfArgs({ args, io }: CommandCall<never>): Promise<JsonObject> {
   try {
     const [path = '', ...data] = args;
     return await readKeyValues(data, io, isAboutLogins(trimSlashes(path)));
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    throw new CommandEnd(1, `Failed to parse K=V data: ${error.message}`);
+    throw usageError(`Failed to parse K=V data: ${error.message}`);
   }
 }

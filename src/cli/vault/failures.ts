@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 import { Refused } from './api.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 
 /** The texts that scripts look for after a failure. PATH is the requested path, and $1 and $2 are the arguments. */
 const FAILED: Readonly<Record<string, string>> = {
@@ -53,7 +53,7 @@ export function failureOf(
   args: readonly string[],
 ): readonly [string, number] {
   const text = error instanceof Error ? error.message : String(error);
-  if (error instanceof CommandEnd) return [text, error.status];
+  if (error instanceof CommandFailure) return [text, 2];
   if (error instanceof StrongroomError) return [text, 1];
   const path = error instanceof Refused ? error.path : (args[0] ?? '');
   const what = FAILED[command]?.replace(/PATH|\$[12]/g, (found) =>

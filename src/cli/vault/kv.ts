@@ -1,8 +1,9 @@
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { Refused } from './api.ts';
 import { type CommandCall, command, dataOfArgs, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
 import { listAt, noValue } from './paths.ts';
 import { keyValues, sorted } from './printer.ts';
@@ -40,7 +41,7 @@ export const kvCommands: VaultCommands = {
     flags: { ...mounted, ...printed, cas },
     async run(c) {
       const data = await dataOfArgs(c);
-      if (Object.keys(data).length === 0) throw new CommandEnd(1, 'Must supply data');
+      if (Object.keys(data).length === 0) throw usageError('Must supply data');
       const secret = await locate(c);
       const options = { cas: casOf(c) };
       await write(c, secret, 'PUT', secret.isVersioned ? { data, options } : data);
@@ -107,7 +108,7 @@ export const kvCommands: VaultCommands = {
       const secret = await locate(c);
       const at = pathIn(secret, 'data');
       const version = c.flags.text('version');
-      if (version === undefined) throw new CommandEnd(1, '"-version" must be specified');
+      if (version === undefined) throw usageError('"-version" must be specified');
       const current = await c.api.getData<http.KvSecret>(at);
       const { data } = (await c.api.getData<http.KvSecret>(`${at}?version=${version}`)) ?? {};
       if (data == null) throw noValue(c, at);
@@ -165,7 +166,7 @@ async function get(c: CommandCall<'mount' | 'version' | 'field'>): Promise<void>
   if (!body?.data) throw noValue(c, at, body);
   const { data, metadata } = secret.isVersioned ? body.data : { data: body.data };
   const field = c.flags.text('field');
-  if (field !== undefined && data === null) throw new CommandEnd(2, `No data found at ${at}`);
+  if (field !== undefined && data === null) throw new CommandFailure(`No data found at ${at}`);
   // -field=data prints the whole secret, unless the secret has a field of that name.
   if (await c.out.field(field === 'data' && data && !('data' in data) ? { data } : data)) return;
   await c.out.sections(body, {
@@ -178,9 +179,9 @@ async function patch(c: CommandCall<'mount' | 'cas' | 'remove-data' | 'method'>)
   // Null removes a member in a merge patch (RFC 7396).
   const dropped = (c.flags.all('remove-data') ?? []).map((name) => [name, null]);
   const data = { ...(await dataOfArgs(c)), ...Object.fromEntries(dropped) };
-  if (Object.keys(data).length === 0) throw new CommandEnd(1, 'Must supply data');
+  if (Object.keys(data).length === 0) throw usageError('Must supply data');
   const secret = await locate(c);
-  if (!secret.isVersioned) throw new CommandEnd(2, 'K/V engine mount must be version 2 for patch');
+  if (!secret.isVersioned) throw new CommandFailure('K/V engine mount must be version 2 for patch');
   const method = c.flags.text('method') || undefined;
   const cas = casOf(c) || undefined;
   if (method !== 'rw') {
@@ -234,8 +235,7 @@ async function write(
 async function changeVersions(c: CommandCall<'mount' | 'versions'>, how: string): Promise<void> {
   const at = pathIn(await locate(c), how);
   const named = versionsOf(c);
-  if (named === undefined)
-    throw new CommandEnd(1, 'No versions provided, use the "-versions" flag');
+  if (named === undefined) throw usageError('No versions provided, use the "-versions" flag');
   await c.api.send('PUT', at, { versions: named });
   c.out.done(`Success! Data written to: ${at}`);
 }
@@ -279,7 +279,7 @@ async function locate(c: CommandCall<'mount'>): Promise<SecretAddress> {
   const named = c.flags.text('mount') || undefined;
   const whole =
     named === undefined ? argument : `${trimSlashes(named)}/${argument}`.replace(/\/$/, '');
-  if (whole === '') throw new CommandEnd(1, 'Not enough arguments (expected 1, got 0)');
+  if (whole === '') throw usageError('Not enough arguments (expected 1, got 0)');
   const found = await c.api.getData<http.Mount & { readonly path: string }>(
     `sys/internal/ui/mounts/${whole}`,
   );

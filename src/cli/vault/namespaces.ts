@@ -1,6 +1,6 @@
 import type { http } from '../../wire/index.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 import { count, detailed, list, pairs, printed, text } from './flags.ts';
 
 const SEAL = 'a namespace has a key of its own, and is open as long as the vault is';
@@ -23,7 +23,7 @@ export const namespaceCommands: VaultCommands = {
     flags: printed,
     async run(c, path) {
       const { body } = await c.api.send('GET', `sys/namespaces/${path}`);
-      if (body?.data === undefined) throw new CommandEnd(2, 'Namespace not found');
+      if (body?.data === undefined) throw new CommandFailure('Namespace not found');
       await c.out.envelope(body);
     },
   }),
@@ -84,7 +84,7 @@ export const namespaceCommands: VaultCommands = {
 
 async function listNamespaces(c: CommandCall<'detailed'>, how: 'list' | 'scan'): Promise<void> {
   const { body } = await c.api.send<http.Envelope<http.List>>('GET', `sys/namespaces/?${how}=true`);
-  if (body?.data?.keys === undefined) throw new CommandEnd(2, 'No namespaces found');
+  if (body?.data?.keys === undefined) throw new CommandFailure('No namespaces found');
   await c.out.names(body.data.keys, c.flags.flag('detailed') ? body.data.key_info : undefined);
 }
 

@@ -1,7 +1,8 @@
 import { stringifyExactly } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { type CommandCall, command, dataOfArgs, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 import { count, detailed, isSwitch, printed, text } from './flags.ts';
 import { splitPair } from './typed-command.ts';
 
@@ -28,7 +29,7 @@ export const pathCommands: VaultCommands = {
     async run(c, path) {
       const { body } = await c.api.send('GET', `${path}${queryOf(c)}`);
       if (c.flags.text('format') === 'raw') return c.out.line(stringifyExactly(body ?? null));
-      if (body?.data === undefined) throw new CommandEnd(2, `No value found at ${path}`);
+      if (body?.data === undefined) throw new CommandFailure(`No value found at ${path}`);
       await c.out.envelope(body);
     },
   }),
@@ -64,7 +65,7 @@ export const pathCommands: VaultCommands = {
       const { status, body } = await c.api.send('DELETE', `${path}${queryOf(c)}`);
       if (status === 404 && body?.warnings) {
         c.out.warn(body.warnings);
-        throw new CommandEnd(2, `Error deleting ${path}: nothing can be deleted there`);
+        throw new CommandFailure(`Error deleting ${path}: nothing can be deleted there`);
       }
       if (body === undefined) c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
       else await c.out.envelope(body);
@@ -79,7 +80,7 @@ export const pathCommands: VaultCommands = {
       // The wrapping token authenticates the request itself, so that no other token is needed.
       const headers = token === undefined ? {} : { 'x-vault-token': token };
       const { body } = await c.api.send('PUT', 'sys/wrapping/unwrap', undefined, headers);
-      if (body === undefined) throw new CommandEnd(2, 'Could not find wrapped response');
+      if (body === undefined) throw new CommandFailure('Could not find wrapped response');
       await c.out.envelope(body);
     },
   }),
@@ -95,7 +96,7 @@ export const pathCommands: VaultCommands = {
 
 async function write(c: CommandCall<'force'>, method: string, path: string): Promise<void> {
   if (c.args.length === 1 && c.flags.flag('force') !== true)
-    throw new CommandEnd(1, 'Must supply data or use -force');
+    throw usageError('Must supply data or use -force');
   const { status, body } = await c.api.send(method, path, await dataOfArgs(c));
   if (status === 404) throw noValue(c, path, body);
   if (body !== undefined) await c.out.envelope(body);
@@ -123,9 +124,9 @@ export async function listAt(
 }
 
 /** Prints the warnings of a response without data, which may say why it has none, and returns the failure. */
-export function noValue(c: CommandCall<never>, path: string, body?: http.Envelope): CommandEnd {
+export function noValue(c: CommandCall<never>, path: string, body?: http.Envelope): CommandFailure {
   c.out.warn(body?.warnings);
-  return new CommandEnd(2, `No value found at ${path}`);
+  return new CommandFailure(`No value found at ${path}`);
 }
 
 function pageOf({ flags }: CommandCall<keyof typeof paged>): Omit<Listing, 'how'> {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { homePath, savedText } from '../../lib/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
-import { CommandEnd } from './command-end.ts';
+import { usageError } from '../errors/usage.ts';
 import { list, text } from './flags.ts';
 
 const HOLDERS =
@@ -10,16 +10,15 @@ const HOLDERS =
 export const pgpKeys = list(HOLDERS);
 export const pgpKey = text('a file with the PGP public key that the token is encrypted for');
 
-/** Returns public keys in the server's format. Undefined if there are none. @throws CommandEnd */
+/** Returns public keys in the server's format. Undefined if there are none. @throws StrongroomError `cli.usage` */
 export function pgpKeysIn(files: readonly string[] | undefined): readonly string[] | undefined {
   return files?.flatMap((one) => one.split(',')).map(pgpKeyIn);
 }
 
-/** @throws CommandEnd */
+/** @throws StrongroomError `cli.usage` */
 export function pgpKeyIn(file: string): string {
   if (file.startsWith('keybase:'))
-    throw new CommandEnd(
-      1,
+    throw usageError(
       `Cannot fetch from Keybase the key of ${file}: save it to a file, and name that`,
     );
   const bytes = bytesOf(homePath(file));

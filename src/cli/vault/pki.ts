@@ -1,11 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import type { http } from '../../wire/index.ts';
-import type { JsonObject } from '../input/key-values.ts';
-import { readKeyValues } from '../input/key-values.ts';
+import { usageError } from '../errors/usage.ts';
+import { type JsonObject, readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { required, UNWRAPPED } from './api.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 import { printed, text } from './flags.ts';
 import { checksOf, type Finding } from './pki-health.ts';
 import { splitPair } from './typed-command.ts';
@@ -103,7 +102,7 @@ async function issuerAt({ api }: Call, path: string, headers = {}): Promise<Auth
   const { body } = await api.send<http.Envelope<Signed>>('GET', `${at}/json`, undefined, headers);
   const data = body?.data;
   if (data?.certificate === undefined)
-    throw new CommandEnd(1, `There is no issuer at ${at}: write MOUNT/issuer/NAME`);
+    throw usageError(`There is no issuer at ${at}: write MOUNT/issuer/NAME`);
   const chain = data.ca_chain.map((pem) => new X509Certificate(pem));
   return { certificate: new X509Certificate(data.certificate), chain };
 }

@@ -1,9 +1,9 @@
 import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
 import { leaseFields, wrappingFields } from '../envelope-fields.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import { renderSection, renderTable } from '../output/table.ts';
-import { CommandEnd } from './command-end.ts';
 import type { FlagValues } from './typed-command.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
@@ -37,7 +37,7 @@ export class Printer {
   async print(document: unknown, table: () => string): Promise<void> {
     if (this.isTable) return this.#io.out(table());
     if (this.#format === 'json') return this.line(stringifyExactly(document ?? null, 2));
-    if (this.#format !== 'yaml') throw new CommandEnd(1, `Invalid output format: ${this.#format}`);
+    if (this.#format !== 'yaml') throw usageError(`Invalid output format: ${this.#format}`);
     const { yamlOf } = await import('../output/yaml.ts');
     this.#io.out(yamlOf(document));
   }
@@ -71,7 +71,7 @@ export class Printer {
     if (name === undefined) return false;
     const value = plainNumber(data?.[name]);
     if (value === undefined || value === null)
-      throw new CommandEnd(1, `Field "${name}" not present in secret`);
+      throw usageError(`Field "${name}" not present in secret`);
     if (this.isTable) {
       const text = typeof value === 'object' ? goText(value) : String(value as string);
       this.#io.out(this.#io.isTerminal ? `${text}\n` : text);

@@ -1,5 +1,5 @@
+import { usageError } from '../errors/usage.ts';
 import { command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 
 const SHARES = 'a namespace is open as long as the vault is: "namespace lock" stops serving it';
 const PLUGINS = 'engines and auth methods come with the server, and none is added';
@@ -28,7 +28,7 @@ export const refusedCommands: VaultCommands = Object.fromEntries(
       about: `not here: ${why}`,
       args: ['data...'],
       isAbsent: true,
-      run: () => Promise.reject(new CommandEnd(1, `There is no "vault ${name}" here: ${why}`)),
+      run: () => Promise.reject(usageError(`There is no "vault ${name}" here: ${why}`)),
     }),
   ]),
 );

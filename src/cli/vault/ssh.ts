@@ -6,11 +6,11 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { homePath } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { required } from './api.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 import { isSwitch, printed, text } from './flags.ts';
 
 const sshFlags = {
@@ -65,14 +65,14 @@ export const sshCommands: VaultCommands = {
         host: target.slice(at + 1),
         args,
       };
-      if (settingOf(c, 'role') === undefined) throw new CommandEnd(1, 'The flag -role is missing');
+      if (settingOf(c, 'role') === undefined) throw usageError('The flag -role is missing');
       switch (c.flags.text('mode')?.toLowerCase()) {
         case 'ca':
           return await byCertificate(c, login);
         case 'otp':
           return await byPassword(c, login);
         default:
-          throw new CommandEnd(1, 'The flag -mode is missing: write -mode=ca or -mode=otp');
+          throw usageError('The flag -mode is missing: write -mode=ca or -mode=otp');
       }
     },
   }),
@@ -170,6 +170,6 @@ async function logIn(
     return status ?? 1;
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new CommandEnd(1, `Cannot run ${program}: ${why}`);
+    throw usageError(`Cannot run ${program}: ${why}`);
   }
 }

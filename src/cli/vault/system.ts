@@ -4,7 +4,7 @@ import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
+import { CommandFailure } from './command-end.ts';
 import { count, isSwitch, printed } from './flags.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKey, pgpKeyIn, pgpKeys, pgpKeysIn } from './pgp-keys.ts';
@@ -43,7 +43,7 @@ export const systemCommands: VaultCommands = {
     async run(c, name) {
       const path = `sys/policies/acl/${name}`;
       const { body } = await c.api.send<http.Envelope<{ readonly policy: string }>>('GET', path);
-      if (!body?.data) throw new CommandEnd(2, `No policy named: ${name}`);
+      if (!body?.data) throw new CommandFailure(`No policy named: ${name}`);
       const { policy } = body.data;
       await c.out.print({ policy }, () => `${policy.trim()}\n`);
     },
@@ -84,7 +84,7 @@ export const systemCommands: VaultCommands = {
     request: () => ['GET', 'sys/version-history?list=true'],
     async print(c, body: http.Envelope<http.List<{ readonly timestamp_installed: string }>>) {
       const { keys, key_info: info } = body.data ?? {};
-      if (keys === undefined) throw new CommandEnd(2, 'No version has been noted yet');
+      if (keys === undefined) throw new CommandFailure('No version has been noted yet');
       const rows = keys.map((version) => [version, String(info?.[version]?.timestamp_installed)]);
       await c.out.rows(body, ['Version', 'Installation Time'], rows);
     },

@@ -1,13 +1,13 @@
 import type { http } from '../../wire/index.ts';
 import { loginWithBrowser } from '../browser-login.ts';
 import { cloudIdentity, hasCloudIdentity } from '../cloud-identity.ts';
+import { usageError } from '../errors/usage.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { isNamedInPath } from '../logins.ts';
 import { withSecondFactor } from '../second-factor.ts';
 import { required, UNWRAPPED, Wrapped } from './api.ts';
 import { type CommandCall, command, countArgs, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { fieldsOf, keyValues, quoted } from './printer.ts';
@@ -161,7 +161,7 @@ function createPath({ flags }: CommandCall<'role' | 'orphan'>): string {
   const role = flags.text('role');
   // An empty role, such as from an unset shell variable, is refused. Otherwise the new token would have all rights of
   // the caller.
-  if (role === '') throw new CommandEnd(1, 'The role is empty: name one, or leave out -role');
+  if (role === '') throw usageError('The role is empty: name one, or leave out -role');
   if (role !== undefined) return `auth/token/create/${role}`;
   return `auth/token/create${flags.flag('orphan') === true ? '-orphan' : ''}`;
 }
@@ -190,8 +190,7 @@ async function revokeLease(
 ): Promise<void> {
   const isForced = c.flags.flag('force') === true;
   const isPrefix = c.flags.flag('prefix') === true;
-  if (isForced && !isPrefix)
-    throw new CommandEnd(1, 'Specifying -force requires also specifying -prefix');
+  if (isForced && !isPrefix) throw usageError('Specifying -force requires also specifying -prefix');
   const sync = c.flags.flag('sync');
   if (isForced) await c.api.send('PUT', `sys/leases/revoke-force/${lease_id}`);
   else if (isPrefix) await c.api.send('PUT', `sys/leases/revoke-prefix/${lease_id}`, { sync });
@@ -209,8 +208,7 @@ async function login(c: CommandCall<keyof typeof loginFlags>): Promise<void> {
   const { flags, io, out } = c;
   const method = flags.text('method') ?? 'token';
   if (method === 'token' && flags.has('path'))
-    throw new CommandEnd(
-      1,
+    throw usageError(
       'The flag -path has no effect without -method: tokens are checked at one place',
     );
   const isAlone = flags.flag('token-only') === true;
@@ -250,7 +248,7 @@ type TokenInfo = Required<Pick<http.Auth, 'accessor' | 'policies' | 'renewable'>
 
 async function ownToken(c: CommandCall<never>): Promise<http.Envelope> {
   const token = (await hiddenArgument(c, 'Token')).replace(/^token=/, '').trim();
-  if (token === '') throw new CommandEnd(1, 'A token must be passed to auth');
+  if (token === '') throw usageError('A token must be passed to auth');
   const headers = { 'x-vault-token': token, ...UNWRAPPED };
   const path = 'auth/token/lookup-self';
   const { data } = await c.api.fetch<http.Envelope<TokenInfo>>('GET', path, undefined, headers);
@@ -270,7 +268,7 @@ async function byMethod(c: CommandCall<'path'>, method: string) {
       : typed;
     return await c.api.fetch('PUT', `auth/${mount}/login`, fields);
   }
-  if (typeof username !== 'string') throw new CommandEnd(1, '"username" must be specified');
+  if (typeof username !== 'string') throw usageError('"username" must be specified');
   const password = data['password'] ?? (await c.io.askHidden('Password (will be hidden): '));
   return await c.api.fetch('PUT', `auth/${mount}/login/${username}`, { ...data, password });
 }
@@ -288,7 +286,7 @@ async function byBrowser({ api, io }: CommandCall<never>, mount: string, data: o
   });
 }
 
-/** Returns how a request names its token: by the argument, by `-accessor`, or as the caller's own. @throws CommandEnd */
+/** Returns how a request names its token: by the argument, by `-accessor`, or as the caller's own. @throws StrongroomError `cli.usage` */
 function namedToken({ flags, args }: CommandCall<'accessor'>): { suffix: string; body?: object } {
   const [token] = args;
   if (flags.flag('accessor') !== true)

@@ -1,11 +1,11 @@
 import { bytesOfBase64 } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { wrappedKey } from '../input/wrapped-key.ts';
 import { required } from './api.ts';
 import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { CommandEnd } from './command-end.ts';
 import { splitPair } from './typed-command.ts';
 
 /** Commands that import existing keys. */
@@ -25,10 +25,10 @@ export const transitCommands: VaultCommands = {
 async function importKey(c: CommandCall<never>, how: string): Promise<void> {
   const [path = '', material = '', ...settings] = c.args;
   const [, mount = '', name = ''] = /^(.+)\/keys\/([^/]+)$/.exec(trimSlashes(path)) ?? [];
-  if (name === '') throw new CommandEnd(1, 'The path has to be MOUNT/keys/NAME');
+  if (name === '') throw usageError('The path has to be MOUNT/keys/NAME');
   const text = material.startsWith('@') ? readTextFile(material.slice(1)) : material;
   const key = bytesOfBase64(text.trim());
-  if (key === undefined) throw new CommandEnd(1, 'The key is not in base 64');
+  if (key === undefined) throw usageError('The key is not in base 64');
   const { data } = await c.api.fetch<http.Envelope<{ public_key: string }>>(
     'GET',
     `${mount}/wrapping_key`,
@@ -37,7 +37,7 @@ async function importKey(c: CommandCall<never>, how: string): Promise<void> {
   key.fill(0);
   const invalid = settings.find((pair) => pair.indexOf('=') < 1);
   if (invalid !== undefined)
-    throw new CommandEnd(1, `Expected NAME=VALUE, got ${JSON.stringify(invalid)}`);
+    throw usageError(`Expected NAME=VALUE, got ${JSON.stringify(invalid)}`);
   const more = Object.fromEntries(settings.map(splitPair));
   await c.api.send('PUT', `${mount}/keys/${name}/${how}`, { ...more, ciphertext });
   c.out.done('Success!');

@@ -1,6 +1,6 @@
 import { nearestWord } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
-import { CommandEnd } from './command-end.ts';
 import type { Flag, Flags } from './flags.ts';
 
 const ALIKE = 4;
@@ -53,13 +53,13 @@ export class FlagValues<in Name extends string = string> {
   /** The names of the flags that have an effect. A switch such as "-self=false" has none. */
   readonly names: readonly string[];
 
-  /** @throws CommandEnd for an unknown flag or an invalid value. No flag is ignored. */
+  /** @throws StrongroomError `cli.usage` for an unknown flag or an invalid value. No flag is ignored. */
   constructor(command: string, typed: readonly TypedFlag[], flags: Flags) {
     const values = new Map<string, string[]>();
     for (const { name: typedName, value } of typed) {
       const [name, flag] = flagOf(typedName, flags) ?? unknown(command, typedName, flags);
       if (flag.refused !== undefined)
-        throw new CommandEnd(1, `Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
+        throw usageError(`Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
       values.set(name, [...(values.get(name) ?? []), checked(typedName, flag, value)]);
     }
     this.#values = values;
@@ -122,8 +122,7 @@ function unknown(command: string, name: string, flags: Flags): never {
   const alike = names.find((one) => one.slice(0, ALIKE) === name.slice(0, ALIKE));
   const near = nearestWord(name, names) ?? alike;
   const hint = near === undefined ? '' : ` Did you mean -${near}?`;
-  throw new CommandEnd(
-    1,
+  throw usageError(
     `"vault ${command}" has no flag -${name}.${hint} "vault ${command} -help" lists them; put arguments that begin with a dash after "--"`,
   );
 }
@@ -131,11 +130,11 @@ function unknown(command: string, name: string, flags: Flags): never {
 function checked(name: string, flag: Flag, value: string | undefined): string {
   if (value === undefined) {
     if (flag.takes === 'switch') return 'true';
-    throw new CommandEnd(1, `The flag -${name} needs a value`);
+    throw usageError(`The flag -${name} needs a value`);
   }
   const fault = faultOf(flag, value);
   if (fault === undefined) return value;
-  throw new CommandEnd(1, `Cannot use ${JSON.stringify(value)} for -${name}: ${fault}`);
+  throw usageError(`Cannot use ${JSON.stringify(value)} for -${name}: ${fault}`);
 }
 
 function faultOf({ takes, choices }: Flag, value: string): string | undefined {

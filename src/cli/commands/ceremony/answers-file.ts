@@ -11,6 +11,7 @@ import {
   type Table,
 } from '../../../ceremony/index.ts';
 import { type Payload, plainLines, StrongroomError } from '../../../lib/index.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 
 /** Maximum output of a command that signs for a participant. Real answers are much shorter. */
@@ -121,4 +122,4 @@ function read(file: string): Written {
 }
 
 const unusable = (file: string, why: string) =>
-  new StrongroomError('cli.usage', `Cannot use the answers from ${file}: ${why}`);
+  usageError(`Cannot use the answers from ${file}: ${why}`);

@@ -10,6 +10,7 @@ import {
 import { homePath, StrongroomError } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
 import { writeTo } from '../../output/write-file.ts';
@@ -42,9 +43,8 @@ export async function takeOut(cli: Cli, file: string): Promise<void> {
   const out = cli.options.text('out') ?? '';
   const keys = attestedKeys(readTranscript(readTextFile(file), file));
   const found = keys.findLast((key) => key.slot === slot)?.attestation;
-  if (found === undefined || found === null) {
-    throw new StrongroomError('cli.usage', `There is no attestation of slot "${slot}" in ${file}`);
-  }
+  if (found === undefined || found === null)
+    throw usageError(`There is no attestation of slot "${slot}" in ${file}`);
   await writeTo(cli.io, destinationOf(out), [Buffer.from(found.base64, 'base64')]);
   if (out !== '-') cli.printDone(`Written to ${out}`, { file: out, sha256: found.sha256 });
 }

@@ -12,8 +12,9 @@ import {
   shippedScript,
   type Table,
 } from '../../../ceremony/index.ts';
-import { StrongroomError, SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
+import { SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import { resolveTarget } from '../../target.ts';
 import { tableFromFile } from './answers-file.ts';
@@ -60,8 +61,7 @@ function transcriptIn(path: string) {
 export async function resume(cli: Cli, path: string): Promise<void> {
   const folder = new CeremonyFolder(path);
   if (folder.records().some((record) => record.rehearsal)) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot continue a rehearsal: its cluster was removed when it stopped; begin another one',
     );
   }

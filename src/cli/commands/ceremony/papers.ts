@@ -26,6 +26,7 @@ import { fromHex, StrongroomError, SystemRandom, utf8Bytes, utf8Text } from '../
 import type { Cli } from '../../cli.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readSecretText, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
 import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
@@ -41,9 +42,7 @@ export async function identity(cli: Cli, name: string): Promise<void> {
   const passphrase = await readSecretText(io, from, 'passphrase');
   if (from === undefined) {
     const again = await readSecretText(io, undefined, 'passphrase, once more');
-    if (again !== passphrase) {
-      throw new StrongroomError('cli.usage', 'The two passphrases differ: begin again');
-    }
+    if (again !== passphrase) throw usageError('The two passphrases differ: begin again');
   }
   const made = await makeIdentity(name, passphrase, new SystemRandom(), io.nowMs());
   await writeNewSecret(io, out, identityText(made));
@@ -66,12 +65,8 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
     return;
   }
   const text = shippedScript(kind);
-  if (text === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
-      `There is no script "${kind}": there are ${kindNames.join(', ')}`,
-    );
-  }
+  if (text === undefined)
+    throw usageError(`There is no script "${kind}": there are ${kindNames.join(', ')}`);
   cli.io.out(text);
 }
 
@@ -207,9 +202,7 @@ export async function open(cli: Cli, folder: string): Promise<void> {
   const file = options.text('identity') ?? '';
   const locked = parseIdentity(readTextFile(file), file);
   const box = boxesIn(folder).find(({ name }) => name === locked.name);
-  if (box === undefined) {
-    throw new StrongroomError('cli.usage', `There is nothing for ${locked.name} in ${folder}`);
-  }
+  if (box === undefined) throw usageError(`There is nothing for ${locked.name} in ${folder}`);
   const passphrase = await readSecretText(io, options.text('passphraseFrom'), 'passphrase');
   using own = await unlockIdentity(locked, passphrase);
   using secret = own.open(fromHex(box.sealed));

@@ -9,8 +9,9 @@ import {
   type Script,
 } from '../../../ceremony/index.ts';
 import { initSoftHsmToken } from '../../../hsm/index.ts';
-import { SecretBytes, StrongroomError } from '../../../lib/index.ts';
+import { SecretBytes } from '../../../lib/index.ts';
 import { missingForToken } from '../../../local-cluster/index.ts';
+import { usageError } from '../../errors/usage.ts';
 import type { CliIo } from '../../io.ts';
 import { nodeActions } from './node-actions.ts';
 import { tokensOfConfig } from './node-slots.ts';
@@ -22,9 +23,7 @@ export async function rehearsalEnvironment(
   script: Script,
 ): Promise<CeremonyEnvironment & AsyncDisposable> {
   const missing = missingForToken();
-  if (missing !== undefined) {
-    throw new StrongroomError('cli.usage', `Cannot rehearse: ${missing.why}; ${missing.remedy}`);
-  }
+  if (missing !== undefined) throw usageError(`Cannot rehearse: ${missing.why}; ${missing.remedy}`);
   const node = new TemporaryNode(io);
   try {
     const { before, added } = await slotsFor(node.folder, script);

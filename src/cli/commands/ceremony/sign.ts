@@ -11,9 +11,10 @@ import {
   readQuestion,
   unlockIdentity,
 } from '../../../ceremony/index.ts';
-import { homePath, StrongroomError } from '../../../lib/index.ts';
+import { homePath } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import { unwritable } from '../../errors/file-trouble.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readSecretText, readTextFile } from '../../input/secret-text.ts';
 import { answerFile, QUESTION_FILE } from './question-files.ts';
 import { Screen } from './screen.ts';
@@ -85,8 +86,7 @@ async function typedQuestion({ io }: Cli): Promise<ReadQuestion> {
     return taken.kind === 'whole' ? undefined : `  Line ${taken.line} > `;
   });
   if (typed === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot ask for the question, there is no terminal: name its file, or give "-" and write it to standard input',
     );
   }

@@ -10,7 +10,8 @@ import {
   type Seat,
   type Table,
 } from '../../../ceremony/index.ts';
-import { hasCode, SecretBytes, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
+import { hasCode, SecretBytes, utf8Bytes } from '../../../lib/index.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { RemoteQuestions } from './remote-questions.ts';
@@ -32,8 +33,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   const ask = async (question: string): Promise<string> => {
     const typed = await io.ask(`  ${question}\n  > `);
     if (typed === undefined) {
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         'Cannot ask anybody, there is no terminal: give the answers in a file with --answers',
       );
     }

@@ -1,6 +1,6 @@
-import { StrongroomError } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
 import { parseDuration } from '../../input/durations.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { newDestination } from '../../output/write-file.ts';
@@ -73,7 +73,7 @@ export async function* sharesOf({ io, options }: Cli): AsyncIterable<string> {
   for (let count = 1; ; count++) {
     const typed = await io.askHidden(`Share ${count}: `);
     if (typed === undefined) return;
-    if (typed.trim() === '') throw new StrongroomError('cli.usage', 'No share was typed');
+    if (typed.trim() === '') throw usageError('No share was typed');
     yield typed.trim();
   }
 }

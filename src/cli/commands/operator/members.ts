@@ -2,6 +2,7 @@ import { StrongroomError, shellWord } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable, Row } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
 import { parseDuration } from '../../input/durations.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { renderKeyValues } from '../../output/table.ts';
@@ -159,12 +160,8 @@ async function join(cli: Cli, from?: string): Promise<void> {
     );
   }
   const token = await readSecretText(cli.io, from, 'join token');
-  if (!/^srj\.[A-Za-z0-9_-]+$/.test(token)) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot use this join token: it must begin with "srj."; copy it again, whole',
-    );
-  }
+  if (!/^srj\.[A-Za-z0-9_-]+$/.test(token))
+    throw usageError('Cannot use this join token: it must begin with "srj."; copy it again, whole');
   await writeNewSecret(cli.io, config.join.tokenFile, `${token}\n`);
   cli.printDone(
     `Join token kept in ${config.join.tokenFile}. Start the node: strongroom server -c ${shellWord(file)}`,

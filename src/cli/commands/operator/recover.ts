@@ -3,6 +3,7 @@ import { StrongroomError } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { ApiClient } from '../../io.ts';
 import { renderTable } from '../../output/table.ts';
@@ -109,8 +110,7 @@ async function confirm(
   );
   const named = new Set((typed ?? '').split(/[\s,]+/).filter((name) => name !== ''));
   if (named.size === lost.length && lost.every((voter) => named.has(voter.name))) return;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Nothing was changed: the names were not typed; without a terminal --yes says the same',
   );
 }

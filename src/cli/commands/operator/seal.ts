@@ -1,8 +1,8 @@
-import { StrongroomError } from '../../../lib/index.ts';
 import type { ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
+import { usageError } from '../../errors/usage.ts';
 import { parseCount } from '../../input/durations.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { renderKeyValues } from '../../output/table.ts';
@@ -98,9 +98,7 @@ export async function printOnce(
 
 async function unsealing({ io, options }: Cli, from?: string) {
   const [auto, reset] = [options.flag('auto'), options.flag('reset')];
-  if (auto && from !== undefined) {
-    throw new StrongroomError('cli.usage', 'Cannot use a share with --auto');
-  }
+  if (auto && from !== undefined) throw usageError('Cannot use a share with --auto');
   const isBare = auto || (reset && from === undefined);
   return { share: isBare ? '' : await readSecretText(io, from, 'share'), reset, auto };
 }

@@ -1,10 +1,11 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isStoreAddress, StrongroomError } from '../../../lib/index.ts';
+import { isStoreAddress } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { type Destination, destinationOf } from '../../output/destination.ts';
@@ -64,12 +65,8 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
 
 async function restore(cli: Cli, file: string): Promise<void> {
   const { io, options } = cli;
-  if (!options.flag('yes')) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot restore without --yes: everything written since the snapshot is lost',
-    );
-  }
+  if (!options.flag('yes'))
+    throw usageError('Cannot restore without --yes: everything written since the snapshot is lost');
   const client = await cli.client();
   const shares: string[] = [];
   for (const from of options.list('sharesFrom')) {
@@ -108,10 +105,7 @@ async function copy(cli: Cli, from: string, path: string): Promise<void> {
 function fileOrPipe({ io }: Cli, path: string): Destination {
   const to = destinationOf(path);
   if (to.kind !== 'standard-output' || !io.isTerminal) return to;
-  throw new StrongroomError(
-    'cli.usage',
-    'Cannot write a snapshot to the terminal: name a file, or redirect the output',
-  );
+  throw usageError('Cannot write a snapshot to the terminal: name a file, or redirect the output');
 }
 
 async function saveTo(

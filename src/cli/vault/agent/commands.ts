@@ -1,7 +1,7 @@
 import { programVersion, VAULT_SPOKEN } from '../../../lib/index.ts';
+import { usageError } from '../../errors/usage.ts';
 import { runAgentCommand } from '../../run-agent.ts';
 import { type CommandCall, command, type VaultCommands } from '../command.ts';
-import { CommandEnd } from '../command-end.ts';
 import { connection, count, duration, isSwitch, list, text } from '../flags.ts';
 
 const ROTATED = 'have logrotate keep the log file short';
@@ -53,7 +53,7 @@ async function run(
   const configs =
     flags.all('config') ?? (fromVariable === undefined ? [] : fromVariable.split(','));
   if (configs.length === 0)
-    throw new CommandEnd(1, 'Must specify exactly at least one config path using -config');
+    throw usageError('Must specify exactly at least one config path using -config');
   return await runAgentCommand(
     {
       configs,

@@ -7,9 +7,9 @@ import type { DevFlags } from '../../commands/dev-server.ts';
 import { runDevServer, runServer } from '../../commands/server.ts';
 import { exitStatusOf } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { CommandCall } from '../command.ts';
-import { CommandEnd } from '../command-end.ts';
 import type { FlagValues } from '../typed-command.ts';
 import { devSettingsOf } from './dev-settings.ts';
 import type { serverFlags } from './flags.ts';
@@ -37,7 +37,7 @@ export async function runVaultServer({
   const level = flags.text('log-level');
   const isDev = DEVELOPMENT.some((flag) => flags.flag(flag) === true);
   if (!isDev && paths.length === 0)
-    throw new CommandEnd(1, 'Must specify at least one config path using -config');
+    throw usageError('Must specify at least one config path using -config');
   using passing = passingFolder();
   const env = level === undefined ? io.env : { ...io.env, VAULT_LOG_LEVEL: level };
   const settings = () =>
