@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-import { type Payload, StrongroomError } from '../lib/index.ts';
+import type { Payload } from '../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
 import { usageError } from './errors/usage.ts';
 import type { ApiClient, CliIo } from './io.ts';
 import { callEitherKv } from './kv-refusals.ts';
 import { Options } from './options.ts';
-import { hasCsv } from './output/csv.ts';
 import {
   everyFormat,
   type Format,
@@ -16,7 +14,6 @@ import {
 } from './output/document.ts';
 import { readableFields } from './output/readable-fields.ts';
 import { renderKeyValues, safeForTerminal } from './output/table.ts';
-import { showPolicy } from './show-policy.ts';
 import { resolveTarget } from './target.ts';
 
 /**
@@ -25,8 +22,14 @@ import { resolveTarget } from './target.ts';
  */
 const KEYS_MS = 120_000;
 
-/** The options, client and output of one run of a command. */
-export class Cli {
+/** The environment and the flags with which a command of either command line was called. */
+export interface Invocation<Name extends string = string> {
+  readonly io: CliIo;
+  readonly options: Options<Name>;
+}
+
+/** The options, client and output of one run of a command of `strongroom`. */
+export class Cli implements Invocation, AsyncDisposable {
   readonly io: CliIo;
   readonly options: Options;
   readonly format: Format;
@@ -43,8 +46,7 @@ export class Cli {
   }
 
   /** @throws StrongroomError `cli.usage` if the environment names an unknown format. */
-  static async open(io: CliIo, command: Command): Promise<Cli> {
-    const options = new Options(command.optsWithGlobals());
+  static async open({ io, options }: Invocation, hasCsv: boolean): Promise<Cli> {
     const wanted = io.env['STRONGROOM_FORMAT'] ?? '';
     if (wanted !== '' && !(formats as readonly string[]).includes(wanted)) {
       throw usageError(
@@ -52,7 +54,7 @@ export class Cli {
       );
     }
     const format = formatOf(io, options);
-    if (format === 'csv' && !hasCsv(command))
+    if (format === 'csv' && !hasCsv)
       throw usageError(
         `Cannot write this as csv: only lists for a spreadsheet can be; write ${formats.join(', ')}`,
       );
@@ -126,7 +128,7 @@ export class Cli {
     }
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     const client = await this.#client?.catch(() => undefined);
     await client?.[Symbol.asyncDispose]();
   }
@@ -136,36 +138,3 @@ export function formatOf(io: CliIo, options: Options): Format {
   const wanted = options.text('format') ?? io.env['STRONGROOM_FORMAT'];
   return everyFormat.find((one) => one === wanted) ?? 'table';
 }
-
-/** Runs a command. It may return an exit status other than 0. */
-export type Handler = (cli: Cli, ...args: string[]) => Promise<number | undefined | void>;
-
-/** Stores the exit status of the command that ran. */
-export interface Outcome {
-  status: number;
-  /** Why the command line is invalid. */
-  misuse?: StrongroomError;
-}
-
-/** Turns handlers into commander's actions, which open the command's context, close it and store the exit status. */
-export function actions(io: CliIo, outcome: Outcome) {
-  return (handler: Handler) =>
-    async (...params: unknown[]): Promise<void> => {
-      // Commander passes the arguments, then the options, then the command.
-      const command = params.at(-1) as Command;
-      const args = params.slice(0, -2).flatMap((arg) => (arg === undefined ? [] : arg)) as string[];
-      const run = async (world: CliIo) => {
-        const cli = await Cli.open(world, command);
-        try {
-          outcome.status = (await handler(cli, ...args)) ?? 0;
-        } finally {
-          await cli.close();
-        }
-      };
-      const options = new Options(command.optsWithGlobals());
-      if (options.flag('showPolicy')) await showPolicy(io, command, formatOf(io, options), run);
-      else await run(io);
-    };
-}
-
-export type Act = ReturnType<typeof actions>;

@@ -1,6 +1,3 @@
-import type { Command } from 'commander';
-import type { CommandTable } from './command-table.ts';
-
 /** The headings of the help, with the commands below each. Everyday commands come first. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Every day:': ['login', 'kv', 'run', 'search', 'status'],
@@ -46,17 +43,12 @@ const groups: Readonly<Record<string, readonly string[]>> = {
 const order = Object.values(groups).flat();
 
 /** Sorts commands in the order of the help. */
-export function inHelpOrder(table: CommandTable): CommandTable {
-  const rank = (typed: string) => order.indexOf(typed.split(' ')[0] ?? '');
-  return Object.fromEntries(
-    Object.entries(table).sort(([one], [other]) => rank(one) - rank(other)),
-  );
+export function inHelpOrder<Row>(rows: readonly [name: string, Row][]): [name: string, Row][] {
+  const rank = (name: string) => order.indexOf(name.split(' ')[0] ?? '');
+  return [...rows].sort(([one], [other]) => rank(one) - rank(other));
 }
 
-/** Puts each command of a program below its heading. */
-export function addHeadings(program: Command): void {
-  for (const command of program.commands) {
-    const found = Object.entries(groups).find(([, names]) => names.includes(command.name()));
-    if (found !== undefined) command.helpGroup(found[0]);
-  }
+/** Returns the heading above a command. Commands inside a group have none. */
+export function headingOf(name: string): string | undefined {
+  return Object.keys(groups).find((heading) => groups[heading]?.includes(name));
 }

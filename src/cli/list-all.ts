@@ -1,7 +1,7 @@
 import { type Payload, StrongroomError } from '../lib/index.ts';
 import type { KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
 import type { Cli } from './cli.ts';
-import { parseCount } from './input/durations.ts';
+import { flag } from './flag.ts';
 
 const PAGE = 1000;
 /** Limit of items in memory for one command. Longer lists need --after and --limit. */
@@ -10,7 +10,7 @@ const ITEMS_MAX = 200_000;
 /** The flags of every list with pages. @param item the name of one item in the help. */
 export const paging = (item: string) => ({
   [`--after <${item}>`]: 'start after this one',
-  '--limit <count>': { about: 'maximum number of results', parse: parseCount },
+  '--limit <count>': flag.count('maximum number of results'),
 });
 
 /** The fields of a response that hold a list. */

@@ -21,7 +21,7 @@ export async function sendPathRequest<Data = Payload>(
 ): Promise<http.Envelope<Data> | undefined> {
   const path = trimSlashes(request.path).replace(/^v1\//, '');
   if (path === '') throw usageError('Cannot request an empty path');
-  const wrapTtlMs = options.number('wrapTtl');
+  const wrapTtlMs = options.number('wrap-ttl');
   const wrapping = wrapTtlMs === undefined ? {} : { wrapTtlMs };
   const text = await io.request(resolveTarget(io, options), { ...wrapping, ...request, path });
   return text === '' ? undefined : (parseExactly(text) as http.Envelope<Data>);

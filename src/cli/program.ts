@@ -1,143 +1,26 @@
-import { Command, CommanderError, Option } from 'commander';
-import { hasCode, InvariantError } from '../lib/index.ts';
-import { actions, formatOf, type Outcome } from './cli.ts';
-import { addHeadings, inHelpOrder } from './command-groups.ts';
-import { addCommands, type CommandTable } from './command-table.ts';
-import { agentCommand } from './commands/agent.ts';
-import { approvalCommands } from './commands/approval.ts';
-import { auditCommands } from './commands/audit.ts';
-import { brokerCommands } from './commands/broker.ts';
-import { ceremonyCommands } from './commands/ceremony/index.ts';
-import { chaosCommands } from './commands/chaos.ts';
-import { completionCommand } from './commands/completion.ts';
-import { databaseCommands } from './commands/database.ts';
-import { doctorCommand } from './commands/doctor.ts';
-import { driftCommands } from './commands/drift.ts';
-import { emergencyCommands } from './commands/emergency.ts';
-import { identityCommands } from './commands/identity.ts';
-import { importCommands } from './commands/import.ts';
-import { inventoryCommand } from './commands/inventory.ts';
-import { kubernetesCommands } from './commands/kubernetes.ts';
-import { kvCommands } from './commands/kv.ts';
-import { lambdaLayerCommands } from './commands/lambda-layer.ts';
-import { leakedCommand } from './commands/leaked.ts';
-import { leaseCommands } from './commands/lease.ts';
-import { leaverCommand } from './commands/leaver.ts';
-import { loginCommand } from './commands/login.ts';
-import { mcpCommand } from './commands/mcp.ts';
-import { mountCommands } from './commands/mounts.ts';
-import { namespaceCommands } from './commands/namespace.ts';
-import { operatorCommands } from './commands/operator/index.ts';
-import { pathCommands } from './commands/path.ts';
-import { pkiCommands } from './commands/pki.ts';
-import { policyCommands } from './commands/policy.ts';
-import { printCommands } from './commands/print.ts';
-import { runCommand } from './commands/run.ts';
-import { scanCommand } from './commands/scan.ts';
-import { serverCommand } from './commands/server.ts';
-import { sshCommands } from './commands/ssh.ts';
-import { statusCommand } from './commands/status.ts';
-import { tokenCommands } from './commands/token.ts';
-import { topCommand } from './commands/top.ts';
-import { transitCommands } from './commands/transit.ts';
-import { downCommand, upCommand } from './commands/up.ts';
-import { vaultCommand } from './commands/vault.ts';
-import { versionCommand } from './commands/version.ts';
-import { watchCommand } from './commands/watch.ts';
+import { Argument, Command, CommanderError, Option } from 'commander';
+import { hasCode, InvariantError, invariant, type StrongroomError } from '../lib/index.ts';
+import { formatOf } from './cli.ts';
+import { headingOf } from './command-groups.ts';
+import { flagsOf, type StrongroomRow } from './command-table.ts';
+import { programRow, strongroomCommands } from './commands/index.ts';
 import { exitStatus, exitStatusOf } from './errors/exit-status.ts';
 import { explainFailure } from './errors/explain.ts';
-import { commanderError } from './errors/usage.ts';
+import { commanderError, usageError } from './errors/usage.ts';
+import type { Flag } from './flag.ts';
 import { normaliseFlags } from './input/arguments.ts';
+import { parseCount, parseDuration } from './input/durations.ts';
+import { collectList, collectPair } from './input/key-values.ts';
 import { plainWords } from './input/wanted-help.ts';
 import type { CliIo } from './io.ts';
 import { Options } from './options.ts';
-import { everyFormat } from './output/document.ts';
-import { requireCluster } from './show-policy.ts';
+import { runCommand } from './run-command.ts';
 
-/** Creates the whole command line. */
-export function createProgram(io: CliIo, outcome: Outcome): Command {
-  const act = actions(io, outcome);
-  const program = new Command('strongroom')
-    .description('Strongroom: a distributed secrets vault')
-    .option('-a, --address <host:port>', 'nodes, separated by commas (STRONGROOM_ADDR)')
-    .option('--ca-cert <file>', "the cluster's CA (STRONGROOM_CACERT)")
-    .option('--namespace <path>', 'the namespace to work in (STRONGROOM_NAMESPACE)')
-    .option('--region <region>', 'prefer nodes of this region (STRONGROOM_REGION)')
-    .option('--timeout <duration>', 'how long a call may take (STRONGROOM_TIMEOUT; 30s)')
-    .option('--insecure-plaintext', 'use no TLS; for development only')
-    .option('--show-policy', 'print the policy that the command needs, and do nothing else')
-    .addOption(new Option('--format <format>', 'STRONGROOM_FORMAT').choices(everyFormat));
-  const commands: CommandTable = {
-    server: serverCommand(io),
-    ...agentCommand,
-    ...statusCommand,
-    ...doctorCommand,
-    ...operatorCommands,
-    ...kvCommands,
-    ...importCommands,
-    ...runCommand,
-    ...databaseCommands,
-    ...transitCommands,
-    ...pkiCommands,
-    ...sshCommands,
-    ...tokenCommands,
-    ...leaseCommands,
-    ...loginCommand,
-    ...printCommands,
-    ...policyCommands,
-    ...identityCommands,
-    ...namespaceCommands,
-    ...mountCommands,
-    ...watchCommand,
-    ...kubernetesCommands,
-    ...lambdaLayerCommands,
-    ...driftCommands,
-    ...brokerCommands,
-    ...mcpCommand,
-    ...scanCommand,
-    ...inventoryCommand,
-    ...leakedCommand,
-    ...leaverCommand,
-    ...pathCommands,
-    ...auditCommands,
-    ...topCommand,
-    ...emergencyCommands,
-    ...approvalCommands,
-    ...ceremonyCommands,
-    ...chaosCommands,
-    up: upCommand(io),
-    down: downCommand(io),
-    vault: vaultCommand(),
-    completion: completionCommand(act, () => program),
-    ...versionCommand,
-  };
-  addCommands(program, inHelpOrder(commands), act);
-  addHeadings(program);
-  program.hook('preAction', (_, command) => {
-    if (program.opts()['showPolicy'] === true) requireCluster(command);
-  });
-  configure(program, io, outcome, program.name());
-  return program;
-}
-
-/** Makes commander print through `io` and never end the process. */
-function configure(command: Command, io: CliIo, outcome: Outcome, path: string): void {
-  command
-    .exitOverride()
-    .showSuggestionAfterError(true)
-    .helpCommand(false)
-    .configureHelp({ showGlobalOptions: true })
-    .configureOutput({
-      writeOut: (text) => io.out(text),
-      writeErr: (text) => io.err(text),
-      // Commander's usage errors are stored, and printed in the requested format when the command has ended.
-      outputError: (text) => {
-        outcome.misuse = commanderError(path, text);
-      },
-      getOutHelpWidth: io.columns,
-      getErrHelpWidth: io.columns,
-    });
-  for (const inner of command.commands) configure(inner, io, outcome, `${path} ${inner.name()}`);
+/** Stores the exit status of the command that ran. */
+interface Outcome {
+  status: number;
+  /** Why the command line is invalid. */
+  misuse?: StrongroomError;
 }
 
 /**
@@ -163,4 +46,98 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     io.err(explainFailure(error, formatOf(io, new Options(program.opts()))));
     return error instanceof InvariantError ? InvariantError.EXIT_STATUS : exitStatusOf(error);
   }
+}
+
+/** Creates commander's program from the table of commands. */
+export function createProgram(io: CliIo, outcome: Outcome): Command {
+  const program = commandOf('strongroom', programRow);
+  const groups = new Map([['', program]]);
+  for (const [typed, row] of strongroomCommands) {
+    const words = typed.split(' ');
+    const group = groups.get(words.slice(0, -1).join(' '));
+    invariant(group !== undefined, 'write the command after its group', { typed });
+    const command = commandOf(words.at(-1) ?? '', row).helpGroup(headingOf(typed) ?? 'Commands:');
+    groups.set(typed, command);
+    group.addCommand(command, { isDefault: row.isDefault === true });
+    if (!('run' in row || 'operation' in row || 'start' in row)) continue;
+    command.action(async () => {
+      const options = new Options(command.optsWithGlobals());
+      if (options.flag('show-policy')) requirePolicy(typed);
+      const args: string[] = command.processedArgs.flatMap((arg) => arg ?? []);
+      outcome.status = await runCommand(row, { io, options }, args);
+    });
+  }
+  configure(program, io, outcome, program.name());
+  return program;
+}
+
+function commandOf(name: string, row: StrongroomRow): Command {
+  const command = new Command(name)
+    .description(row.about)
+    .allowUnknownOption(row.passesOn === true);
+  if (row.alias !== undefined) command.alias(row.alias);
+  for (const [typed, { about, choices }] of declared(row.args)) {
+    const argument = new Argument(typed, about);
+    command.addArgument(choices === undefined ? argument : argument.choices(choices));
+  }
+  for (const [typed, flag] of declared(flagsOf(row))) command.addOption(optionOf(typed, flag));
+  return command;
+}
+
+/** Lists arguments or flags. One that is only a description takes a text, or no value. */
+function declared(all: StrongroomRow['flags'] = {}): (readonly [typed: string, Flag])[] {
+  return Object.entries(all).map(([typed, one]) => [
+    typed,
+    typeof one === 'string' ? { about: one } : one,
+  ]);
+}
+
+const parsers: Readonly<Record<string, Pick<Flag, 'parse'>>> = {
+  count: { parse: parseCount },
+  duration: { parse: parseDuration },
+  list: { parse: collectList },
+  pairs: { parse: collectPair },
+};
+
+function optionOf(typed: string, flag: Flag): Option {
+  const { about, choices, parse, preset, isRequired } = {
+    ...parsers[flag.takes ?? 'text'],
+    ...flag,
+  };
+  const option = new Option(typed, about);
+  if (choices !== undefined) option.choices(choices);
+  if (parse !== undefined) option.argParser(parse);
+  if (parse !== undefined && typeof preset === 'string')
+    option.default(parse(preset, undefined), preset);
+  else option.default(preset);
+  return option.makeOptionMandatory(isRequired === true);
+}
+
+/** @throws StrongroomError `cli.usage` if `--show-policy` can't print a rule. It would really run a local command. */
+function requirePolicy(name: string): void {
+  for (const [typed, { isLocal, noPolicy }] of strongroomCommands) {
+    const why = isLocal === true ? 'it works on this machine, and needs none' : noPolicy;
+    if (why !== undefined && `${name} `.startsWith(`${typed} `))
+      throw usageError(`Cannot show a policy for "${name}": ${why}`);
+  }
+}
+
+/** Makes commander print through `io` and never end the process. */
+function configure(command: Command, io: CliIo, outcome: Outcome, path: string): void {
+  command
+    .exitOverride()
+    .showSuggestionAfterError(true)
+    .helpCommand(false)
+    .configureHelp({ showGlobalOptions: true })
+    .configureOutput({
+      writeOut: (text) => io.out(text),
+      writeErr: (text) => io.err(text),
+      // Commander's usage errors are stored, and printed in the requested format when the command has ended.
+      outputError: (text) => {
+        outcome.misuse = commanderError(path, text);
+      },
+      getOutHelpWidth: io.columns,
+      getErrHelpWidth: io.columns,
+    });
+  for (const inner of command.commands) configure(inner, io, outcome, `${path} ${inner.name()}`);
 }

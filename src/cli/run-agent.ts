@@ -1,31 +1,35 @@
 import type { AgentFlags, ConfigFault } from '../delivery/index.ts';
 import { StrongroomError } from '../lib/index.ts';
+import type { Invocation } from './cli.ts';
 import { exitStatus } from './errors/exit-status.ts';
-import type { CliIo } from './io.ts';
+import type { Options } from './options.ts';
 
-export interface AgentCommand {
-  readonly configs: readonly string[];
-  readonly flags: AgentFlags;
-  /** Whether the command only prints what the agent would do. */
-  readonly isCheck: boolean;
-  /** The line that scripts wait for. It is printed after the start. */
-  readonly greeting?: string;
-}
+type AgentFlag =
+  | 'check'
+  | 'address'
+  | 'namespace'
+  | 'exit-after-auth'
+  | `ca-${'cert' | 'path'}`
+  | `client-${'cert' | 'key'}`
+  | `tls-${'server-name' | 'skip-verify'}`
+  | `log-${'level' | 'format' | 'file'}`;
 
 /**
- * Runs the agent.
+ * Runs the agent for either command line.
+ * @param greeting the text that scripts wait for. It is printed after the start.
  * @returns the exit status.
  * @throws StrongroomError `config.invalid` with every error in the configuration.
  */
 export async function runAgentCommand(
-  { configs, flags, isCheck, greeting = '' }: AgentCommand,
-  io: CliIo,
+  { io, options }: Invocation<AgentFlag>,
+  configs: readonly string[],
+  greeting = '',
 ): Promise<number> {
   // The agent's code is imported here, so that every other command starts without it.
   const { agentLog, endAlike, planOf, readAgentConfig, runAgent, statusOf } = await import(
     '../delivery/index.ts'
   );
-  const { config, faults } = readAgentConfig(configs, flags, io.env);
+  const { config, faults } = readAgentConfig(configs, agentFlagsOf(options), io.env);
   const isSound = faults.every(({ isHarmless }) => isHarmless);
   const plan = isSound ? planOf(config, io.env) : { steps: [], faults: [] };
   const all = [...faults, ...plan.faults];
@@ -37,7 +41,7 @@ export async function runAgentCommand(
       `Cannot start the agent: ${harm.map(sentence).join('\n       ')}`,
       { details: { next: 'docs/agent.md lists the settings; --check looks without starting' } },
     );
-  if (isCheck) {
+  if (options.flag('check')) {
     io.out(`The agent would:\n${plan.steps.map((step) => `- ${step}\n`).join('')}`);
     return all.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
   }
@@ -53,6 +57,25 @@ export async function runAgentCommand(
   } finally {
     process.off('SIGHUP', onHangUp);
   }
+}
+
+function agentFlagsOf(options: Options<AgentFlag>): AgentFlags {
+  // A switch that was not typed leaves the setting of the configuration in force.
+  const typedSwitch = (name: AgentFlag) => (options.has(name) ? options.flag(name) : undefined);
+  return {
+    address: options.text('address'),
+    caCert: options.text('ca-cert'),
+    caPath: options.text('ca-path'),
+    clientCert: options.text('client-cert'),
+    clientKey: options.text('client-key'),
+    tlsServerName: options.text('tls-server-name'),
+    tlsSkipVerify: typedSwitch('tls-skip-verify'),
+    namespace: options.text('namespace'),
+    exitAfterAuth: typedSwitch('exit-after-auth'),
+    logLevel: options.text('log-level'),
+    logFormat: options.text('log-format'),
+    logFile: options.text('log-file'),
+  };
 }
 
 function sentence({ place, why }: ConfigFault): string {

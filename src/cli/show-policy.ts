@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
 import { StrongroomError } from '../lib/index.ts';
-import { usageError } from './errors/usage.ts';
+import { formatOf, type Invocation } from './cli.ts';
 import { type Needed, withImpliedRights } from './implied-rights.ts';
 import { atItsMount } from './input/mounts.ts';
-import type { CliIo } from './io.ts';
 import { Options } from './options.ts';
-import { type Format, rendererOf } from './output/document.ts';
+import { rendererOf } from './output/document.ts';
 import { safeForTerminal } from './output/table.ts';
 import { type RehearsedRequest, rehearse } from './rehearsal.ts';
 import { resolveTarget } from './target.ts';
@@ -13,76 +11,27 @@ import { resolveTarget } from './target.ts';
 /** Timeout for the list of mounts. It is short, because the policy can be printed without the cluster. */
 const MOUNTS_MS = 3_000;
 
-/** The commands that work on this machine. `--show-policy` refuses them, because it would really run them. */
-const LOCAL = [
-  'server',
-  'up',
-  'down',
-  'chaos',
-  'completion',
-  'version',
-  'print',
-  'scan',
-  'policy fmt',
-  'policy test',
-  'operator members join',
-  'operator snapshot inspect',
-  'operator raft snapshot inspect',
-];
-
-/** Commands whose argument is the path that the policy needs. */
-const PATHS = ['read', 'write', 'patch', 'list', 'delete'];
-const OF_PATHS = 'it needs the capability of that name at the very path that it is given';
-/**
- * Commands for which `--show-policy` can't print a rule, because it depends on more than the command, with the reason.
- */
-const OTHERS: Readonly<Record<string, string>> = {
-  'approval ask': 'it needs the rule that has others approve the request',
-  'import vault':
-    'it needs all that is written in its course: use a token with the policy "root" that ends after the move',
-  'approval open': 'it needs none beside its token',
-};
-
 /** Requests that everybody may send, but that return everything only with these rights. */
-const shownMore: Readonly<Record<string, ReturnType<Awaited<ReturnType<typeof policyRules>>>>> = {
+const detailRules: Readonly<Record<string, ReturnType<Awaited<ReturnType<typeof policyRules>>>>> = {
   'seal.status': { path: 'sys/seal-status', capabilities: ['read'] },
 };
 
-/** @throws StrongroomError `cli.usage` for a command that needs no policy. */
-export function requireCluster(command: Command): void {
-  const words: string[] = [];
-  for (let one: Command | null = command; one?.parent != null; one = one.parent) {
-    words.unshift(one.name());
-  }
-  const name = words.join(' ');
-  if (words[0] === 'ceremony') {
-    throw usageError(
-      `Cannot show a policy for "${name}": its script says what is done; ask for that of "operator slot", "operator rotate" and "operator seal"`,
-    );
-  }
-  const why = PATHS.includes(name) ? OF_PATHS : OTHERS[name];
-  if (why !== undefined) throw usageError(`Cannot show a policy for "${name}": ${why}`);
-  if (!LOCAL.some((local) => `${name} `.startsWith(`${local} `))) return;
-  throw usageError(`Cannot show a policy for "${name}": it works on this machine, and needs none`);
-}
-
 /** Prints the policy that a token needs for a command, without running the command. */
 export async function showPolicy(
-  io: CliIo,
-  command: Command,
-  format: Format,
-  run: (io: CliIo) => Promise<unknown>,
+  { io, options }: Invocation,
+  run: (invocation: Invocation) => Promise<void>,
 ): Promise<void> {
   // `--show-policy` changes nothing, so destructive commands need no `--yes`.
-  command.setOptionValue('yes', true);
-  const rehearsed = await rehearse(io, run);
-  const requests = await withMounts(io, command, rehearsed.flatMap(withImpliedRights));
+  const confirmed = new Options({ ...options.values, yes: true });
+  const rehearsed = await rehearse(io, (io) => run({ io, options: confirmed }));
+  const requests = await withMounts({ io, options }, rehearsed.flatMap(withImpliedRights));
   const policyRuleFor = await policyRules();
   // Before `seal.init` there are no tokens that could have a policy.
   const isFirst = requests.some(({ operation }) => operation === 'seal.init');
   const rules = new Map<string, Set<string>>();
   for (const { operation, payload, only } of requests) {
-    const rule = policyRuleFor(operation, payload) ?? (isFirst ? undefined : shownMore[operation]);
+    const rule =
+      policyRuleFor(operation, payload) ?? (isFirst ? undefined : detailRules[operation]);
     if (rule === undefined) continue;
     // The final "/" of a list's rule is dropped after "*", which already covers all folders.
     const path = rule.path.replace(/\*\/$/, '*');
@@ -93,18 +42,13 @@ export async function showPolicy(
   const path = Object.fromEntries(
     [...rules].map(([name, capabilities]) => [name, { capabilities: [...capabilities] }]),
   );
-  const render = await rendererOf(format);
+  const render = await rendererOf(formatOf(io, options));
   io.out(render({ document: { path }, table: () => hclOf(path) }));
 }
 
 /** Loads the function that returns the policy rule for a request. It is large, so it is loaded on demand. */
 export async function policyRules() {
   return (await import('../server/index.ts')).policyRuleFor;
-}
-
-/** Returns the function that knows which paths need `sudo`. */
-export async function sudoRules() {
-  return (await import('../server/index.ts')).needsSudoAt;
 }
 
 /** Returns the function that finds rules which never apply. */
@@ -117,11 +61,10 @@ export async function policyWarningsOf(mounts: ReadonlyMap<string, string>) {
  * path can be split in several ways. If it cannot be read, a warning names the assumed mount.
  */
 async function withMounts(
-  io: CliIo,
-  command: Command,
+  { io, options }: Invocation,
   requests: readonly Needed[],
 ): Promise<readonly Needed[]> {
-  const { namespace, ...target } = resolveTarget(io, new Options(command.optsWithGlobals()));
+  const { namespace, ...target } = resolveTarget(io, options);
   if (namespace !== '') {
     io.err(
       `This is for a policy of the namespace ${namespace}; one of the root namespace has "${namespace}/" before each path\n`,
@@ -158,7 +101,10 @@ function isAmbiguous({ payload }: RehearsedRequest): boolean {
   return typeof mount === 'string' && typeof path === 'string' && path.includes('/');
 }
 
-function hclOf(paths: Readonly<Record<string, { readonly capabilities: readonly string[] }>>) {
+/** Formats rules as a policy. */
+export function hclOf(
+  paths: Readonly<Record<string, { readonly capabilities: readonly string[] }>>,
+) {
   const rules = Object.entries(paths).map(
     ([path, { capabilities }]) =>
       `path ${JSON.stringify(path)} {\n  capabilities = [${capabilities.map((one) => JSON.stringify(one)).join(', ')}]\n}\n`,

@@ -31,9 +31,9 @@ export function resolveTarget(io: CliIo, options: Options): Target {
   };
   const written = options.text('address') ?? environment('ADDR') ?? DEFAULT_ADDRESS;
   const parsed = written.split(',').map((one) => parseAddress(one.trim()));
-  const caFile = options.text('caCert') ?? environment('CACERT');
+  const caFile = options.text('ca-cert') ?? environment('CACERT');
   const insecure =
-    options.flag('insecurePlaintext') ||
+    options.flag('insecure-plaintext') ||
     ['1', 'true'].includes(environment('INSECURE_PLAINTEXT') ?? '');
   if (!insecure && parsed.some((one) => one.scheme === 'http'))
     throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);

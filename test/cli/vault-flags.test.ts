@@ -6,9 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Flag } from '../../src/cli/flag.ts';
 import type { CliIo } from '../../src/cli/index.ts';
 import { vaultCommands } from '../../src/cli/vault/commands.ts';
-import { connection, type Flag, printed } from '../../src/cli/vault/flags.ts';
+import { connection, printed } from '../../src/cli/vault/flags.ts';
 import { runVault } from '../../src/cli/vault/run-vault.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { testIdentity } from '../harness/tls.ts';
@@ -124,7 +125,7 @@ async function vault(...args: readonly string[]): Promise<Run> {
   return { status, ...seen, asked, kept };
 }
 
-const words = Object.entries(vaultCommands).filter(
+const words = [...vaultCommands].filter(
   // Commands that start servers and sessions have tests of their own. Absent commands have no flags.
   ([name, { isAbsent }]) =>
     isAbsent !== true && !['server', 'agent', 'proxy', 'ssh'].includes(name),
@@ -132,25 +133,25 @@ const words = Object.entries(vaultCommands).filter(
 
 /** Arguments of commands that don't accept any path. */
 const VALUES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'transit import': { path: 'transit/keys/a', key: 'a2V5' },
-  'transit import-version': { path: 'transit/keys/a', key: 'a2V5' },
+  'transit import': { '<path>': 'transit/keys/a', '<key>': 'a2V5' },
+  'transit import-version': { '<path>': 'transit/keys/a', '<key>': 'a2V5' },
 };
 
 /** Possible arguments of a command: with the optional ones, and without. */
 function argumentsOf(name: string): readonly (readonly string[])[] {
-  const args = vaultCommands[name]?.args ?? [];
+  const args = vaultCommands.get(name)?.args ?? [];
   const path = name.endsWith('save') ? '-' : file;
   const fitting: Readonly<Record<string, string>> = {
-    file: path,
-    'data...': 'k=v',
+    '<file>': path,
+    '[data...]': 'k=v',
     ...VALUES[name],
   };
   const values = args.map((arg) => fitting[arg] ?? 'a/b');
-  const needed = values.filter((_, at) => !/^\[|\.\.\.$/.test(args[at] ?? ''));
+  const needed = values.filter((_, at) => args[at]?.startsWith('<'));
   return needed.length === values.length ? [values] : [values, needed];
 }
 
-function typed(name: string, { takes, choices }: Flag): string {
+function typed(name: string, { takes = 'text', choices }: Flag): string {
   const value = {
     switch: 'true',
     count: '4',

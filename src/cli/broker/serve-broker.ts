@@ -21,7 +21,7 @@ export async function serveBroker({ io, options }: Cli): Promise<void> {
   const authority = options.text('authority');
   const broker = await openBroker({
     accessFor: (header) => programs.find(header),
-    otherHosts: options.flag('allowOthers') ? 'pass' : 'block',
+    otherHosts: options.flag('allow-others') ? 'pass' : 'block',
     ...(authority === undefined ? {} : { authority: await sharedAuthority(session, authority) }),
     log,
   });
@@ -39,7 +39,7 @@ export async function serveBroker({ io, options }: Cli): Promise<void> {
 }
 
 function tlsOf({ options }: Pick<Cli, 'options'>) {
-  const [certificate, key] = [options.text('tlsCert'), options.text('tlsKey')];
+  const [certificate, key] = [options.text('tls-cert'), options.text('tls-key')];
   if (certificate === undefined && key === undefined) return undefined;
   if (certificate === undefined || key === undefined)
     throw usageError('Give both --tls-cert and --tls-key');

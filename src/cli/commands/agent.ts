@@ -1,17 +1,50 @@
+import { programVersion, VAULT_SPOKEN } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { collectList } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
 import { runAgentCommand } from '../run-agent.ts';
+import { connection } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
+
+const ROTATED = 'have logrotate keep the log file short';
+
+const agentFlags = {
+  config: flag.list('a configuration file (HCL or JSON), or a folder of them', {
+    variable: 'VAULT_AGENT_CONFIG_PATH',
+  }),
+  check: flag.switch('only check the configuration, and print what would happen'),
+  'exit-after-auth': flag.switch('end once everything is written'),
+  'log-level': flag.text('the lowest level to log', {
+    choices: ['trace', 'debug', 'info', 'warn', 'error'],
+    variable: 'VAULT_LOG_LEVEL',
+  }),
+  'log-format': flag.text('the log format', {
+    choices: ['standard', 'json'],
+    variable: 'VAULT_LOG_FORMAT',
+  }),
+  'log-file': flag.text('a file to log to'),
+  'log-rotate-bytes': flag.count('when to begin a new log file', { refused: ROTATED }),
+  'log-rotate-duration': flag.duration('the age at which a new log file begins', {
+    refused: ROTATED,
+  }),
+  'log-rotate-max-files': flag.count('how many to keep', { refused: ROTATED }),
+  address: connection.address,
+  'ca-cert': connection['ca-cert'],
+  'ca-path': connection['ca-path'],
+  'client-cert': connection['client-cert'],
+  'client-key': connection['client-key'],
+  'tls-server-name': connection['tls-server-name'],
+  'tls-skip-verify': connection['tls-skip-verify'],
+  namespace: connection.namespace,
+};
 
 export const agentCommand: CommandTable = {
   agent: {
     about: 'keep files and programs supplied with secrets',
     flags: {
-      '-c, --config <path>': {
-        about:
-          "configuration file or folder, HCL or JSON, also in Vault's format; repeat it for more",
-        parse: collectList,
-      },
+      '-c, --config <path>': flag.list(
+        "configuration file or folder, HCL or JSON, also in Vault's format; repeat it for more",
+      ),
       '--check': 'only check the configuration, and print what would happen',
       '--exit-after-auth': 'end once everything is written',
       '--log-level <level>': {
@@ -22,20 +55,40 @@ export const agentCommand: CommandTable = {
     async run({ io, options }) {
       const configs = options.list('config');
       if (configs.length === 0) throw usageError('Name a configuration, as --config=agent.hcl');
-      return await runAgentCommand(
-        {
-          configs,
-          isCheck: options.flag('check'),
-          flags: {
-            address: options.text('address'),
-            caCert: options.text('caCert'),
-            namespace: options.text('namespace'),
-            exitAfterAuth: options.flag('exitAfterAuth') || undefined,
-            logLevel: options.text('logLevel'),
-          },
-        },
-        io,
-      );
+      return await runAgentCommand({ io, options }, configs);
+    },
+    vault: agentForm('Agent'),
+  },
+  proxy: {
+    vault: {
+      ...agentForm('Proxy'),
+      about: 'answer programs of this machine in the place of the server',
     },
   },
 };
+
+function agentForm(name: 'Agent' | 'Proxy') {
+  return vaultForm({
+    flags: agentFlags,
+    isLocal: true,
+    async run({ io, options }) {
+      const variable = `${name.toUpperCase()}_CONFIG_PATH`;
+      const fromVariable = io.env[`BAO_${variable}`] || io.env[`VAULT_${variable}`];
+      const configs = options.has('config') ? options.list('config') : fromVariable?.split(',');
+      if (configs === undefined)
+        throw usageError('Must specify exactly at least one config path using -config');
+      return await runAgentCommand({ io, options }, configs, greetingOf(name));
+    },
+  });
+}
+
+/** Returns the agent's start message. Scripts written for Vault wait for its first line. */
+function greetingOf(name: string): string {
+  return `==> Vault ${name} started! Log data will stream in below:
+
+==> Vault ${name} configuration:
+
+                 Version: Vault v${VAULT_SPOKEN} (Strongroom ${programVersion()})
+
+`;
+}

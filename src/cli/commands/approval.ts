@@ -16,6 +16,7 @@ export const approvalCommands: CommandTable = {
   approval: { about: 'request secrets that need approval, approve and review requests' },
   'approval ask': {
     about: 'request to read a path; prints an accessor for the approvers, and a token for you',
+    noPolicy: 'it needs the rule that has others approve the request',
     args: {
       '<path>': 'a path as in policies, such as secret/data/team/db',
       '<reason>': 'what it is needed for',
@@ -31,6 +32,7 @@ export const approvalCommands: CommandTable = {
   },
   'approval open': {
     about: 'get the answer after approval',
+    noPolicy: 'it needs none beside its token',
     args: { '[token]': '"-" (standard input) or @FILE; without it the terminal asks' },
     flags: { '-f, --field <name>': 'print only this field of the answer' },
     run: unwrap,

@@ -1,15 +1,20 @@
 import type { VerifyOptions } from '../../audit/index.ts';
+import type { http } from '../../wire/index.ts';
 import { type ComparedHeads, fetchHeads, headsAsText, headsFromFile } from '../audit-heads.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { renderKeyValues } from '../output/table.ts';
 import { newDestination, writeNewSecret } from '../output/write-file.ts';
 import { printItems } from '../print-items.ts';
 import { searchAudits } from '../search-audits.ts';
+import { required } from '../vault/failures.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
 import { nodeId } from './node-id.ts';
 
 export const auditCommands: CommandTable = {
@@ -24,7 +29,51 @@ export const auditCommands: CommandTable = {
       Healthy: ({ healthy }) => (healthy === true ? 'yes' : 'no'),
       Behind: 'behind',
     }),
+    vault: vaultForm({
+      about: 'list the audit devices',
+      flags: { format: printed.format, detailed: flag.switch('include the options of each') },
+      request: () => ['GET', 'sys/audit'],
+      async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
+        const isDetailed = c.options.flag('detailed');
+        const rows = Object.entries(required(data)).map(
+          ([path, { type, description, options }]) => {
+            const more = isDetailed ? [JSON.stringify(options)] : [];
+            return [path, type, description || 'n/a', ...more];
+          },
+        );
+        const more = isDetailed ? ['Options'] : [];
+        await c.out.rows(data, ['Path', 'Type', 'Description', ...more], rows);
+      },
+      failure: 'listing audits',
+    }),
   },
+  'audit enable': vaultOnly({
+    about: 'enable an audit device',
+    args: ['<type>', '[data...]'],
+    flags: {
+      path: flag.text('its name; default: the type'),
+      description: flag.text('a description for people'),
+      local: flag.switch('not on the nodes of other regions'),
+    },
+    async run(c) {
+      const [type = '', ...pairs] = c.args;
+      const path = trimSlashes(c.options.text('path') || type);
+      const options = Object.fromEntries(
+        pairs.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
+      );
+      const [description, local] = [c.options.text('description') ?? '', c.options.value('local')];
+      await c.api.send('PUT', `sys/audit/${path}`, { type, description, options, local });
+      c.out.line(`Success! Enabled the ${type} audit device at: ${path}/`);
+    },
+    failure: 'enabling audit device',
+  }),
+  'audit disable': vaultOnly({
+    about: 'disable an audit device',
+    args: ['<path>'],
+    request: (_, path) => ['DELETE', `sys/audit/${path}`],
+    done: (path) => `Success! Disabled audit device (if it was enabled) at: ${path}/`,
+    failure: 'disabling audit device',
+  }),
   'audit hash': {
     about: 'print the keyed hash that replaces a value in the audit log',
     args: { '[value]': '"-" (standard input) or @FILE; without it the terminal asks' },
@@ -43,7 +92,7 @@ export const auditCommands: CommandTable = {
         'reads or changes that succeeded, or what was refused: reads, changes, refused',
       '--since <time>': 'a date, or a time ago, such as 7d',
       '--until <time>': 'as --since',
-      '--limit <count>': { about: 'maximum number of results', parse: parseCount, preset: '100' },
+      '--limit <count>': flag.count('maximum number of results', { preset: '100' }),
     },
     run: searchAudits,
   },
@@ -59,10 +108,9 @@ export const auditCommands: CommandTable = {
       '--node <node>': 'compare with the heads that the cluster stored for this node (id or name)',
       '--heads <file>': 'compare with a file from "audit heads"; needs no cluster',
       '--sink <name>': 'the sink that wrote the files; needed when the node has several',
-      '--first-record <number>': {
-        about: 'the files begin with this record; older ones are archived elsewhere',
-        parse: parseCount,
-      },
+      '--first-record <number>': flag.count(
+        'the files begin with this record; older ones are archived elsewhere',
+      ),
       '--shortened': 'accept records that were shortened for a target with a size limit',
     },
     run: verify,
@@ -92,7 +140,7 @@ async function verify(cli: Cli, ...files: string[]): Promise<number> {
   const { nodesCompared, differences, ...heads } = await committedHeads(cli);
   const verdict = await verifyAuditFiles(oldestFirst(files), {
     ...heads,
-    firstRecord: cli.options.number('firstRecord') ?? 1,
+    firstRecord: cli.options.number('first-record') ?? 1,
     mayBeShortened: cli.options.flag('shortened'),
     signal: cli.io.signal,
   });

@@ -2,7 +2,7 @@ import type { messages } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { holdersTable } from '../output/holders-table.ts';
 import { renderSection, renderTable, safeForTerminal } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
@@ -14,7 +14,7 @@ export const breadthCommand: CommandTable = {
     about: 'list what everybody can access, and which permissions nobody has used',
     args: { '[who]': 'only for this policy, person, group, role or token, path by path' },
     flags: {
-      '--days <days>': { about: 'unused for this many days', parse: parseCount, preset: '90' },
+      '--days <days>': flag.count('unused for this many days', { preset: '90' }),
       '--unused': 'only unused permissions',
     },
     run: breadth,

@@ -4,8 +4,7 @@ import { showBrokerLog } from '../broker/show-log.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount } from '../input/durations.ts';
-import { collectList } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
 import { printItems, printNames } from '../print-items.ts';
@@ -26,11 +25,9 @@ export const brokerCommands: CommandTable = {
       '<secret>': 'the credential: MOUNT/PATH#FIELD, or a login such as database/creds/readonly',
     },
     flags: {
-      '--host <pattern>': {
-        about:
-          'such as api.example.com, "*.example.com" or db.example.com:5432; repeat it for more',
-        parse: collectList,
-      },
+      '--host <pattern>': flag.list(
+        'such as api.example.com, "*.example.com" or db.example.com:5432; repeat it for more',
+      ),
       '--like <name>': 'use the settings of a well-known service',
       '--kind <kind>': 'http, postgresql or mysql',
       '--header <line>': 'how the credential is sent; default: "Authorization: Bearer {value}"',
@@ -38,10 +35,7 @@ export const brokerCommands: CommandTable = {
       '--allow <request>': rule('allow only these requests'),
       '--approve <request>': rule('others have to approve these requests'),
       '--deny <request>': rule('refuse these requests'),
-      '--approvers <group>': {
-        about: 'who can approve requests; repeat it for more',
-        parse: collectList,
-      },
+      '--approvers <group>': flag.list('who can approve requests; repeat it for more'),
       '--database <name>': 'the database for programs that name none',
       '--read-only': 'sessions of the database can only read',
       '--service-ca <file>': "the CA of the service's certificate",
@@ -105,7 +99,7 @@ export const brokerCommands: CommandTable = {
       '--who <name>': 'a person or program, a login name, or the accessor of a token',
       '--since <time>': 'a date, or a time ago, such as 7d',
       '--until <time>': 'as --since',
-      '--limit <count>': { about: 'maximum number of results', parse: parseCount, preset: '100' },
+      '--limit <count>': flag.count('maximum number of results', { preset: '100' }),
     },
     run: showBrokerLog,
   },
@@ -151,7 +145,7 @@ async function serviceOf(
 ): Promise<RequestOf<'broker.putService'>> {
   const header = options.text('header');
   const variable = options.text('variable') ?? '';
-  const caFile = options.text('serviceCa');
+  const caFile = options.text('service-ca');
   return {
     name,
     secret,
@@ -169,7 +163,7 @@ async function serviceOf(
       groups: options.list('approvers'),
     }),
     database: options.text('database') ?? '',
-    readOnly: options.flag('readOnly'),
+    readOnly: options.flag('read-only'),
     caCert: caFile === undefined ? '' : await readSecretText(io, `@${caFile}`, 'certificate'),
   };
 }

@@ -1,7 +1,7 @@
 import { programVersion } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { type ChaosConsole, type LiveOptions, loadChaos } from '../load-chaos.ts';
 
 const scenarioArg = { '<scenario>': 'name in the library, or a file' };
@@ -9,7 +9,10 @@ const folderArg = { '<folder>': 'of the run' };
 
 /** `strongroom chaos`: runs fault scenarios against clusters that may break. */
 export const chaosCommands: CommandTable = {
-  chaos: { about: 'run fault scenarios and check that nothing is lost' },
+  chaos: {
+    about: 'run fault scenarios and check that nothing is lost',
+    isLocal: true,
+  },
   'chaos list': {
     about: 'list scenarios, faults, workloads, checks and grounds',
     run: async (cli) => (await loadChaos()).list(consoleOf(cli)),
@@ -19,10 +22,7 @@ export const chaosCommands: CommandTable = {
     args: scenarioArg,
     flags: {
       '--on <ground>': { about: 'simulation, processes, containers or live', preset: 'processes' },
-      '--seed <number>': {
-        about: 'seed for everything random; printed with the verdict',
-        parse: parseCount,
-      },
+      '--seed <number>': flag.count('seed for everything random; printed with the verdict'),
       '--out <folder>': 'folder for the record',
       '--target <file>': 'with --on live: the running cluster, and what may be done to it',
       '--yes <name>': 'with --on live: the name of the cluster, instead of typing it',
@@ -43,8 +43,8 @@ export const chaosCommands: CommandTable = {
     about: 'run a scenario in the deterministic simulation, for many seeds',
     args: scenarioArg,
     flags: {
-      '--seeds <count>': { about: 'how many', parse: parseCount, preset: '100' },
-      '--from <seed>': { about: 'the first', parse: parseCount, preset: '1' },
+      '--seeds <count>': flag.count('how many', { preset: '100' }),
+      '--from <seed>': flag.count('the first', { preset: '1' }),
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;

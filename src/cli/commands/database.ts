@@ -3,10 +3,10 @@ import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { durationText } from '../output/times.ts';
-import { bare } from './mounts.ts';
 
 const mountFlag = {
   '--mount <path>': { about: 'where the engine is mounted', preset: 'database' },
@@ -29,16 +29,12 @@ export const databaseCommands: CommandTable = {
         'another connection leads to this server by the same account, whose password only the vault knows',
       '--keep-password': 'do not change that password, because others use it too',
       '--tls-ca <file>': 'who vouches for the server, in PEM',
-      '--ttl <duration>': {
-        about: 'lifetime of a login without renewal (1h)',
-        parse: parseDuration,
+      '--ttl <duration>': flag.duration('lifetime of a login without renewal (1h)', {
         preset: '1h',
-      },
-      '--max-ttl <duration>': {
-        about: 'maximum lifetime with renewals (24h)',
-        parse: parseDuration,
+      }),
+      '--max-ttl <duration>': flag.duration('maximum lifetime with renewals (24h)', {
         preset: '24h',
-      },
+      }),
     },
     run: connect,
   },
@@ -58,16 +54,16 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
   const { options, io } = cli;
   const { addressOf, connectDatabase } = await import('../database/connect-database.ts');
   const server = addressOf(address);
-  const ca = options.text('tlsCa');
-  const password = options.flag('knownAccount')
+  const ca = options.text('tls-ca');
+  const password = options.flag('known-account')
     ? undefined
     : await readSecretText(
         io,
-        options.text('passwordFrom'),
+        options.text('password-from'),
         `password of ${server.username}`,
         '--password-from',
       );
-  const mount = bare(options.text('mount') ?? 'database');
+  const mount = trimSlashes(options.text('mount') ?? 'database');
   const { warnings, roles } = await connectDatabase(
     (operation, payload) => cli.call(operation, payload),
     {
@@ -75,10 +71,10 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
       name,
       password,
       server,
-      keepsPassword: options.flag('keepPassword'),
+      keepsPassword: options.flag('keep-password'),
       tlsCa: ca === undefined ? undefined : readTextFile(ca),
       ttlMs: options.number('ttl') ?? 0,
-      maxTtlMs: options.number('maxTtl') ?? 0,
+      maxTtlMs: options.number('max-ttl') ?? 0,
     },
   );
   const [first = ''] = roles;
@@ -96,7 +92,7 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
 }
 
 async function login(cli: Cli, role: string): Promise<void> {
-  const mount = bare(cli.options.text('mount') ?? 'database');
+  const mount = trimSlashes(cli.options.text('mount') ?? 'database');
   const answer = await cli.call('database.login', { mount, name: role });
   if (cli.options.flag('env')) {
     if (cli.format !== 'table')

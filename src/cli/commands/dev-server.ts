@@ -5,18 +5,25 @@ import { shellWord, splitAddress } from '../../lib/index.ts';
 import type { NodeConfigInput } from '../../server/config/index.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
+import type { Options } from '../options.ts';
 import { deviceFolders, isOwnMachine } from '../own-machine.ts';
 import { forgetToken, storedToken, storeToken } from '../vault/token-file.ts';
 
-export interface DevFlags {
-  readonly dev?: boolean;
-  readonly devRootTokenId?: string;
-  readonly devListenAddress?: string;
-  readonly devKvV1?: boolean;
-  readonly devTls?: boolean;
-  readonly devTlsCertDir?: string;
-  readonly devNoStoreToken?: boolean;
-  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error';
+export type DevFlags = Partial<ReturnType<typeof devFlagsOf>> & {
+  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | undefined;
+};
+
+export function devFlagsOf(
+  options: Options<`dev-${'root-token-id' | 'listen-address' | 'kv-v1' | 'tls' | 'tls-cert-dir' | 'no-store-token'}`>,
+) {
+  return {
+    devRootTokenId: options.text('dev-root-token-id'),
+    devListenAddress: options.text('dev-listen-address'),
+    devKvV1: options.flag('dev-kv-v1'),
+    devTls: options.flag('dev-tls'),
+    devTlsCertDir: options.text('dev-tls-cert-dir'),
+    devNoStoreToken: options.flag('dev-no-store-token'),
+  };
 }
 
 /** A node for development. It starts empty, serves plain HTTP, and deletes everything when it ends. */

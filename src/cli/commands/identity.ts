@@ -3,10 +3,10 @@ import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { collectList, collectPair } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { paging } from '../list-all.ts';
 import { printItems } from '../print-items.ts';
-import { bare } from './mounts.ts';
 
 const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
@@ -34,11 +34,8 @@ const list = {
 };
 
 const settings = {
-  '--policy <name>': { about: 'a policy for its members; repeat it for more', parse: collectList },
-  '--metadata <key=value>': {
-    about: 'notes, also for templates in policies; repeat it for more',
-    parse: collectPair,
-  },
+  '--policy <name>': flag.list('a policy for its members; repeat it for more'),
+  '--metadata <key=value>': flag.pairs('notes, also for templates in policies; repeat it for more'),
 };
 
 /** Returns only the settings that have a flag on the command line, so that the others do not change. */
@@ -82,7 +79,8 @@ export const identityCommands: CommandTable = {
       canonicalId: await idOf(cli, 'identity.getEntity', argument),
       mountAccessor: await accessorOf(cli, auth),
     }),
-    done: (name, auth, login) => `The login "${login}" at ${bare(auth)}/ now belongs to "${name}"`,
+    done: (name, auth, login) =>
+      `The login "${login}" at ${trimSlashes(auth)}/ now belongs to "${name}"`,
   },
   'entity merge': {
     about: 'merge two that are the same person',
@@ -110,14 +108,8 @@ export const identityCommands: CommandTable = {
     args: { '<name>': '' },
     flags: {
       ...settings,
-      '--member <entity>': {
-        about: 'a member; replaces the whole list; repeat it for more',
-        parse: collectList,
-      },
-      '--subgroup <group>': {
-        about: 'a group whose members are members too; repeat it for more',
-        parse: collectList,
-      },
+      '--member <entity>': flag.list('a member; replaces the whole list; repeat it for more'),
+      '--subgroup <group>': flag.list('a group whose members are members too; repeat it for more'),
       '--external': 'take the members from an auth method',
     },
     operation: 'identity.putGroupByName',
@@ -140,7 +132,7 @@ export const identityCommands: CommandTable = {
       mountAccessor: await accessorOf(cli, auth),
     }),
     done: (name, auth, group) =>
-      `Members of "${group}" at ${bare(auth)}/ are now members of "${name}"`,
+      `Members of "${group}" at ${trimSlashes(auth)}/ are now members of "${name}"`,
   },
   'group delete': {
     about: 'delete a group; its members lose its policies',
@@ -182,7 +174,7 @@ async function idsOf(cli: Cli, flag: string, field: string, operation: Getter) {
 
 async function accessorOf(cli: Cli, auth: string): Promise<string> {
   const { mounts } = await cli.call('namespace.listAuth', {});
-  const found = mounts.find(({ path }) => path === bare(auth));
+  const found = mounts.find(({ path }) => path === trimSlashes(auth));
   if (found !== undefined) return found.accessor;
   throw usageError(`Cannot find an auth method at ${JSON.stringify(auth)}`);
 }

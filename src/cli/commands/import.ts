@@ -4,7 +4,7 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
@@ -20,6 +20,8 @@ export const importCommands: CommandTable = {
   import: { about: 'import the data of another vault' },
   'import vault': {
     about: 'import from a running Vault or OpenBao; repeat it until you switch',
+    noPolicy:
+      'it needs all that is written in its course: use a token with the policy "root" that ends after the move',
     flags: {
       '--from <url>': 'the old vault (VAULT_ADDR)',
       '--from-token <source>': '@FILE or "-" with a token for it (VAULT_TOKEN; else you are asked)',
@@ -30,15 +32,8 @@ export const importCommands: CommandTable = {
       '--only <path...>': 'only these engines or methods, such as secret or auth/approle',
       '--overwrite': 'also replace what was changed here since it came',
       '--delete': 'also delete what came from there and is gone there',
-      '--rate <count>': {
-        about: 'maximum number of requests per second to the old vault',
-        parse: parseCount,
-      },
-      '--at-once <count>': {
-        about: 'number of parallel requests',
-        parse: parseCount,
-        preset: AT_ONCE,
-      },
+      '--rate <count>': flag.count('maximum number of requests per second to the old vault'),
+      '--at-once <count>': flag.count('number of parallel requests', { preset: AT_ONCE }),
       '--yes': "don't ask for confirmation",
     },
     run: importFromVault,
@@ -49,7 +44,7 @@ async function importFromVault(cli: Cli): Promise<number> {
   const { io, options } = cli;
   const [isPlan, isProof] = [options.flag('plan'), options.flag('verify')];
   if (isPlan && isProof) throw usageError('Choose one of --plan and --verify');
-  const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('atOnce')];
+  const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('at-once')];
   if (perSecondMax === 0 || atOnceMax === 0)
     throw usageError('Cannot use 0: --rate and --at-once must be at least 1');
   const { namespace, ...target } = resolveTarget(io, options);
@@ -89,7 +84,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     importVault({
       step,
       source,
-      sourceNamespace: options.text('fromNamespace') ?? sourceVariable(cli, 'NAMESPACE') ?? '',
+      sourceNamespace: options.text('from-namespace') ?? sourceVariable(cli, 'NAMESPACE') ?? '',
       target: cluster,
       namespace,
       connect: (below) => io.connect({ ...target, namespace: below }),
@@ -125,13 +120,13 @@ async function sourceOf(cli: Cli) {
     throw usageError(
       `Cannot use ${JSON.stringify(address)} as an address: write https://HOST:PORT`,
     );
-  const tokenSource = options.text('fromToken');
+  const tokenSource = options.text('from-token');
   const known = tokenSource === undefined ? sourceVariable(cli, 'TOKEN') : undefined;
   const file = (path: string | undefined) => (path === undefined ? undefined : readTextFile(path));
   return {
     addresses: [address],
     token: known ?? (await readSecretText(io, tokenSource, 'token for the old vault')),
-    ca: file(options.text('fromCaCert') ?? sourceVariable(cli, 'CACERT')),
+    ca: file(options.text('from-ca-cert') ?? sourceVariable(cli, 'CACERT')),
     certificate: file(sourceVariable(cli, 'CLIENT_CERT')),
     privateKey: file(sourceVariable(cli, 'CLIENT_KEY')),
     serverName: sourceVariable(cli, 'TLS_SERVER_NAME'),

@@ -2,7 +2,7 @@ import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 
@@ -20,20 +20,15 @@ export const inventoryCommand: CommandTable = {
     args: { '[path]': 'only below this path, such as secret/team, or one secret' },
     flags: {
       '--unowned': 'only secrets without an owner',
-      '--older-than <duration>': {
-        about: "only secrets whose value hasn't changed for this long, such as 90d",
-        parse: parseDuration,
-      },
-      '--unread-for <duration>': {
-        about: 'only secrets that nobody has read for this long',
-        parse: parseDuration,
-      },
-      '--ends-within <duration>': {
-        about: 'only secrets that expire within this time, the next one first',
-        parse: parseDuration,
-      },
+      '--older-than <duration>': flag.duration(
+        "only secrets whose value hasn't changed for this long, such as 90d",
+      ),
+      '--unread-for <duration>': flag.duration('only secrets that nobody has read for this long'),
+      '--ends-within <duration>': flag.duration(
+        'only secrets that expire within this time, the next one first',
+      ),
       '--ending': 'also certificates, secret ids and tokens: all that ends soon and nobody renews',
-      '--limit <count>': { about: `maximum number of results (${LISTED})`, parse: parseCount },
+      '--limit <count>': flag.count(`maximum number of results (${LISTED})`),
       '--all': 'all of them, sorted by path',
     },
     csv: true,
@@ -56,9 +51,9 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
     below: path,
     order: orderOf(cli),
     unowned: options.flag('unowned'),
-    olderThanMs: options.number('olderThan') ?? 0,
-    unreadForMs: options.number('unreadFor') ?? 0,
-    endsWithinMs: options.number('endsWithin') ?? 0,
+    olderThanMs: options.number('older-than') ?? 0,
+    unreadForMs: options.number('unread-for') ?? 0,
+    endsWithinMs: options.number('ends-within') ?? 0,
   };
   const secrets: messages.InventorySecret[] = [];
   let answer: ResponseOf<'inventory.list'>;
@@ -86,7 +81,7 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
 
 function orderOf({ options }: Cli): string {
   if (options.flag('all')) return 'path';
-  return options.has('endsWithin') ? 'end' : 'problems';
+  return options.has('ends-within') ? 'end' : 'problems';
 }
 
 const PROBLEMS: Readonly<Record<string, string>> = {

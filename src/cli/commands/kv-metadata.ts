@@ -3,25 +3,24 @@ import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
-import { collectList, collectPair } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { parseDuration } from '../input/durations.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
+import { getMetadata, locate, metadataFlags, mounted, pathIn, writeMetadata } from '../vault/kv.ts';
 import { mountFlag, secretArg, secretOf } from './kv-path.ts';
 
 const limitFlags = {
-  '--max-versions <count>': {
-    about: 'number of versions to keep; 0: the default',
-    parse: parseCount,
-  },
+  '--max-versions <count>': flag.count('number of versions to keep; 0: the default'),
   '--cas-required <true|false>': {
     about: 'every write must name the current version',
     parse: parseBoolean,
   },
-  '--delete-version-after <duration>': {
-    about: 'delete new versions after this time, such as 30d; 0: never',
-    parse: parseDuration,
-  },
+  '--delete-version-after <duration>': flag.duration(
+    'delete new versions after this time, such as 30d; 0: never',
+  ),
   '--offline-ttl <duration>': {
     about:
       'for how long programs may use a copy while the vault does not answer; 0: not at all; "default": 24h, from memory alone',
@@ -30,10 +29,7 @@ const limitFlags = {
 };
 const changingFlags = {
   ...mountFlag,
-  '--custom-metadata <key=value>': {
-    about: 'a tag, not secret; repeat it for more',
-    parse: collectPair,
-  },
+  '--custom-metadata <key=value>': flag.pairs('a tag, not secret; repeat it for more'),
   ...limitFlags,
 };
 
@@ -47,6 +43,12 @@ export const kvMetadataCommands: CommandTable = {
     operation: 'kv.getMetadata',
     request: secretOf,
     print: printMetadata,
+    vault: vaultForm({
+      about: 'show the versions and metadata of a secret',
+      flags: { ...mounted, ...printed },
+      run: getMetadata,
+      failure: 'reading PATH',
+    }),
   },
   'kv metadata put': {
     about: 'set metadata and settings; replaces all custom metadata',
@@ -55,17 +57,33 @@ export const kvMetadataCommands: CommandTable = {
     operation: 'kv.putMetadata',
     request: changedMetadata,
     done: () => 'Metadata written',
+    vault: vaultForm({
+      about: 'set the settings and metadata of a secret',
+      flags: { ...mounted, ...metadataFlags, format: printed.format },
+      run: (c) => writeMetadata(c, 'PUT'),
+      failure: 'writing data to PATH',
+    }),
   },
   'kv metadata patch': {
     about: 'change some metadata and settings',
     args: secretArg,
     flags: {
       ...changingFlags,
-      '--remove-custom-metadata <key>': { about: 'a key to remove', parse: collectList },
+      '--remove-custom-metadata <key>': flag.list('a key to remove'),
     },
     operation: 'kv.patchMetadata',
     request: changedMetadata,
     done: () => 'Metadata written',
+    vault: vaultForm({
+      about: 'change some settings and metadata of a secret',
+      flags: {
+        ...mounted,
+        ...metadataFlags,
+        format: printed.format,
+        'remove-custom-metadata': flag.list('a key of the custom metadata to remove'),
+      },
+      run: (c) => writeMetadata(c, 'PATCH', c.options.list('remove-custom-metadata')),
+    }),
   },
   'kv metadata delete': {
     about: 'erase the secret and all its versions permanently',
@@ -74,6 +92,15 @@ export const kvMetadataCommands: CommandTable = {
     operation: 'kv.deleteMetadata',
     request: secretOf,
     done: () => 'Removed with all versions, if it existed',
+    vault: vaultForm({
+      about: 'erase a secret with all its versions permanently',
+      flags: mounted,
+      async run(c) {
+        const at = pathIn(await locate(c), 'metadata');
+        await c.api.send('DELETE', at);
+        c.out.done(`Success! Data deleted (if it existed) at: ${at}`);
+      },
+    }),
   },
   'kv config': { about: 'defaults of a mount' },
   'kv config get': {
@@ -108,13 +135,13 @@ function parseBoolean(text: string): boolean {
 
 function limits(cli: Cli) {
   const { options } = cli;
-  const maxVersions = options.number('maxVersions');
-  const deleteVersionAfterMs = options.number('deleteVersionAfter');
-  const offlineTtlMs = options.number('offlineTtl');
+  const maxVersions = options.number('max-versions');
+  const deleteVersionAfterMs = options.number('delete-version-after');
+  const offlineTtlMs = options.number('offline-ttl');
   const offline = offlineTtlMs === AS_DEFAULT ? { resetOfflineTtl: true } : { offlineTtlMs };
   return {
     ...(maxVersions === undefined ? {} : { maxVersions }),
-    ...(options.has('casRequired') ? { casRequired: options.flag('casRequired') } : {}),
+    ...(options.has('cas-required') ? { casRequired: options.flag('cas-required') } : {}),
     ...(deleteVersionAfterMs === undefined ? {} : { deleteVersionAfterMs }),
     ...(offlineTtlMs === undefined ? {} : offline),
   };
@@ -122,10 +149,10 @@ function limits(cli: Cli) {
 
 function changedMetadata(cli: Cli, path: string) {
   const { options } = cli;
-  const hasCustom = options.has('customMetadata') || options.has('removeCustomMetadata');
+  const hasCustom = options.has('custom-metadata') || options.has('remove-custom-metadata');
   const customMetadata = {
-    entries: options.pairs('customMetadata'),
-    remove: options.list('removeCustomMetadata'),
+    entries: options.pairs('custom-metadata'),
+    remove: options.list('remove-custom-metadata'),
   };
   return {
     ...secretOf(cli, path),

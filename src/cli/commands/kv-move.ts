@@ -1,6 +1,6 @@
 import type { messages } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
-import type { CommandTable, Row } from '../command-table.ts';
+import type { CommandTable, StrongroomRow } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { safeForTerminal } from '../output/table.ts';
@@ -17,7 +17,7 @@ export const kvMoveCommands: CommandTable = {
   'kv copy': carrying('copy', 'Copied', 'copy a secret or a folder, with all versions'),
 };
 
-function carrying(how: 'move' | 'copy', done: string, about: string): Row {
+function carrying(how: 'move' | 'copy', done: string, about: string): StrongroomRow {
   return {
     about,
     args,

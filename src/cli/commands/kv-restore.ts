@@ -4,7 +4,7 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
@@ -20,10 +20,7 @@ export const kvRestoreCommand: CommandTable = {
     flags: {
       '--from <file>': { about: SOURCE, isRequired: true },
       ...mountFlag,
-      '--version <number>': {
-        about: 'a version other than the one that was current then',
-        parse: parseCount,
-      },
+      '--version <number>': flag.count('a version other than the one that was current then'),
       '--yes': "don't ask for confirmation",
       '--show-values': 'show the values, if you may read them',
       '--revive-destroyed': 'include what has been destroyed since then',
@@ -83,7 +80,7 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   if (from === '-' && !options.flag('yes'))
     throw usageError('Cannot read standard input twice: add --yes, or name a file');
   const shares: string[] = [];
-  for (const one of options.list('sharesFrom')) {
+  for (const one of options.list('shares-from')) {
     shares.push(await readSecretText(io, one, 'share'));
   }
   await using snapshot = await searchSnapshot(snapshotAt(io, from));
@@ -93,8 +90,8 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
     shares,
     foreign: options.flag('foreign'),
     version: options.number('version') ?? 0,
-    show: options.flag('showValues'),
-    reviveDestroyed: options.flag('reviveDestroyed'),
+    show: options.flag('show-values'),
+    reviveDestroyed: options.flag('revive-destroyed'),
     write,
   };
   const secrets: messages.ClusterRestoredSecret[] = [];

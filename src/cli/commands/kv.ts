@@ -11,13 +11,28 @@ import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount, parseVersions } from '../input/durations.ts';
-import { collectList, type JsonObject, readKeyValues } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { parseVersions } from '../input/durations.ts';
+import { type JsonObject, readKeyValues } from '../input/key-values.ts';
 import { folderPath, type SecretPath } from '../input/secret-path.ts';
 import { paging } from '../list-all.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
 import { printNames } from '../print-items.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
+import {
+  deleteSecret,
+  getSecret,
+  locate,
+  mounted,
+  patchSecret,
+  pathIn,
+  putSecret,
+  rollBack,
+  sendVersions,
+} from '../vault/kv.ts';
+import { listAt } from '../vault/paths.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
 import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
@@ -28,6 +43,13 @@ import { searchCommand } from './search.ts';
 const dataHelp = 'key=value, key=@FILE, key=-, @FILE.json or -';
 const versionsFlag = { about: 'versions, such as 1,2', parse: parseVersions };
 
+const cas = flag.count('only write if this is the current version; 0: only if the secret is new');
+const versioned = {
+  ...mounted,
+  versions: flag.list('the versions, with commas'),
+  format: printed.format,
+};
+
 export const kvCommands: CommandTable = {
   kv: { about: 'read and write secrets' },
   'kv put': {
@@ -35,10 +57,9 @@ export const kvCommands: CommandTable = {
     args: { ...secretArg, '<data...>': dataHelp },
     flags: {
       ...mountFlag,
-      '--cas <version>': {
-        about: "only write if this is the current version; 0: only if the secret doesn't exist",
-        parse: parseCount,
-      },
+      '--cas <version>': flag.count(
+        "only write if this is the current version; 0: only if the secret doesn't exist",
+      ),
     },
     operation: 'kv.put',
     request: async (cli, path, ...data) => ({
@@ -46,17 +67,23 @@ export const kvCommands: CommandTable = {
       ...encoded(await readKeyValues(data, cli.io), cli),
     }),
     print: printWritten,
+    vault: vaultForm({
+      about: 'write a secret, replacing all its keys',
+      args: ['<path>', '[data...]'],
+      flags: { ...mounted, ...printed, cas },
+      run: putSecret,
+      failure: 'writing data to PATH',
+    }),
   },
   'kv patch': {
     about: 'change some fields and keep the others, as a new version',
     args: { ...secretArg, '[data...]': dataHelp },
     flags: {
       ...mountFlag,
-      '--cas <version>': { about: 'only write if this is the current version', parse: parseCount },
-      '--remove-data <key>': {
-        about: 'a field to remove; repeat it, or separate with commas, for more',
-        parse: collectList,
-      },
+      '--cas <version>': flag.count('only write if this is the current version'),
+      '--remove-data <key>': flag.list(
+        'a field to remove; repeat it, or separate with commas, for more',
+      ),
       '--method <method>': {
         about: '"rw" reads and then writes, for tokens without the capability "patch"',
         choices: ['patch', 'rw'],
@@ -64,13 +91,30 @@ export const kvCommands: CommandTable = {
       },
     },
     run: patch,
+    vault: vaultForm({
+      about: 'change some keys of a secret',
+      flags: {
+        ...mounted,
+        ...printed,
+        cas,
+        'remove-data': flag.list('a key to remove'),
+        method: flag.text(
+          'patch: in one request; rw: by reading and writing; default: whichever is allowed',
+          {
+            choices: ['patch', 'rw'],
+          },
+        ),
+      },
+      run: patchSecret,
+      failure: 'writing data to PATH',
+    }),
   },
   'kv get': {
     about: 'read a secret',
     args: secretArg,
     flags: {
       ...mountFlag,
-      '--version <number>': { about: 'an older version', parse: parseCount },
+      '--version <number>': flag.count('an older version'),
       '-f, --field <key>': 'print only the value of this field',
     },
     operation: 'kv.get',
@@ -81,6 +125,11 @@ export const kvCommands: CommandTable = {
       if (field === undefined) printSecret(cli, secretOf(cli, path), answer);
       else printField(cli, answer, field);
     },
+    vault: vaultForm({
+      flags: { ...mounted, ...printed, version: flag.count('this version instead of the latest') },
+      run: getSecret,
+      failure: 'reading PATH',
+    }),
   },
   'kv list': {
     about: 'list the names in a folder',
@@ -90,7 +139,18 @@ export const kvCommands: CommandTable = {
     request: folderOf,
     pages: 'names',
     print: printFolder,
+    vault: vaultForm({
+      flags: { ...mounted, format: printed.format },
+      run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'list' }),
+      failure: 'listing PATH',
+    }),
   },
+  'kv scan': vaultOnly({
+    about: 'list the names in a folder and all folders below it',
+    args: ['[path]'],
+    flags: { ...mounted, format: printed.format },
+    run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'scan' }),
+  }),
   'kv delete': {
     about: 'delete the current version, or those you name; "undelete" restores them',
     args: secretArg,
@@ -102,34 +162,55 @@ export const kvCommands: CommandTable = {
       const answer = await cli.call('kv.delete', secretOf(cli, path));
       cli.printDone('Deleted, if it existed', answer);
     },
+    vault: vaultForm({
+      about: 'delete the latest version, or others; "kv undelete" brings them back',
+      flags: versioned,
+      run: deleteSecret,
+      failure: 'deleting PATH',
+    }),
   },
   'kv undelete': {
     about: 'restore deleted versions',
     args: secretArg,
     flags: { ...mountFlag, '--versions <list>': { ...versionsFlag, isRequired: true } },
     run: (cli, path: string) => changeVersions(cli, 'kv.undelete', path, 'Undeleted'),
+    vault: vaultForm({
+      flags: versioned,
+      run: (c) => sendVersions(c, 'undelete'),
+    }),
   },
   'kv destroy': {
     about: 'erase versions permanently',
     args: secretArg,
     flags: { ...mountFlag, '--versions <list>': { ...versionsFlag, isRequired: true } },
     run: (cli, path: string) => changeVersions(cli, 'kv.destroy', path, 'Destroyed'),
+    vault: vaultForm({
+      flags: versioned,
+      run: (c) => sendVersions(c, 'destroy'),
+    }),
   },
   'kv rollback': {
     about: 'make an older version the current one again',
     args: secretArg,
     flags: {
       ...mountFlag,
-      '--version <number>': {
-        about: 'the version to restore',
-        parse: parseCount,
-        isRequired: true,
-      },
+      '--version <number>': flag.count('the version to restore', { isRequired: true }),
     },
     operation: 'kv.rollback',
     request: versionRequest,
     print: printWritten,
+    vault: vaultForm({
+      flags: { ...mounted, ...printed, version: flag.count('the version to restore') },
+      run: rollBack,
+    }),
   },
+  'kv enable-versioning': vaultOnly({
+    about: 'turn on versions for an engine',
+    args: ['<path>'],
+    flags: { format: printed.format },
+    request: (_, mount) => ['PUT', `sys/mounts/${mount}/tune`, { options: { version: '2' } }],
+    done: (mount) => `Success! Tuned the secrets engine at: ${mount}/`,
+  }),
   ...searchCommand,
   ...kvRestoreCommand,
   ...kvMoveCommands,
@@ -146,7 +227,7 @@ function versionRequest(cli: Cli, path: string): RequestOf<'kv.get'> {
 async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   const { io, options } = cli;
   const secret = secretOf(cli, path);
-  const removed = options.list('removeData').map((key) => [key, null] as const);
+  const removed = options.list('remove-data').map((key) => [key, null] as const);
   const values = { ...(await readKeyValues(data, io)), ...Object.fromEntries(removed) };
   if (Object.keys(values).length === 0)
     throw usageError('Nothing to change: give data or --remove-data');
@@ -197,7 +278,7 @@ async function changeVersions(
   done: string,
 ): Promise<void> {
   const secret = secretOf(cli, path);
-  const versions = cli.options.numbers('versions');
+  const versions = cli.options.list('versions').map(Number);
   const answer = await cli.call(operation, { ...secret, versions });
   const { passedOver } = answer;
   if (passedOver.length > 0) {

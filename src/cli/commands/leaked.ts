@@ -10,7 +10,7 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { changeByHand, changePlainSecret } from '../leaked/change-by-hand.ts';
@@ -38,15 +38,12 @@ export const leakedCommand: CommandTable = {
         'new values for a secret that nothing here changes by itself: key=value, key=-, ...',
     },
     flags: {
-      '--wait <duration>': {
-        about: 'how long to wait for programs to read the new one',
-        parse: parseDuration,
+      '--wait <duration>': flag.duration('how long to wait for programs to read the new one', {
         preset: '30s',
-      },
-      '--version <number>': {
-        about: 'which version of a secret leaked; nothing is changed if there is a newer one',
-        parse: parseCount,
-      },
+      }),
+      '--version <number>': flag.count(
+        'which version of a secret leaked; nothing is changed if there is a newer one',
+      ),
     },
     run: leaked,
   },

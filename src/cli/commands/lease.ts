@@ -2,13 +2,15 @@ import type { Input, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { listAll, paging } from '../list-all.ts';
 import { renderTable } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 import { sendPathRequest } from '../path-request.ts';
 import { printNames } from '../print-items.ts';
-import { bare } from './mounts.ts';
+import { increment, printed } from '../vault/flags.ts';
+import { type VaultCall, vaultForm } from '../vault/form.ts';
 
 const id = { '<lease>': 'its id, as returned with the credentials' };
 
@@ -29,15 +31,19 @@ export const leaseCommands: CommandTable = {
         last_renewed: timeText(answer.lastRenewalAtMs),
         ...(answer.failures === 0 ? {} : { failed_to_end: answer.failures, why: answer.why }),
       }),
+    vault: vaultForm({
+      about: 'show a lease',
+      flags: printed,
+      request: (_, lease_id) => ['PUT', 'sys/leases/lookup', { lease_id }],
+    }),
   },
   'lease renew': {
     about: 'extend a lease',
     args: id,
     flags: {
-      '--increment <duration>': {
-        about: 'new time left, such as 1h; default: the original lifetime',
-        parse: parseDuration,
-      },
+      '--increment <duration>': flag.duration(
+        'new time left, such as 1h; default: the original lifetime',
+      ),
     },
     operation: 'lease.renew',
     request: ({ options }, lease) => ({
@@ -48,6 +54,15 @@ export const leaseCommands: CommandTable = {
       cli.printDone(`The lease ends in ${durationText(answer.leaseTtlMs)}`, answer);
       cli.warn(answer);
     },
+    vault: vaultForm({
+      flags: { ...printed, increment },
+      request: (c, lease_id) => [
+        'PUT',
+        'sys/leases/renew',
+        { lease_id, increment: c.options.text('increment') },
+      ],
+      failure: 'renewing $1',
+    }),
   },
   'lease revoke': {
     about: 'end a lease and revoke what it issued',
@@ -58,6 +73,16 @@ export const leaseCommands: CommandTable = {
       '--background': 'do not wait until all is taken back',
     },
     run: revoke,
+    vault: vaultForm({
+      about: 'end a lease, or all below a prefix',
+      flags: {
+        prefix: flag.switch('revoke all leases that begin with the argument'),
+        force: flag.switch('delete them even if their engine fails to revoke them', { short: 'f' }),
+        sync: flag.switch('wait until the revocation has finished'),
+      },
+      run: revokeOverHttp,
+      failure: 'revoking lease $1',
+    }),
   },
   'lease list': {
     about: 'list leases and tokens by the path that issued them',
@@ -79,7 +104,7 @@ async function revoke(cli: Cli, argument = ''): Promise<void> {
   const { options } = cli;
   const inBackground = options.flag('background');
   const isForced = options.flag('force');
-  const path = bare(argument);
+  const path = trimSlashes(argument);
   if (!options.flag('prefix')) {
     if (isForced)
       throw usageError('Cannot use --force without --prefix: it drops all leases below a path');
@@ -100,11 +125,14 @@ async function list(cli: Cli, prefix = ''): Promise<void> {
     printStuck(cli, await cli.call('lease.listStuck', {}));
     return;
   }
-  printNames('keys')(cli, await listAll(cli, 'lease.list', { prefix: bare(prefix) }, 'keys'));
+  printNames('keys')(
+    cli,
+    await listAll(cli, 'lease.list', { prefix: trimSlashes(prefix) }, 'keys'),
+  );
 }
 
 async function sweep(cli: Cli, argument = ''): Promise<void> {
-  const whole = bare(argument);
+  const whole = trimSlashes(argument);
   const { path } = await cli.call('namespace.findMount', { path: whole });
   const mount = path.replace(/\/$/, '');
   const remove = cli.options.flag('remove');
@@ -156,3 +184,22 @@ function printStuck(cli: Cli, answer: ResponseOf<'lease.listStuck'>): void {
 const ADVICE = `All of them are tried until they end. If a server is gone for good, forget its leases:
   strongroom lease revoke --prefix PATH --force
 `;
+
+async function revokeOverHttp(
+  c: VaultCall<'force' | 'prefix' | 'sync'>,
+  lease_id: string,
+): Promise<void> {
+  const isForced = c.options.flag('force');
+  const isPrefix = c.options.flag('prefix');
+  if (isForced && !isPrefix) throw usageError('Specifying -force requires also specifying -prefix');
+  const sync = c.options.value('sync');
+  if (isForced) await c.api.send('PUT', `sys/leases/revoke-force/${lease_id}`);
+  else if (isPrefix) await c.api.send('PUT', `sys/leases/revoke-prefix/${lease_id}`, { sync });
+  else await c.api.send('PUT', 'sys/leases/revoke', { lease_id, sync });
+  const what = isPrefix ? 'any leases with prefix' : 'lease';
+  c.out.line(
+    isForced || c.options.flag('sync')
+      ? `Success! ${isForced ? 'Force revoked' : 'Revoked'} ${what}: ${lease_id}`
+      : 'All revocation operations queued successfully!',
+  );
+}

@@ -2,12 +2,15 @@ import { type Payload, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 import { loginWith, methods } from '../logins.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import { resolveTarget, tokenFile } from '../target.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
 
 /** Stores a token for later commands: an existing one, or a new one from a login. */
 export const loginCommand: CommandTable = {
@@ -24,6 +27,21 @@ export const loginCommand: CommandTable = {
       '--client-key <file>': 'its private key (PEM)',
     },
     run: login,
+    vault: vaultForm({
+      about: 'log in, and store the token for later commands',
+      args: ['[data...]'],
+      flags: {
+        ...printed,
+        method: flag.text('the auth method: token, userpass, ldap, oidc ...'),
+        path: flag.text('the mount path of the auth method'),
+        'no-store': flag.switch('do not store the token'),
+        'no-print': flag.switch('do not print the token'),
+        'token-only': flag.switch('print only the token, and do not store it'),
+      },
+      modes: { 'no-print': ['method', 'path'], 'token-only': ['method', 'path', 'no-store'] },
+      run: async (c) => (await import('../vault/login.ts')).login(c),
+      failure: 'authenticating',
+    }),
   },
 };
 
@@ -74,7 +92,7 @@ function asNobody(io: CliIo, { options }: Cli, token: string): Target {
 
 function targetOf(cli: Cli): Target {
   const { io, options } = cli;
-  const [cert, key] = [options.text('clientCert'), options.text('clientKey')];
+  const [cert, key] = [options.text('client-cert'), options.text('client-key')];
   if ((cert === undefined) !== (key === undefined))
     throw usageError('Give both --client-cert and --client-key');
   const client =

@@ -1,15 +1,11 @@
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
-import { collectPair } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { timeText } from '../output/times.ts';
 import { printItems } from '../print-items.ts';
-
-/** Removes slashes at both ends of a path, because `vault` prints a final slash and also accepts a leading one. */
-export function bare(path: string): string {
-  return path.replace(/^\/|\/$/g, '');
-}
+import { mountForms } from './mount-forms.ts';
 
 const listing = {
   flags: { '--detailed': 'include ids and options' },
@@ -24,7 +20,7 @@ const listing = {
 const mountFlags = (what: string) => ({
   '--path <path>': 'the path; default: the type',
   '--description <text>': 'for people',
-  '--option <key=value>': { about: `an option of ${what}; repeat it for more`, parse: collectPair },
+  '--option <key=value>': flag.pairs(`an option of ${what}; repeat it for more`),
   '--seal-wrap': 'what it stores opens only with an HSM of the seal, too',
 });
 
@@ -39,8 +35,11 @@ const enabling = (done: string) => ({
 
 const atPath = {
   args: { '<path>': '' },
-  request: (_: Cli, path: string) => ({ path: bare(path) }),
+  request: (_: Cli, path: string) => ({ path: trimSlashes(path) }),
 };
+
+const engines = mountForms('secrets');
+const methods = mountForms('auth');
 
 export const mountCommands: CommandTable = {
   secrets: { about: 'mount and unmount secrets engines' },
@@ -48,6 +47,7 @@ export const mountCommands: CommandTable = {
     about: 'list the mounts of the namespace',
     ...listing,
     operation: 'namespace.listMounts',
+    vault: engines.list,
   },
   'secrets enable': {
     about: 'mount an engine',
@@ -61,20 +61,25 @@ export const mountCommands: CommandTable = {
     },
     operation: 'namespace.mount',
     ...enabling('Mounted'),
+    vault: engines.enable,
   },
   'secrets disable': {
     about: 'unmount an engine and delete its data',
     ...atPath,
     refusal: (path) =>
-      `Cannot unmount ${JSON.stringify(bare(path))} without --yes: everything in it is removed`,
+      `Cannot unmount ${JSON.stringify(trimSlashes(path))} without --yes: everything in it is removed`,
     operation: 'namespace.unmount',
-    done: (path) => `Unmounted ${bare(path)}/`,
+    done: (path) => `Unmounted ${trimSlashes(path)}/`,
+    vault: engines.disable,
   },
+  'secrets move': { vault: engines.move },
+  'secrets tune': { vault: engines.tune },
   auth: { about: 'enable and disable auth methods, which let people and programs log in' },
   'auth list': {
     about: 'list the auth methods of the namespace',
     ...listing,
     operation: 'namespace.listAuth',
+    vault: methods.list,
   },
   'auth enable': {
     about: 'enable an auth method',
@@ -82,31 +87,35 @@ export const mountCommands: CommandTable = {
     flags: mountFlags('the method'),
     operation: 'namespace.enableAuth',
     ...enabling('Enabled'),
+    vault: methods.enable,
   },
   'auth disable': {
     about: 'disable an auth method and end all its tokens',
     ...atPath,
     refusal: (path) =>
-      `Cannot disable ${JSON.stringify(bare(path))} without --yes: every token that it issued is revoked`,
+      `Cannot disable ${JSON.stringify(trimSlashes(path))} without --yes: every token that it issued is revoked`,
     operation: 'namespace.disableAuth',
-    done: (path) => `Disabled ${bare(path)}/`,
+    done: (path) => `Disabled ${trimSlashes(path)}/`,
+    vault: methods.disable,
   },
+  'auth move': { vault: methods.move },
+  'auth tune': { vault: methods.tune },
   'auth lockout': {
     about: 'set how many wrong passwords lock a name, and for how long',
     args: { '<path>': 'of the auth method, such as userpass' },
     flags: {
-      '--failures <count>': { about: 'wrong passwords until the lock (0: 5)', parse: parseCount },
-      '--for <duration>': { about: 'how long the lock lasts (0s: 15m)', parse: parseDuration },
+      '--failures <count>': flag.count('wrong passwords until the lock (0: 5)'),
+      '--for <duration>': flag.duration('how long the lock lasts (0s: 15m)'),
       '--never': 'never lock names',
     },
     operation: 'namespace.tuneAuth',
     request: ({ options }, path) => ({
-      path: bare(path),
+      path: trimSlashes(path),
       ...(options.has('failures') ? { lockoutFailures: options.number('failures') } : {}),
       ...(options.has('for') ? { lockoutMs: options.number('for') } : {}),
       lockoutOff: options.flag('never'),
     }),
-    done: (path) => `Lockout of ${bare(path)}/ set`,
+    done: (path) => `Lockout of ${trimSlashes(path)}/ set`,
   },
   'auth locked': {
     about: 'list names that are locked after too many wrong passwords',
@@ -125,7 +134,7 @@ export const mountCommands: CommandTable = {
     about: 'unlock a name',
     args: { '<path>': 'of the auth method, such as userpass', '<name>': 'the locked name' },
     operation: 'cluster.unlockName',
-    request: (_, path, name) => ({ method: bare(path), name }),
+    request: (_, path, name) => ({ method: trimSlashes(path), name }),
     done: (_path, name) => `Unlocked ${name}`,
   },
 };
@@ -139,10 +148,10 @@ function engineOf(typeName: string, version: string | undefined): string {
 function mountOf({ options }: Cli, typeName: string) {
   const type = engineOf(typeName, options.text('version'));
   return {
-    path: bare(options.text('path') ?? type),
+    path: trimSlashes(options.text('path') ?? type),
     type,
     description: options.text('description') ?? '',
     options: options.pairs('option'),
-    ...(options.flag('sealWrap') ? { sealWrap: true } : {}),
+    ...(options.flag('seal-wrap') ? { sealWrap: true } : {}),
   };
 }

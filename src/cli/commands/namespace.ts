@@ -1,13 +1,21 @@
+import type { http } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { paging } from '../list-all.ts';
 import { printItems } from '../print-items.ts';
-import { bare } from './mounts.ts';
+import { CommandFailure } from '../vault/failures.ts';
+import { detailed, printed } from '../vault/flags.ts';
+import { type VaultCall, vaultForm, vaultOnly } from '../vault/form.ts';
 
 const byPath = {
   args: { '<path>': 'relative to your namespace, such as team-a' },
-  request: (_: Cli, path: string) => ({ path: bare(path) }),
+  request: (_: Cli, path: string) => ({ path: trimSlashes(path) }),
 };
+
+const SEAL = 'a namespace has a key of its own, and is open as long as the vault is';
+const notes = { 'custom-metadata': flag.pairs('custom metadata') };
 
 export const namespaceCommands: CommandTable = {
   namespace: { about: 'create and delete namespaces for tenants' },
@@ -15,11 +23,37 @@ export const namespaceCommands: CommandTable = {
     about: 'create a namespace with its own encryption key',
     ...byPath,
     operation: 'namespace.create',
+    vault: vaultForm({
+      flags: {
+        ...printed,
+        ...notes,
+        seal: flag.text('what opens it', { refused: SEAL }),
+        'key-shares': flag.count('into how many shares its key is split', {
+          short: 'n',
+          refused: SEAL,
+        }),
+        'key-threshold': flag.count('how many of them open it', { short: 't', refused: SEAL }),
+        'pgp-keys': flag.list('who holds them', { refused: SEAL }),
+      },
+      request: (c, path) => [
+        'PUT',
+        `sys/namespaces/${path}`,
+        { custom_metadata: c.options.value('custom-metadata') },
+      ],
+    }),
   },
   'namespace lookup': {
     about: 'show a namespace',
     ...byPath,
     operation: 'namespace.get',
+    vault: vaultForm({
+      flags: printed,
+      async run(c, path) {
+        const { body } = await c.api.send('GET', `sys/namespaces/${path}`);
+        if (body?.data === undefined) throw new CommandFailure('Namespace not found');
+        await c.out.envelope(body);
+      },
+    }),
   },
   'namespace list': {
     about: 'list those below the current one',
@@ -27,6 +61,11 @@ export const namespaceCommands: CommandTable = {
     operation: 'namespace.list',
     pages: 'namespaces',
     print: printItems('namespaces', { Path: 'path', Id: 'id' }, 'None.\n'),
+    vault: vaultForm({
+      about: 'list the namespaces below yours',
+      flags: { format: printed.format, ...detailed },
+      run: (c) => listNamespaces(c, 'list'),
+    }),
   },
   'namespace delete': {
     about: 'destroy its key and everything in it',
@@ -35,5 +74,58 @@ export const namespaceCommands: CommandTable = {
       `Cannot delete namespace ${JSON.stringify(path)} without --yes: its key and everything inside are destroyed`,
     operation: 'namespace.delete',
     done: () => 'Destroyed',
+    vault: vaultForm({
+      about: 'delete a namespace and everything in it',
+      request: (_, path) => ['DELETE', `sys/namespaces/${path}`],
+      done: (path) => `Success! Namespace deleted at: ${path}/`,
+    }),
   },
+  'namespace scan': vaultOnly({
+    about: 'list them with the namespaces inside them',
+    flags: { format: printed.format, ...detailed },
+    run: (c) => listNamespaces(c, 'scan'),
+  }),
+  'namespace patch': vaultOnly({
+    about: 'change the metadata of a namespace',
+    args: ['<path>'],
+    flags: {
+      ...printed,
+      ...notes,
+      'remove-custom-metadata': flag.list('a key of the custom metadata to remove'),
+    },
+    request({ options }, path) {
+      const removed = options.list('remove-custom-metadata').map((name) => [name, null]);
+      const custom_metadata = {
+        ...options.pairs('custom-metadata'),
+        ...Object.fromEntries(removed),
+      };
+      return ['PATCH', `sys/namespaces/${path}`, { custom_metadata }];
+    },
+  }),
+  'namespace lock': vaultOnly({
+    about: 'stop serving a namespace; prints the key that unlocks it',
+    args: ['[path]'],
+    flags: printed,
+    request: (_, path) => ['POST', lockPath('lock', path), {}],
+  }),
+  'namespace unlock': vaultOnly({
+    about: 'serve a namespace again',
+    args: ['[path]'],
+    flags: { 'unlock-key': flag.text('the key that "namespace lock" printed') },
+    async run(c, path) {
+      await c.api.send('POST', lockPath('unlock', path), {
+        unlock_key: c.options.text('unlock-key'),
+      });
+    },
+  }),
 };
+
+async function listNamespaces(c: VaultCall<'detailed'>, how: 'list' | 'scan'): Promise<void> {
+  const { body } = await c.api.send<http.Envelope<http.List>>('GET', `sys/namespaces/?${how}=true`);
+  if (body?.data?.keys === undefined) throw new CommandFailure('No namespaces found');
+  await c.out.names(body.data.keys, c.options.flag('detailed') ? body.data.key_info : undefined);
+}
+
+function lockPath(action: 'lock' | 'unlock', path = ''): string {
+  return `sys/namespaces/api-lock/${action}${path === '' ? '' : `/${path}`}`;
+}

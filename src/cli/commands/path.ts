@@ -2,12 +2,16 @@ import { stringifyExactly } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { flag, wrapFlag } from '../flag.ts';
 import { isAboutLogins, readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { textOf } from '../output/table.ts';
 import { printEnvelope, sendPathRequest } from '../path-request.ts';
 import { nameTable } from '../print-items.ts';
-import { wrapFlag } from '../wrap-flag.ts';
+import { CommandFailure } from '../vault/failures.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
+import { listAt, paged, pageOf, queryString, writeAt } from '../vault/paths.ts';
 
 const pathArg = { '<path>': 'a path as in policies, such as secret/data/team/db' };
 const parameterArgs = { '[parameters...]': 'name=value' };
@@ -17,6 +21,10 @@ const writing = {
   flags: { ...fieldFlag, ...wrapFlag },
 };
 
+const forced = { force: flag.switch('allow a request without data', { short: 'f' }) };
+
+const noPolicy = 'it needs the capability of that name at the very path that it is given';
+
 /**
  * Commands that send a request to any HTTP path, so that every function of the cluster can be used from the command
  * line.
@@ -24,45 +32,115 @@ const writing = {
 export const pathCommands: CommandTable = {
   read: {
     about: 'read a path',
+    noPolicy,
     args: { ...pathArg, ...parameterArgs },
     flags: { ...fieldFlag, ...wrapFlag },
     run: async (cli, path: string, ...parameters) => {
       const query = await queryOf(cli, parameters);
       printEnvelope(cli, await sendPathRequest(cli, { method: 'GET', path, query }), 'Nothing.');
     },
+    vault: vaultForm({
+      about: 'read what is at a path',
+      args: ['<path>', '[data...]'],
+      flags: {
+        ...printed,
+        format: { ...printed.format, choices: [...(printed.format.choices ?? []), 'raw'] },
+      },
+      async run(c, path) {
+        const { body } = await c.api.send('GET', `${path}${queryString(c)}`);
+        if (c.options.text('format') === 'raw') return c.out.line(stringifyExactly(body ?? null));
+        if (body?.data === undefined) throw new CommandFailure(`No value found at ${path}`);
+        await c.out.envelope(body);
+      },
+      failure: 'reading PATH',
+    }),
   },
   write: {
     about: 'write to a path',
+    noPolicy,
     ...writing,
     run: (cli, path: string, ...data) => write(cli, 'PUT', path, data),
+    vault: vaultForm({
+      about: 'write data to a path, or run an operation there',
+      flags: { ...printed, ...forced },
+      run: (c, path) => writeAt(c, 'PUT', path),
+      failure: 'writing data to PATH',
+    }),
   },
   patch: {
     about: 'change some fields at a path',
+    noPolicy,
     ...writing,
     run: (cli, path: string, ...data) => write(cli, 'PATCH', path, data),
+    vault: vaultForm({
+      flags: { ...printed, ...forced },
+      run: (c, path) => writeAt(c, 'PATCH', path),
+      failure: 'writing data to PATH',
+    }),
   },
   list: {
     about: 'list the names below a path',
+    noPolicy,
     args: { '<path>': 'a path as in policies, such as secret/metadata/team' },
     run: async (cli, path: string) => {
       const answer = (await sendPathRequest<http.List>(cli, { method: 'LIST', path })) ?? {};
       cli.print({ document: answer, table: () => nameTable(answer.data?.keys ?? []) });
     },
+    vault: vaultForm({
+      flags: paged,
+      run: (c, path) => listAt(c, path, { ...pageOf(c), how: 'list' }),
+      failure: 'listing PATH',
+    }),
   },
   delete: {
     about: 'delete a path',
+    noPolicy,
     args: { ...pathArg, ...parameterArgs },
     run: async (cli, path: string, ...parameters) => {
       const query = await queryOf(cli, parameters);
       printEnvelope(cli, await sendPathRequest(cli, { method: 'DELETE', path, query }), 'Deleted.');
     },
+    vault: vaultForm({
+      args: ['<path>', '[data...]'],
+      flags: printed,
+      async run(c, path) {
+        const { status, body } = await c.api.send('DELETE', `${path}${queryString(c)}`);
+        if (status === 404 && body?.warnings) {
+          c.out.warn(body.warnings);
+          throw new CommandFailure(`Error deleting ${path}: nothing can be deleted there`);
+        }
+        if (body === undefined) c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
+        else await c.out.envelope(body);
+      },
+      failure: 'deleting PATH',
+    }),
   },
   unwrap: {
     about: 'open a wrapped answer; this works once',
     args: { '[token]': '"-" (standard input) or @FILE; without it the terminal asks' },
     flags: fieldFlag,
     run: unwrap,
+    vault: vaultForm({
+      flags: printed,
+      async run(c) {
+        const [token = c.api.token] = c.args;
+        // The wrapping token authenticates the request itself, so that no other token is needed.
+        const headers = token === undefined ? {} : { 'x-vault-token': token };
+        const { body } = await c.api.send('PUT', 'sys/wrapping/unwrap', undefined, headers);
+        if (body === undefined) throw new CommandFailure('Could not find wrapped response');
+        await c.out.envelope(body);
+      },
+      failure: 'unwrapping',
+    }),
   },
+  'path-help': vaultOnly({
+    about: 'show what can be done at a path',
+    args: ['<path>'],
+    flags: { format: printed.format },
+    request: (_, path) => ['GET', `${path}?help=1`],
+    print: (c, body: { readonly help: string }) =>
+      c.out.print(body, () => `${String(body.help).trim()}\n`),
+  }),
 };
 
 export async function unwrap(cli: Cli, from?: string): Promise<void> {

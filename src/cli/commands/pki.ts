@@ -3,22 +3,25 @@ import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseDuration } from '../input/durations.ts';
-import { collectList } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { renderTable } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 import { writeTo } from '../output/write-file.ts';
-import { bare } from './mounts.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
 
 const atMount = { '--mount <path>': { about: 'where the engine is mounted', preset: 'pki' } };
 const role = { '<role>': 'the role that allows it' };
 const wanted = {
   ...atMount,
-  '--ttl <duration>': { about: 'lifetime, such as 30d', parse: parseDuration },
+  '--ttl <duration>': flag.duration('lifetime, such as 30d'),
   '--out <file>': 'write it there with the certificates above it, and replace what is there',
 };
+
+const loadVaultPki = () => import('../vault/pki.ts');
 
 export const pkiCommands: CommandTable = {
   pki: { about: 'issue and revoke certificates, and see which ones end soon' },
@@ -26,7 +29,7 @@ export const pkiCommands: CommandTable = {
     about: "list certificates that expire soon and weren't renewed, with their holders",
     flags: {
       '--mount <path>': 'where the engine is mounted; all mounts of this type when absent',
-      '--within <duration>': { about: 'how soon', parse: parseDuration, preset: '30d' },
+      '--within <duration>': flag.duration('how soon', { preset: '30d' }),
     },
     isDefault: true,
     run: listEnding,
@@ -36,12 +39,15 @@ export const pkiCommands: CommandTable = {
     args: { ...role, '<name>': 'whom it is for, such as www.example.com' },
     flags: {
       ...wanted,
-      '--alt <name>': {
-        about: 'another host name, e-mail or IP address; repeat it for more',
-        parse: collectList,
-      },
+      '--alt <name>': flag.list('another host name, e-mail or IP address; repeat it for more'),
     },
     run: issue,
+    vault: vaultForm({
+      about: 'create a CA in one mount, signed by an issuer of another',
+      args: ['<parent>', '<child-mount>', '[data...]'],
+      flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
+      run: async (c) => (await loadVaultPki()).issue(c),
+    }),
   },
   'pki sign': {
     about: 'get a certificate for your own key, from its signing request',
@@ -60,9 +66,34 @@ export const pkiCommands: CommandTable = {
       cli.warn(answer);
     },
   },
+  'pki reissue': vaultOnly({
+    about: 'create a CA like an existing one, signed by an issuer',
+    args: ['<parent>', '<template>', '<child-mount>', '[data...]'],
+    flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
+    run: async (c) => (await loadVaultPki()).reissue(c),
+  }),
+  'pki health-check': vaultOnly({
+    about: 'check a PKI mount for present and coming problems',
+    args: ['<mount>'],
+    flags: { format: printed.format },
+    run: async (c, mount) => (await loadVaultPki()).checkHealth(c, mount),
+  }),
+  'pki verify-sign': vaultOnly({
+    about: 'check whether one issuer has signed the certificate of another',
+    args: ['<issuer>', '<issued>'],
+    flags: { format: printed.format },
+    run: async (c) => (await loadVaultPki()).verifySign(c),
+  }),
+  'pki list-intermediates': vaultOnly({
+    about: 'list the CAs that an issuer has signed, in all PKI mounts or the given ones',
+    args: ['<parent>', '[child...]'],
+    flags: { format: printed.format },
+    run: async (c, parent, ...children) =>
+      (await loadVaultPki()).listIntermediates(c, parent, children),
+  }),
 };
 
-const mountOf = ({ options }: Cli) => bare(options.text('mount') ?? 'pki');
+const mountOf = ({ options }: Cli) => trimSlashes(options.text('mount') ?? 'pki');
 
 async function issue(cli: Cli, by: string, name: string): Promise<void> {
   const alt = cli.options.list('alt');
@@ -167,7 +198,7 @@ async function endingIssuers(cli: Cli, mount: string, untilMs: number): Promise<
 async function mountsOf(cli: Cli): Promise<readonly string[]> {
   if (cli.options.has('mount')) return [mountOf(cli)];
   const { secrets } = await cli.call('namespace.reachableMounts', {});
-  const mounts = secrets.filter(({ type }) => type === 'pki').map(({ path }) => bare(path));
+  const mounts = secrets.filter(({ type }) => type === 'pki').map(({ path }) => trimSlashes(path));
   if (mounts.length > 0) return mounts;
   throw usageError(
     'There is no mount of type pki that you may use: "strongroom secrets enable pki" makes one',

@@ -1,4 +1,5 @@
 import { shellWord, utf8Bytes } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { capabilities } from '../capabilities.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -10,6 +11,9 @@ import { destinationOf } from '../output/destination.ts';
 import { renderKeyValues } from '../output/table.ts';
 import { writeTo } from '../output/write-file.ts';
 import { printNames } from '../print-items.ts';
+import { CommandFailure } from '../vault/failures.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
 import { breadthCommand } from './breadth.ts';
 import { whyCommand } from './why.ts';
 
@@ -28,6 +32,17 @@ export const policyCommands: CommandTable = {
       cli.printDone(`Policy "${name}" written`, answer);
       cli.warn(answer);
     },
+    vault: vaultForm({
+      about: 'write a policy from a file, or "-" for standard input',
+      async run(c, name) {
+        const [, file = ''] = c.args;
+        const policy = file === '-' ? await c.io.readStdin() : readTextFile(file);
+        const { body } = await c.api.send('PUT', `sys/policies/acl/${name}`, { policy });
+        c.out.line(`Success! Uploaded policy: ${name}`);
+        c.out.warn(body?.warnings);
+      },
+      failure: 'uploading policy',
+    }),
   },
   'policy read': {
     about: 'print a policy exactly as it was written',
@@ -37,6 +52,18 @@ export const policyCommands: CommandTable = {
       const text = answer.policy;
       cli.print({ document: answer, table: () => (text.endsWith('\n') ? text : `${text}\n`) });
     },
+    vault: vaultForm({
+      about: 'show a policy',
+      flags: { format: printed.format },
+      async run(c, name) {
+        const path = `sys/policies/acl/${name}`;
+        const { body } = await c.api.send<http.Envelope<{ readonly policy: string }>>('GET', path);
+        if (!body?.data) throw new CommandFailure(`No policy named: ${name}`);
+        const { policy } = body.data;
+        await c.out.print({ policy }, () => `${policy.trim()}\n`);
+      },
+      failure: 'reading policy named $1',
+    }),
   },
   'policy list': {
     about: 'list the policies of the namespace',
@@ -44,24 +71,49 @@ export const policyCommands: CommandTable = {
     operation: 'policy.list',
     pages: 'names',
     print: printNames('names'),
+    vault: vaultForm({
+      about: 'list the policies',
+      flags: { format: printed.format },
+      request: () => ['GET', 'sys/policy'],
+      print: (c, { policies }: { readonly policies: readonly string[] }) =>
+        c.out.print(policies, () => `${policies.join('\n')}\n`),
+      failure: 'listing policies',
+    }),
   },
   'policy delete': {
     about: 'remove a policy',
     args: { '<name>': '' },
     operation: 'policy.delete',
     done: (name) => `Policy "${name}" removed, if it existed`,
+    vault: vaultForm({
+      request: (_, name) => ['DELETE', `sys/policies/acl/${name}`],
+      done: (name) => `Success! Deleted policy: ${name}`,
+      failure: 'deleting $1',
+    }),
   },
   'policy fmt': {
     about: 'format a policy file',
     args: { '<file>': 'changed in place; "-" reads standard input and prints the result' },
     flags: { '--check': "change nothing; exit status 3 if the file isn't formatted" },
     run: format,
+    isLocal: true,
+    vault: vaultForm({
+      async run(c) {
+        const [file = ''] = c.args;
+        const { formatPolicy } = await import('../../vault/index.ts');
+        const before = readTextFile(file);
+        const after = formatPolicy(before);
+        if (after !== before) await writeTo(c.io, destinationOf(file), [utf8Bytes(after)]);
+        c.out.line(`Success! Formatted policy: ${file}`);
+      },
+    }),
   },
   ...breadthCommand,
   ...whyCommand,
   'policy test': {
     about:
       'check policies against files of expectations; with --path, show what a policy file allows',
+    isLocal: true,
     args: { '<file...>': 'expectations in YAML, or a policy' },
     flags: {
       '--path <path>': 'for one policy: a path as in policies, such as secret/data/team/db',

@@ -1,6 +1,7 @@
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { resolveTarget } from '../target.ts';
+import { vaultForm } from '../vault/form.ts';
 
 export const printCommands: CommandTable = {
   print: { about: 'print what commands use by default' },
@@ -15,5 +16,10 @@ export const printCommands: CommandTable = {
       }
       io.out(`${token}${io.isTerminal ? '\n' : ''}`);
     },
+    isLocal: true,
+    vault: vaultForm({
+      about: 'print the token that commands use',
+      run: async (c) => c.out.line(c.api.token ?? ''),
+    }),
   },
 };

@@ -1,5 +1,5 @@
 import type { CommandTable } from '../command-table.ts';
-import { collectList } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
 
 /** Collects a repeated flag without splitting it at commas, because a path can contain one. */
 const collectPaths = (path: string, before: readonly string[] = []) => [...before, path];
@@ -11,17 +11,12 @@ export const runCommand: CommandTable = {
     flags: {
       '-e, --environment <name>': 'which part of .strongroom.yaml, such as prod',
       '--file <file>': 'this file instead of the nearest .strongroom.yaml',
-      '--from <path>': {
-        about:
-          'MOUNT/PATH; each of its fields becomes a variable, or with MOUNT/PATH#FIELD one; repeat it for more',
-        parse: collectList,
-      },
+      '--from <path>': flag.list(
+        'MOUNT/PATH; each of its fields becomes a variable, or with MOUNT/PATH#FIELD one; repeat it for more',
+      ),
       '--prefix <text>': 'goes before the names from --from',
       '--upper-case': 'write the names from --from in capital letters',
-      '--variable <name=path#field>': {
-        about: 'one variable from one field; repeat it for more',
-        parse: collectList,
-      },
+      '--variable <name=path#field>': flag.list('one variable from one field; repeat it for more'),
       '--login <method...>':
         'log in for this program, such as: jwt role=ci; its token ends with the program',
       '--watch': 'restart the program when a value has changed',
@@ -34,15 +29,10 @@ export const runCommand: CommandTable = {
       '--broker':
         'give it no secrets, but let it use the services of "strongroom broker", from a sandbox',
       '--broker-address <url>': 'with --broker: use this one, which "strongroom broker serve" runs',
-      '--only <service>': {
-        about: 'with --broker: only this service; repeat it for more',
-        parse: collectList,
-      },
-      '--allow-host <host>': {
-        about:
-          'with --broker: it can also reach this host, without credentials; repeat it for more',
-        parse: collectList,
-      },
+      '--only <service>': flag.list('with --broker: only this service; repeat it for more'),
+      '--allow-host <host>': flag.list(
+        'with --broker: it can also reach this host, without credentials; repeat it for more',
+      ),
       '--allow-others': 'with --broker: the same for all other hosts',
       '--allow-read <path>': {
         about: 'with --broker: a file or folder that it can read; repeat it for more',
@@ -52,10 +42,7 @@ export const runCommand: CommandTable = {
         about: 'with --broker: the same, and change; it can always change the current project',
         parse: collectPaths,
       },
-      '--pass-env <name>': {
-        about: 'with --broker: a variable that it gets; repeat it for more',
-        parse: collectList,
-      },
+      '--pass-env <name>': flag.list('with --broker: a variable that it gets; repeat it for more'),
     },
     run: async (cli, ...words) => {
       if (cli.options.flag('broker')) {

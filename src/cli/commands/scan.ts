@@ -1,8 +1,11 @@
 import type { CommandTable } from '../command-table.ts';
+import { vaultForm } from '../vault/form.ts';
+import { listAt, paged, pageOf } from '../vault/paths.ts';
 
 export const scanCommand: CommandTable = {
   scan: {
     about: 'find leaked secrets in files, a Git history, a log or staged changes',
+    isLocal: true,
     args: { '[paths...]': 'files and folders; "-" for standard input; without any, this folder' },
     flags: {
       '--staged': 'only what the next commit adds',
@@ -20,5 +23,12 @@ export const scanCommand: CommandTable = {
       const { scan } = await import('../scan/scan.ts');
       return await scan(cli, paths);
     },
+    vault: vaultForm({
+      isLocal: false,
+      about: 'list the names below a path and in its folders',
+      args: ['<path>'],
+      flags: paged,
+      run: (c, path) => listAt(c, path, { ...pageOf(c), how: 'scan' }),
+    }),
   },
 };

@@ -1,7 +1,7 @@
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { renderTable } from '../output/table.ts';
 
 export const searchCommand: CommandTable = {
@@ -11,7 +11,7 @@ export const searchCommand: CommandTable = {
     flags: {
       '--below <path>': 'only below this path, such as secret/team',
       '--after <path>': 'start after this one',
-      '--limit <count>': { about: 'maximum number of results (100)', parse: parseCount },
+      '--limit <count>': flag.count('maximum number of results (100)'),
     },
     operation: 'search.find',
     request: ({ options }, ...words) => ({

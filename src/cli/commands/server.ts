@@ -1,171 +1,42 @@
-import { tmpdir } from 'node:os';
-import { Command } from 'commander';
-import { InvariantError, type Payload, StrongroomError, systemClock } from '../../lib/index.ts';
-import type { NodeConfig, NodeConfigInput } from '../../server/config/index.ts';
+import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import type { CliIo } from '../io.ts';
-import { type DevFlags, devNode } from './dev-server.ts';
+import { runDevServer, runServer } from '../run-server.ts';
+import { vaultForm } from '../vault/form.ts';
+import { serverFlags, serverModes } from '../vault/server/flags.ts';
+import { devFlagsOf } from './dev-server.ts';
 
-const STOP_MS_MAX = 20_000;
-const FAILED = 1;
-
-/** `strongroom server -c FILE`: runs one node until it is stopped. */
-export function serverCommand(io: CliIo): Command {
-  return new Command('server')
-    .description('run a node')
-    .option('-c, --config <file>', 'configuration file, YAML or JSON')
-    .option('--dev', 'a single node without TLS that stores nothing; for development only')
-    .option('--dev-root-token-id <token>', 'root token of the --dev node (VAULT_DEV_ROOT_TOKEN_ID)')
-    .option('--dev-listen-address <host:port>', '127.0.0.1:8200 (VAULT_DEV_LISTEN_ADDRESS)')
-    .option('--dev-tls', 'use TLS, and print where the CA is')
-    .option('--dev-tls-cert-dir <folder>', 'folder for the CA, vault-ca.pem')
-    .option('--dev-kv-v1', 'mount "secret" without versions')
-    .option('--dev-no-store-token', "don't write ~/.vault-token")
-    .action(async ({ config, ...flags }: { readonly config?: string } & DevFlags) => {
+export const serverCommand: CommandTable = {
+  server: {
+    about: 'run a node',
+    flags: {
+      '-c, --config <file>': 'configuration file, YAML or JSON',
+      '--dev': 'a single node without TLS that stores nothing; for development only',
+      '--dev-root-token-id <token>': 'root token of the --dev node (VAULT_DEV_ROOT_TOKEN_ID)',
+      '--dev-listen-address <host:port>': '127.0.0.1:8200 (VAULT_DEV_LISTEN_ADDRESS)',
+      '--dev-tls': 'use TLS, and print where the CA is',
+      '--dev-tls-cert-dir <folder>': 'folder for the CA, vault-ca.pem',
+      '--dev-kv-v1': 'mount "secret" without versions',
+      '--dev-no-store-token': "don't write ~/.vault-token",
+    },
+    isLocal: true,
+    async start({ io, options }) {
       // Exits explicitly, because connections of closed clients would keep the process alive for some seconds.
-      if (flags.dev === true || flags.devTls === true) process.exit(await runDevServer(io, flags));
-      if (config === undefined) {
+      if (options.flag('dev') || options.flag('dev-tls'))
+        process.exit(await runDevServer(io, devFlagsOf(options)));
+      const config = options.text('config');
+      if (config === undefined)
         throw usageError(
           'Cannot start a node without a configuration',
           'name it with -c FILE; for development "strongroom server --dev" needs none',
         );
-      }
       const { readNodeConfig } = await import('../../server/index.ts');
       process.exit(await runServer(() => readNodeConfig(config), io));
-    });
-}
-
-/** Runs a development server. @param added settings in addition to the usual ones. */
-export async function runDevServer(
-  io: CliIo,
-  flags: DevFlags,
-  added: Pick<NodeConfigInput, 'lifeTimes' | 'log'> = {},
-): Promise<number> {
-  const { parseNodeConfig } = await import('../../server/index.ts');
-  using node = devNode(io, flags);
-  const config = parseNodeConfig(JSON.stringify({ ...added, ...node.config }), 'for development');
-  return await runServer(() => config, io, node);
-}
-
-/** Optional behaviour of a node that is not part of its configuration. */
-interface Purpose {
-  readonly firstRootToken?: string | undefined;
-  /** Prefix of the temporary folders of such servers, if they store nothing permanently. */
-  readonly foldersBegin?: string;
-  /** Prepares the vault before clients can connect, through a temporary address that only this callback learns. */
-  readonly setUp?: (address: string) => Promise<void>;
-  /** Called when the node serves requests. */
-  greet(): Promise<void>;
-}
-
-/**
- * Runs a node until it is stopped.
- *
- * @param read returns the configuration. It is called again at SIGHUP.
- * @returns the exit code: 0 after SIGTERM or SIGINT, 70 after a broken invariant, 1 otherwise.
- */
-export async function runServer(
-  read: () => NodeConfig,
-  io: CliIo,
-  purpose?: Purpose,
-): Promise<number> {
-  const stopSignal = io.signal;
-  // The server's code is imported here, so that every other command starts without loading a whole node.
-  const {
-    shouldRestart,
-    RetainedRoot,
-    KindChange,
-    tuneHeapGrowth,
-    LiveConfig,
-    removeAbandoned,
-    startNode,
-    surviveLostConnections,
-  } = await import('../../server/index.ts');
-  const { pinoLogger, promMetrics } = await import('../../telemetry/index.ts');
-  const live = new LiveConfig(read);
-  const config = live.current;
-  const log = pinoLogger({
-    level: config.log.level,
-    name: config.name,
-    destination: config.log.file ?? 'stdout',
-  });
-  using _survival = surviveLostConnections(log);
-  // This timer keeps the process alive while the node waits to join, because nothing else does.
-  const alive = setInterval(() => {}, 2 ** 30);
-  const stopping = new Promise<'requested'>((resolve) => {
-    const stop = () => {
-      log.info({ signal: String((stopSignal.reason as Error).message) }, 'Stopping');
-      resolve('requested');
-      setTimeout(() => process.exit(FAILED), STOP_MS_MAX).unref();
-    };
-    stopSignal.addEventListener('abort', stop, { once: true });
-    // The stop signal may have fired while the node was still being loaded.
-    if (stopSignal.aborted) stop();
-  });
-  using retainedRoot = new RetainedRoot(systemClock);
-  try {
-    if (purpose?.foldersBegin !== undefined) await removeAbandoned(tmpdir(), purpose.foldersBegin);
-    const metrics = promMetrics();
-    for (;;) {
-      if (stopSignal.aborted) return 0;
-      const node = await startNode(live, {
-        log,
-        metrics,
-        signal: stopSignal,
-        retainedRoot,
-        askPin: (question) => askPin(io, question),
-        firstRootToken: purpose?.firstRootToken,
-        setUp: purpose?.setUp,
-      });
-      await purpose?.greet();
-      // The heap setting changes only after all code is loaded, because V8 rejects cached code that was compiled with
-      // another.
-      tuneHeapGrowth();
-      const ended = await Promise.race([stopping, node.stopped]);
-      if (ended === 'requested') {
-        await node.stop();
-        return 0;
-      }
-      if (ended.because instanceof KindChange)
-        log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
-      else log.error({ error: describe(ended.because) }, 'The node has stopped by itself');
-      // The restart with empty state is recorded first, because a crash from here on must not restore the old state.
-      const isRestarting = await shouldRestart(config.dataDir, ended.because, systemClock);
-      await node.stop(isRestarting ? 'begin-again' : undefined);
-      if (!isRestarting) return exitCodeOf(ended.because);
-    }
-  } catch (error) {
-    log.error({ error: describe(error) }, 'The node cannot start');
-    if (stopSignal.aborted) return 0;
-    throw error;
-  } finally {
-    clearInterval(alive);
-    await log.flush();
-  }
-}
-
-/** Asks for a PIN at the terminal until the node is stopped. */
-async function askPin(io: CliIo, question: string): Promise<string | undefined> {
-  const typed = io.askHidden(question).catch((error: unknown) => {
-    // After Ctrl-D nobody will type the PIN, so the node is stopped. After Ctrl-C it is stopping already, and a second
-    // signal would kill it.
-    if (!io.signal.aborted) process.kill(process.pid, 'SIGINT');
-    throw error;
-  });
-  const ended = new Promise<undefined>((resolve) => {
-    io.signal.addEventListener('abort', () => resolve(undefined), { once: true });
-  });
-  return await Promise.race([typed, ended]);
-}
-
-function exitCodeOf(error: unknown): number {
-  return error instanceof InvariantError ? InvariantError.EXIT_STATUS : FAILED;
-}
-
-function describe(error: unknown): Payload {
-  if (error instanceof StrongroomError) return { code: error.code, message: error.message };
-  if (error instanceof InvariantError) {
-    return { code: 'invariant', message: error.message, facts: error.facts };
-  }
-  return { message: error instanceof Error ? (error.stack ?? error.message) : String(error) };
-}
+    },
+    vault: vaultForm({
+      about: 'start a server',
+      flags: serverFlags,
+      modes: serverModes,
+      run: async (c) => (await import('../vault/server/run-vault-server.ts')).runVaultServer(c),
+    }),
+  },
+};

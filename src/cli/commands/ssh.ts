@@ -2,16 +2,57 @@ import { utf8Bytes } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseDuration } from '../input/durations.ts';
-import { collectList } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { timeText } from '../output/times.ts';
 import { writeTo } from '../output/write-file.ts';
-import { bare } from './mounts.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
 
 export const sshCommands: CommandTable = {
-  ssh: { about: 'get certificates for OpenSSH' },
+  ssh: {
+    about: 'get certificates for OpenSSH',
+    vault: vaultForm({
+      about: 'log in to a host with a certificate or password from the vault',
+      args: ['[user@]host', '[argument of ssh...]'],
+      flags: {
+        ...printed,
+        mode: flag.text('how to log in: by a certificate, or by a password that works once', {
+          choices: ['ca', 'otp'],
+        }),
+        role: flag.text('the role that allows it'),
+        'no-exec': flag.switch('only print the certificate or password'),
+        'mount-point': flag.text('the mount path of the engine; default: ssh/'),
+        'ssh-executable': flag.text('the SSH program; default: ssh', {
+          variable: 'VAULT_SSH_EXECUTABLE',
+        }),
+        'strict-host-key-checking': flag.text('what ssh does about a host that it does not know', {
+          variable: 'VAULT_SSH_STRICT_HOST_KEY_CHECKING',
+        }),
+        'user-known-hosts-file': flag.text('the file with the hosts that it knows', {
+          variable: 'VAULT_SSH_USER_KNOWN_HOSTS_FILE',
+        }),
+        'public-key-path': flag.text('the public key to sign; default: ~/.ssh/id_rsa.pub'),
+        'private-key-path': flag.text('its private key; default: ~/.ssh/id_rsa'),
+        'valid-principals': flag.text(
+          'the users that the certificate is valid for; default: the one who logs in',
+        ),
+        'host-key-mount-point': flag.text(
+          'where an engine is mounted that signs the keys of hosts',
+          {
+            variable: 'VAULT_SSH_HOST_KEY_MOUNT_POINT',
+          },
+        ),
+        'host-key-hostnames': flag.text('the hosts that it signs for, with commas; default: all', {
+          variable: 'VAULT_SSH_HOST_KEY_HOSTNAMES',
+        }),
+      },
+      passesOn: true,
+      run: async (c) => (await import('../vault/ssh.ts')).ssh(c),
+    }),
+  },
   'ssh sign': {
     about: 'get a certificate for a public key',
     args: {
@@ -20,12 +61,11 @@ export const sshCommands: CommandTable = {
     },
     flags: {
       '--mount <path>': { about: 'where the engine is mounted', preset: 'ssh' },
-      '--for <name>': {
-        about: "a user or host for the certificate; repeat it for more; default: the role's",
-        parse: collectList,
-      },
+      '--for <name>': flag.list(
+        "a user or host for the certificate; repeat it for more; default: the role's",
+      ),
       '--host': 'it is for a host, not for a user',
-      '--ttl <duration>': { about: 'lifetime, such as 8h', parse: parseDuration },
+      '--ttl <duration>': flag.duration('lifetime, such as 8h'),
       '--out <file>': 'where to write it; default: beside the key, where ssh looks for it',
     },
     run: sign,
@@ -39,7 +79,7 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
   // Checks the output file before the request, so that nothing is signed in vain.
   const to = destinationOf(out);
   const answer = await cli.call('ssh.sign', {
-    mount: bare(options.text('mount') ?? 'ssh'),
+    mount: trimSlashes(options.text('mount') ?? 'ssh'),
     role,
     publicKey,
     validPrincipals: options.list('for').join(','),

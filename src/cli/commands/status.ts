@@ -3,12 +3,47 @@ import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { flag } from '../flag.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
 
 /** Prints the state of the seal. Exit status: 0 unsealed, 2 sealed, another if no node answers. */
 export const statusCommand: CommandTable = {
-  status: { about: 'show the seal (exit status 0: unsealed, 2: sealed)', run: status },
+  status: {
+    about: 'show the seal (exit status 0: unsealed, 2: sealed)',
+    run: status,
+    vault: vaultForm({
+      flags: printed,
+      run: async (c) => (await import('../vault/seal.ts')).status(c),
+      failure: 'checking seal status',
+    }),
+  },
+  monitor: vaultOnly({
+    about: 'show the log of the server until Ctrl-C',
+    flags: {
+      'log-format': flag.text('the log format', { choices: ['standard', 'json'] }),
+      'log-level': flag.text('the lowest level to show; default: info', {
+        choices: ['trace', 'debug', 'info', 'warn', 'error'],
+      }),
+    },
+    async run(c) {
+      const level = c.options.text('log-level') ?? 'info';
+      const format = c.options.text('log-format');
+      const query = new URLSearchParams({
+        log_level: level,
+        ...(format === undefined ? {} : { log_format: format }),
+      });
+      try {
+        const lines = await c.api.download(`sys/monitor?${query.toString()}`);
+        for await (const piece of lines) c.io.out(Buffer.from(piece).toString());
+      } catch (error) {
+        // Ctrl-C is the normal end of `monitor`, so it is no failure.
+        if (!c.io.signal.aborted) throw error;
+      }
+    },
+  }),
 };
 
 async function status(cli: Cli): Promise<number> {

@@ -1,44 +1,41 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
-import type { RequestOf, ResponseOf } from '../../wire/index.ts';
+import type { http, RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
-import { collectList, collectPair } from '../input/key-values.ts';
+import { flag } from '../flag.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
+import type { Options } from '../options.ts';
 import { cellText, renderTable, textOf } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 import { printItems, printNames } from '../print-items.ts';
 import { resolveTarget } from '../target.ts';
+import { required } from '../vault/failures.ts';
+import { increment, printed } from '../vault/flags.ts';
+import { countArgs, type VaultCall, vaultForm } from '../vault/form.ts';
 
 const whichHelp = '"-" (standard input) or @FILE with the token; without it, your own';
 const accessorFlag = { '--accessor <accessor>': 'name the token by its accessor' };
-const duration = (about: string) => ({ about, parse: parseDuration });
 
 type NamedToken = RequestOf<'token.lookup'>;
+
+const byAccessor = { accessor: flag.switch('the argument is the accessor of a token') };
 
 export const tokenCommands: CommandTable = {
   token: { about: 'create, look up, renew and revoke tokens' },
   'token create': {
     about: 'create a token; it is shown once',
     flags: {
-      '-p, --policy <name>': {
-        about: 'a policy for the token; repeat it, or separate with commas, for more',
-        parse: collectList,
-      },
-      '--ttl <duration>': duration('lifetime'),
-      '--explicit-max-ttl <duration>': duration('maximum lifetime, including renewals'),
-      '--period <duration>': duration('renewable without limit, by this time'),
-      '--use-limit <count>': {
-        about: 'the token ends after this many requests',
-        parse: parseCount,
-      },
+      '-p, --policy <name>': flag.list(
+        'a policy for the token; repeat it, or separate with commas, for more',
+      ),
+      '--ttl <duration>': flag.duration('lifetime'),
+      '--explicit-max-ttl <duration>': flag.duration('maximum lifetime, including renewals'),
+      '--period <duration>': flag.duration('renewable without limit, by this time'),
+      '--use-limit <count>': flag.count('the token ends after this many requests'),
       '--display-name <name>': 'shown in the audit log',
-      '--metadata <key=value>': {
-        about: 'shown in the audit log; repeat it for more',
-        parse: collectPair,
-      },
+      '--metadata <key=value>': flag.pairs('shown in the audit log; repeat it for more'),
       '--orphan': 'the new token survives when yours ends',
       '--no-default-policy': 'without the default policy',
       '--no-renewable': 'cannot be renewed',
@@ -53,15 +50,15 @@ export const tokenCommands: CommandTable = {
     request: ({ options }) => ({
       policies: options.list('policy'),
       ttlMs: options.number('ttl') ?? 0,
-      explicitMaxTtlMs: options.number('explicitMaxTtl') ?? 0,
+      explicitMaxTtlMs: options.number('explicit-max-ttl') ?? 0,
       periodMs: options.number('period') ?? 0,
-      numUses: options.number('useLimit') ?? 0,
+      numUses: options.number('use-limit') ?? 0,
       ...(options.flag('renewable') ? {} : { renewable: false }),
       noParent: options.flag('orphan'),
       role: options.text('role') ?? '',
       type: (options.text('type') ?? '').replace('default', ''),
-      noDefaultPolicy: !options.flag('defaultPolicy'),
-      displayName: options.text('displayName') ?? '',
+      noDefaultPolicy: !options.flag('default-policy'),
+      displayName: options.text('display-name') ?? '',
       meta: options.pairs('metadata'),
     }),
     wrapped: ({ options }) => {
@@ -70,14 +67,14 @@ export const tokenCommands: CommandTable = {
       const body = {
         policies: options.list('policy'),
         ttl: seconds('ttl'),
-        explicit_max_ttl: seconds('explicitMaxTtl'),
+        explicit_max_ttl: seconds('explicit-max-ttl'),
         period: seconds('period'),
-        num_uses: options.number('useLimit') ?? 0,
+        num_uses: options.number('use-limit') ?? 0,
         ...(options.flag('renewable') ? {} : { renewable: false }),
         no_parent: options.flag('orphan'),
         type: (options.text('type') ?? '').replace('default', ''),
-        no_default_policy: !options.flag('defaultPolicy'),
-        display_name: options.text('displayName') ?? '',
+        no_default_policy: !options.flag('default-policy'),
+        display_name: options.text('display-name') ?? '',
         meta: options.pairs('metadata'),
       };
       const path = `auth/token/create${role === undefined ? '' : `/${role}`}`;
@@ -88,6 +85,46 @@ export const tokenCommands: CommandTable = {
       else printAuth(cli, answer, 'show');
       cli.warn(answer);
     },
+    vault: vaultForm({
+      about: 'create a token with some of your own permissions',
+      flags: {
+        ...printed,
+        policy: flag.list('a policy for the token'),
+        role: flag.text('create the token from this token role'),
+        ttl: flag.duration('its lifetime, unless it is renewed'),
+        'explicit-max-ttl': flag.duration('its maximum lifetime, including renewals'),
+        period: flag.duration('it never expires as long as it is renewed this often'),
+        'use-limit': flag.count('how often it can be used'),
+        renewable: flag.switch('whether it can be renewed: -renewable=false'),
+        orphan: flag.switch('it outlives your own token'),
+        'no-default-policy': flag.switch('it does not have the policy "default"'),
+        type: flag.text('its type; batch tokens are not stored', { choices: ['service', 'batch'] }),
+        'display-name': flag.text('its name in the audit log'),
+        metadata: flag.pairs('metadata for the audit log'),
+        'entity-alias': flag.text('the alias of its owner, which the role must allow'),
+        id: flag.text('the token itself, of your own choice'),
+      },
+      request: ({ options }) => [
+        'POST',
+        createPath(options),
+        {
+          id: options.text('id'),
+          policies: options.value('policy'),
+          ttl: options.text('ttl'),
+          explicit_max_ttl: options.text('explicit-max-ttl'),
+          period: options.text('period'),
+          num_uses: options.text('use-limit'),
+          display_name: options.text('display-name'),
+          renewable: options.value('renewable'),
+          no_default_policy: options.value('no-default-policy'),
+          type: options.text('type'),
+          entity_alias: options.text('entity-alias'),
+          meta: options.value('metadata'),
+          no_parent: (options.has('role') && options.flag('orphan')) || undefined,
+        },
+      ],
+      failure: 'creating token',
+    }),
   },
   'token lookup': {
     about: 'show details of a token, but not the token itself',
@@ -97,12 +134,34 @@ export const tokenCommands: CommandTable = {
       '-f, --field <name>': 'print only this field of the answer, such as ttlMs',
     },
     run: lookup,
+    vault: vaultForm({
+      about: 'show a token, or your own',
+      flags: { ...printed, ...byAccessor },
+      request(c) {
+        const { suffix, body } = tokenTarget(c);
+        return [body === undefined ? 'GET' : 'POST', `auth/token/lookup${suffix}`, body];
+      },
+      failure: 'looking up token',
+    }),
   },
   'token renew': {
     about: 'extend the lifetime of a token',
     args: { '[token]': whichHelp },
-    flags: { ...accessorFlag, '--increment <duration>': duration('by how much, such as 1h') },
+    flags: { ...accessorFlag, '--increment <duration>': flag.duration('by how much, such as 1h') },
     run: renew,
+    vault: vaultForm({
+      about: 'renew a token, or your own',
+      flags: { ...printed, ...byAccessor, increment },
+      request(c) {
+        const { suffix, body } = tokenTarget(c);
+        return [
+          'PUT',
+          `auth/token/renew${suffix}`,
+          { increment: c.options.text('increment'), ...body },
+        ];
+      },
+      failure: 'renewing token',
+    }),
   },
   'token revoke': {
     about: 'end a token and its child tokens',
@@ -114,6 +173,27 @@ export const tokenCommands: CommandTable = {
       '--mode <mode>': { about: '"orphan" is the same as --orphan', choices: ['orphan'] },
     },
     run: revoke,
+    vault: vaultForm({
+      about: 'revoke a token and its child tokens',
+      flags: {
+        ...byAccessor,
+        self: flag.switch('revoke your own token'),
+        mode: flag.text(
+          'orphan: keep its child tokens; path: revoke all tokens that were issued below the path in the argument',
+          { choices: ['orphan', 'path'] },
+        ),
+      },
+      modes: { self: [], accessor: [] },
+      request(c, path) {
+        countArgs(c.args, c.options.flag('self') ? 0 : 1);
+        const mode = c.options.text('mode');
+        if (mode === 'path') return ['PUT', `sys/leases/revoke-prefix/${path}`, {}];
+        const { suffix, body = {} } = tokenTarget(c);
+        return ['PUT', `auth/token/revoke${mode === 'orphan' ? '-orphan' : suffix}`, body];
+      },
+      done: () => 'Success! Revoked token (if it existed)',
+      failure: 'revoking token',
+    }),
   },
   'token list': {
     about: 'list the accessors of all tokens',
@@ -134,6 +214,20 @@ export const tokenCommands: CommandTable = {
     print: printItems('paths', {
       Path: 'path',
       Capabilities: ({ capabilities }) => capabilities.join(', '),
+    }),
+    vault: vaultForm({
+      about: 'show what a token, or your own, may do at a path',
+      args: ['[token]', '<path>'],
+      flags: { format: printed.format },
+      request: ({ args: [first, path] }) =>
+        path === undefined
+          ? ['POST', 'sys/capabilities-self', { paths: [first] }]
+          : ['POST', 'sys/capabilities', { token: first, paths: [path] }],
+      async print(c, { data }: http.Envelope<{ readonly capabilities: readonly string[] }>) {
+        const { capabilities } = required(data);
+        await c.out.print(capabilities, () => `${capabilities.join(', ')}\n`);
+      },
+      failure: 'listing capabilities',
     }),
   },
 };
@@ -253,4 +347,22 @@ function printLookup(cli: Cli, answer: Omit<ResponseOf<'token.lookup'>, 'token'>
     ...(answer.role === '' ? {} : { role: answer.role }),
     meta: answer.meta,
   });
+}
+
+function createPath(options: Options<'role' | 'orphan'>): string {
+  const role = options.text('role');
+  // An empty role, such as from an unset shell variable, is refused. Otherwise the new token would have all rights of
+  // the caller.
+  if (role === '') throw usageError('The role is empty: name one, or leave out -role');
+  if (role !== undefined) return `auth/token/create/${role}`;
+  return `auth/token/create${options.flag('orphan') ? '-orphan' : ''}`;
+}
+
+/** Returns how a request of `vault` names its token: by the argument, by `-accessor`, or as the caller's own. @throws StrongroomError `cli.usage` */
+function tokenTarget({ options, args }: VaultCall<'accessor'>): { suffix: string; body?: object } {
+  const [token] = args;
+  if (!options.flag('accessor'))
+    return token === undefined ? { suffix: '-self' } : { suffix: '', body: { token } };
+  countArgs(args, 1);
+  return { suffix: '-accessor', body: { accessor: token } };
 }

@@ -2,7 +2,7 @@ import { sleep, systemClock } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { renderTable } from '../output/table.ts';
 
 const EVERY_MS = 2_000;
@@ -17,11 +17,8 @@ export const topCommand: CommandTable = {
         about: 'group by this',
         choices: ['identity', 'address', 'mount', 'operation'],
       },
-      '--limit <count>': { about: 'maximum number of lines', parse: parseCount, preset: '20' },
-      '--every <duration>': {
-        about: 'time between updates; also updates in a pipe',
-        parse: parseDuration,
-      },
+      '--limit <count>': flag.count('maximum number of lines', { preset: '20' }),
+      '--every <duration>': flag.duration('time between updates; also updates in a pipe'),
       '--once': 'print once and exit',
     },
     run: top,

@@ -3,12 +3,13 @@ import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { parseDuration } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { readMessage } from '../input/message-bytes.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { wrappedKey } from '../input/wrapped-key.ts';
 import { textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
 
 const key = { '<key>': 'its name' };
 const message = { '[message]': '@FILE, or standard input' };
@@ -38,16 +39,15 @@ export const transitCommands: CommandTable = {
     flags: {
       ...made,
       '--convergent': 'with --derived: the same message becomes the same ciphertext',
-      '--auto-rotate <duration>': {
-        about: 'rotate the key automatically after this time, such as 30d',
-        parse: parseDuration,
-      },
+      '--auto-rotate <duration>': flag.duration(
+        'rotate the key automatically after this time, such as 30d',
+      ),
     },
     operation: 'transit.createKey',
     request: (cli, name) => ({
       ...keyMade(cli, name),
       convergentEncryption: cli.options.flag('convergent'),
-      autoRotatePeriodMs: cli.options.number('autoRotate') ?? 0,
+      autoRotatePeriodMs: cli.options.number('auto-rotate') ?? 0,
     }),
     print: printKey,
   },
@@ -56,7 +56,17 @@ export const transitCommands: CommandTable = {
     args: { ...key, '<material>': '@FILE or "-": the key in base 64, a private key as PKCS#8' },
     flags: made,
     run: importKey,
+    vault: vaultForm({
+      about: 'import a key as MOUNT/keys/NAME',
+      args: ['<path>', '<key>', '[data...]'],
+      run: async (c) => (await import('../vault/transit.ts')).importKey(c, 'import'),
+    }),
   },
+  'transit import-version': vaultOnly({
+    about: 'import the next version of such a key',
+    args: ['<path>', '<key>', '[data...]'],
+    run: async (c) => (await import('../vault/transit.ts')).importKey(c, 'import_version'),
+  }),
   'transit show': {
     about: 'show the settings and versions of a key',
     args: key,
@@ -144,7 +154,7 @@ function contextOf(cli: Cli, name: string) {
 }
 
 function sealedBy(cli: Cli, name: string) {
-  const associatedData = Buffer.from(cli.options.text('associatedData') ?? '');
+  const associatedData = Buffer.from(cli.options.text('associated-data') ?? '');
   return { ...contextOf(cli, name), associatedData };
 }
 

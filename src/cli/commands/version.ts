@@ -1,5 +1,9 @@
-import { programVersion } from '../../lib/index.ts';
+import { programVersion, VAULT_SPOKEN } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { CommandTable } from '../command-table.ts';
+import { CommandFailure } from '../vault/failures.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
 
 export const versionCommand: CommandTable = {
   version: {
@@ -11,5 +15,21 @@ export const versionCommand: CommandTable = {
         table: () => `Strongroom ${version} (Node ${process.versions.node})\n`,
       });
     },
+    isLocal: true,
+    vault: vaultForm({
+      about: 'print the version of this program',
+      run: async (c) => c.out.line(`Vault v${VAULT_SPOKEN} (Strongroom ${programVersion()})`),
+    }),
   },
+  'version-history': vaultOnly({
+    about: 'list the versions that this vault has run',
+    flags: { format: printed.format },
+    request: () => ['GET', 'sys/version-history?list=true'],
+    async print(c, body: http.Envelope<http.List<{ readonly timestamp_installed: string }>>) {
+      const { keys, key_info: info } = body.data ?? {};
+      if (keys === undefined) throw new CommandFailure('No version has been noted yet');
+      const rows = keys.map((version) => [version, String(info?.[version]?.timestamp_installed)]);
+      await c.out.rows(body, ['Version', 'Installation Time'], rows);
+    },
+  }),
 };

@@ -1,6 +1,6 @@
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { mountFlag } from './kv-path.ts';
@@ -11,10 +11,7 @@ export const watchCommand: CommandTable = {
     args: { '<path>': 'MOUNT/PATH; includes everything below it' },
     flags: {
       ...mountFlag,
-      '--after <revision>': {
-        about: 'continue after this revision; default: from now on',
-        parse: parseCount,
-      },
+      '--after <revision>': flag.count('continue after this revision; default: from now on'),
     },
     run: watch,
   },

@@ -1,16 +1,3 @@
-import type { Command } from 'commander';
-
-const commands = new WeakSet<Command>();
-
-/** Marks a command that can print CSV. */
-export function allowCsv(command: Command): void {
-  commands.add(command);
-}
-
-export function hasCsv(command: Command): boolean {
-  return commands.has(command);
-}
-
 /** Formats rows as CSV (RFC 4180), safe to open in a spreadsheet. */
 export function csvOf(rows: readonly (readonly string[])[]): string {
   return rows.map((row) => `${row.map(cell).join(',')}\r\n`).join('');

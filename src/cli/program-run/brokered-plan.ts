@@ -61,18 +61,18 @@ export function brokeredPlan(cli: Cli, words: readonly string[]): BrokeredPlan {
   return {
     ...programPlan(cli, words, settingsOf(io, options)),
     only: only.length > 0 ? only : undefined,
-    otherHosts: options.flag('allowOthers') ? 'pass' : options.list('allowHost'),
+    otherHosts: options.flag('allow-others') ? 'pass' : options.list('allow-host'),
     sharedBroker,
-    readable: options.list('allowRead'),
-    writable: options.list('allowWrite'),
-    variables: options.list('passEnv'),
-    passesToken: options.flag('passToken'),
+    readable: options.list('allow-read'),
+    writable: options.list('allow-write'),
+    variables: options.list('pass-env'),
+    passesToken: options.flag('pass-token'),
   };
 }
 
 /** The address in `--broker-address`. @throws StrongroomError `cli.usage` */
 export function sharedBrokerOf(options: Options): URL | undefined {
-  const text = options.text('brokerAddress');
+  const text = options.text('broker-address');
   if (text === undefined) return undefined;
   const own = firstOf(options, ofOwnBroker);
   if (own === undefined) return brokerAddress(text, options);
@@ -85,7 +85,7 @@ export function sharedBrokerOf(options: Options): URL | undefined {
 function brokerAddress(text: string, options: Options): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isOwn = url !== undefined && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(url.hostname);
-  const isPlain = url?.protocol === 'http:' && (isOwn || options.flag('insecurePlaintext'));
+  const isPlain = url?.protocol === 'http:' && (isOwn || options.flag('insecure-plaintext'));
   if (url !== undefined && (url.protocol === 'https:' || isPlain)) return url;
   throw usageError(
     'Cannot use --broker-address: write https://HOST:PORT, because your token is sent there',

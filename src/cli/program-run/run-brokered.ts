@@ -18,7 +18,7 @@ import { startFailure } from './start-failure.ts';
 export async function runBrokered(cli: Cli, words: readonly string[]): Promise<number> {
   const { io, options } = cli;
   const plan = brokeredPlan(cli, words);
-  if (options.flag('showPolicy')) {
+  if (options.flag('show-policy')) {
     await cli.call('broker.listUsable', {}, { services: [], more: false });
     return 0;
   }

@@ -37,12 +37,12 @@ export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
     ...programPlan(cli, words, file),
     wanted,
     offlineMs: offline === undefined ? 0 : parseDuration(offline),
-    offlineKeyFile: options.text('offlineKey'),
+    offlineKeyFile: options.text('offline-key'),
   };
 }
 
 function namedSecrets(options: Options): WantedSecrets {
-  const isUpperCase = options.flag('upperCase');
+  const isUpperCase = options.flag('upper-case');
   const prefix = options.text('prefix') ?? '';
   return {
     secrets: options.list('from').map((text) => {

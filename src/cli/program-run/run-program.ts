@@ -44,7 +44,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   const { io, options } = cli;
   requireNoBroker(options);
   const plan = runPlan(cli, words);
-  if (options.flag('showPolicy')) return await rehearseReads(cli, plan);
+  if (options.flag('show-policy')) return await rehearseReads(cli, plan);
   const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginExplicit);
   await using session = await ProgramSession.open(io, plan.target, logIn);
   await using logins = new ProgramLogins(session, (path) =>
@@ -111,7 +111,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
     });
   else if (isWatching) void session.stayLoggedIn(troubleOf(io));
   // The token is revoked right after the start, because no more secrets will be read.
-  else if (!options.flag('passToken')) void session.logOut();
+  else if (!options.flag('pass-token')) void session.logOut();
   const ending = await program.ended;
   await drainOutput(masked, last);
   endAlike(ending);
@@ -148,11 +148,11 @@ function environmentOf(
 ): Values {
   const proofs = (login?.given ?? []).flatMap((one) => /=env:(.+)$/s.exec(one)?.[1] ?? []);
   const environment = environmentWith(secrets, io.env, {
-    onlySecrets: options.flag('onlySecrets'),
-    keepsOwn: options.flag('keepEnv'),
+    onlySecrets: options.flag('only-secrets'),
+    keepsOwn: options.flag('keep-env'),
     hidden: proofs,
   });
-  if (!options.flag('passToken') || token === undefined) return environment;
+  if (!options.flag('pass-token') || token === undefined) return environment;
   return { ...environment, ...connection, STRONGROOM_TOKEN: token };
 }
 

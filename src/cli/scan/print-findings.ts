@@ -22,7 +22,7 @@ export function printFindings(
   tally: Tally,
   isIncomplete: boolean,
 ): void {
-  const isShown = cli.options.flag('showSecrets');
+  const isShown = cli.options.flag('show-secrets');
   const printable = findings.map(({ secret, ...found }) => ({
     ...found,
     secret: isShown ? secret : maskedSecret(secret),

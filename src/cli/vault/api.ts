@@ -10,22 +10,26 @@ import {
   whyLost,
 } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import type { Invocation } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { CommandFailure } from './command-end.ts';
+import { CommandFailure, Refused, required, Wrapped } from './failures.ts';
 import type { Connection } from './flags.ts';
 import { storedToken } from './token-file.ts';
-import { type FlagValues, isTrue } from './typed-command.ts';
-import { type Instead, insteadOf, ShownInstead, type Unsent } from './unsent-request.ts';
+import { isTrue } from './typed-command.ts';
+import { NotSent, type RequestPrinter, requestPrinterOf, type Unsent } from './unsent-request.ts';
 
 interface Response<Body> {
   readonly status: number;
   /** The parsed JSON body. Undefined for a response without one. */
   readonly body: Body | undefined;
 }
+
+/** Returns the value of a flag, or else of its environment variable. */
+type Setting = (name: Connection) => string | undefined;
 
 /** Writes the body of a request and ends it. After a redirect, it is called again. */
 type WriteBody = (request: ClientRequest) => unknown;
@@ -34,38 +38,6 @@ type WriteBody = (request: ClientRequest) => unknown;
 export const UNWRAPPED = { 'x-vault-wrap-ttl': '' };
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
-/** A refusal of the server, with the message that `vault` prints. */
-export class Refused extends Error {
-  readonly status: number;
-  /** The requested path below "/v1/". */
-  readonly path: string;
-
-  constructor(status: number, errors: readonly string[], method: string, at: URL) {
-    const list = errors.map((error) => `* ${error.replace(/\n$/, '')}`).join('\n');
-    const what = `${method} ${at.href}`;
-    super(`Error making API request.\n\nURL: ${what}\nCode: ${status}. Errors:\n\n${list}`);
-    this.name = 'Refused';
-    this.status = status;
-    this.path = at.pathname.replace(/^\/v1\/|\/$/g, '');
-  }
-}
-
-/**
- * Thrown if the server has wrapped the response, because the user requested that. Only the wrapping token can be
- * printed.
- */
-export class Wrapped extends Error {
-  readonly response: http.Envelope;
-  readonly token: string;
-
-  constructor(response: http.Envelope, token: string) {
-    super('the answer was left with the server');
-    this.name = 'Wrapped';
-    this.response = response;
-    this.token = token;
-  }
-}
-
 /** The HTTP API of a server, with the address and credentials from the flags and variables of `vault`. */
 export class Api {
   readonly address: URL;
@@ -73,34 +45,29 @@ export class Api {
   readonly #io: CliIo;
   readonly #options: RequestOptions;
   readonly #headers: Readonly<Record<string, string | string[]>>;
-  readonly #instead: Instead | undefined;
+  readonly #printRequest: RequestPrinter | undefined;
   readonly #followsRedirects: boolean;
 
   /** @throws StrongroomError `cli.usage` for invalid settings. */
-  constructor(io: CliIo, flags: FlagValues<Connection>) {
-    const setting = (flag: Connection, variable: string) =>
-      flags.text(flag) ?? (io.env[variable] || undefined);
-    const file = (flag: Connection, variable: string) => {
-      const path = setting(flag, variable);
+  constructor({ io, options }: Invocation<Connection>, setting: Setting) {
+    const file = (flag: Connection) => {
+      const path = setting(flag);
       return path === undefined ? undefined : readTextFile(path);
     };
     this.#io = io;
-    this.#instead = insteadOf(flags);
-    this.#followsRedirects = !isTrue(setting('disable-redirects', 'VAULT_DISABLE_REDIRECTS'));
+    this.#printRequest = requestPrinterOf(options);
+    this.#followsRedirects = !isTrue(setting('disable-redirects'));
     // An agent's address comes first, because users of an agent want all requests to go through it.
     this.address = addressOf(
-      setting('agent-address', 'VAULT_AGENT_ADDR') ??
-        setting('address', 'VAULT_ADDR') ??
-        'https://127.0.0.1:8200',
+      setting('agent-address') ?? setting('address') ?? 'https://127.0.0.1:8200',
     );
     this.token = (io.env['VAULT_TOKEN'] || undefined) ?? storedToken(io);
-    this.#headers = headersOf(io, flags);
-    const folder = setting('ca-path', 'VAULT_CAPATH');
-    const ca =
-      file('ca-cert', 'VAULT_CACERT') ?? (folder === undefined ? undefined : filesIn(folder));
-    const cert = file('client-cert', 'VAULT_CLIENT_CERT');
-    const key = file('client-key', 'VAULT_CLIENT_KEY');
-    const servername = setting('tls-server-name', 'VAULT_TLS_SERVER_NAME');
+    this.#headers = headersOf({ io, options }, setting);
+    const folder = setting('ca-path');
+    const ca = file('ca-cert') ?? (folder === undefined ? undefined : filesIn(folder));
+    const cert = file('client-cert');
+    const key = file('client-key');
+    const servername = setting('tls-server-name');
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
@@ -109,9 +76,7 @@ export class Api {
       ...(key === undefined ? {} : { key }),
       ...(servername === undefined ? {} : { servername }),
       // The certificate check is skipped only if the user requests that, for example for a self-signed certificate.
-      ...(isTrue(setting('tls-skip-verify', 'VAULT_SKIP_VERIFY'))
-        ? { rejectUnauthorized: false }
-        : {}),
+      ...(isTrue(setting('tls-skip-verify')) ? { rejectUnauthorized: false } : {}),
     };
   }
 
@@ -122,7 +87,7 @@ export class Api {
    * @returns the response, also for 404, which is not always a failure.
    * @throws Refused
    * @throws Wrapped
-   * @throws ShownInstead if the request should be printed and not sent.
+   * @throws NotSent if the request should be printed and not sent.
    */
   async send<Body = http.Envelope>(
     method: string,
@@ -131,7 +96,7 @@ export class Api {
     headers: object = {},
   ): Promise<Response<Body>> {
     const text = body === undefined ? undefined : stringifyExactly(body);
-    await this.#showInstead({ method, path, body: text, headers });
+    await this.#printIfRequested({ method, path, body: text, headers });
     const response = await this.#exchange<Body & http.Envelope>(method, path, text, headers);
     if (response.body?.wrap_info) throw new Wrapped(response.body, response.body.wrap_info.token);
     return response;
@@ -164,7 +129,7 @@ export class Api {
 
   /** Reads a response that may be larger than memory. @throws Refused */
   async download(path: string): Promise<AsyncIterable<Uint8Array>> {
-    await this.#showInstead({ method: 'GET', path });
+    await this.#printIfRequested({ method: 'GET', path });
     return await this.#stream('GET', path, (request) => request.end());
   }
 
@@ -174,20 +139,20 @@ export class Api {
     file: string,
     write: (request: ClientRequest) => Promise<void>,
   ): Promise<void> {
-    await this.#showInstead({ method: 'POST', path, file });
+    await this.#printIfRequested({ method: 'POST', path, file });
     // A failed upload is ignored, because the server may answer with an error before the whole body was sent.
     const response = await this.#stream('POST', path, (request) => write(request).catch(() => {}));
     for await (const _ of response);
   }
 
-  async #showInstead(
+  async #printIfRequested(
     unsent: Omit<Unsent, 'url' | 'headers' | 'isOwnToken'> & { headers?: object },
   ) {
-    if (this.#instead === undefined) return;
+    if (this.#printRequest === undefined) return;
     const url = this.#urlOf(unsent.path);
     const isOwnToken = !('x-vault-token' in (unsent.headers ?? {}));
     const headers = { ...this.#headers, ...this.#ownToken(), ...unsent.headers };
-    throw new ShownInstead(await this.#instead({ ...unsent, url, headers, isOwnToken }));
+    throw new NotSent(await this.#printRequest({ ...unsent, url, headers, isOwnToken }));
   }
 
   #urlOf(path: string): URL {
@@ -267,12 +232,6 @@ export class Api {
   }
 }
 
-/** Returns a body, or a part of one, that the server must have sent. */
-export function required<Part>(part: Part | null | undefined): Part {
-  if (part == null) throw new Error('the response is empty');
-  return part;
-}
-
 async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -308,14 +267,17 @@ function filesIn(folder: string): string[] {
 }
 
 /** @throws StrongroomError `cli.usage` */
-function headersOf(io: CliIo, flags: FlagValues<Connection>): Record<string, string | string[]> {
-  const own = Object.entries(flags.pairs('header') ?? {});
+function headersOf(
+  { io, options }: Invocation<Connection>,
+  setting: Setting,
+): Record<string, string | string[]> {
+  const own = Object.entries(options.pairs('header'));
   const ours = own.find(([name]) => /^x-vault-/i.test(name));
   if (ours !== undefined)
     throw usageError(`Cannot send the header ${ours[0]}: flags and variables set those`);
-  const namespace = flags.text('namespace') ?? io.env['VAULT_NAMESPACE'] ?? '';
-  const wrap = flags.text('wrap-ttl') ?? io.env['VAULT_WRAP_TTL'] ?? '';
-  const codes = [...(flags.all('mfa') ?? [])];
+  const namespace = setting('namespace') ?? '';
+  const wrap = setting('wrap-ttl') ?? '';
+  const codes = options.list('mfa');
   if (codes.length === 0 && io.env['VAULT_MFA']) codes.push(io.env['VAULT_MFA']);
   return {
     ...Object.fromEntries(own),
@@ -323,7 +285,7 @@ function headersOf(io: CliIo, flags: FlagValues<Connection>): Record<string, str
     ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
     ...(wrap === '' ? {} : { 'x-vault-wrap-ttl': wrap }),
     ...(codes.length === 0 ? {} : { 'x-vault-mfa': codes }),
-    ...(flags.flag('policy-override') === true ? { 'x-vault-policy-override': 'true' } : {}),
+    ...(options.flag('policy-override') ? { 'x-vault-policy-override': 'true' } : {}),
   };
 }
 

@@ -1,31 +1,31 @@
-import { agentCommands } from './agent/commands.ts';
-import { clusterCommands } from './cluster.ts';
-import type { VaultCommands } from './command.ts';
-import { kvCommands } from './kv.ts';
-import { mountCommands } from './mounts.ts';
-import { namespaceCommands } from './namespaces.ts';
-import { pathCommands } from './paths.ts';
-import { pkiCommands } from './pki.ts';
-import { refusedCommands } from './refused-commands.ts';
-import { serverCommands } from './server/commands.ts';
-import { sshCommands } from './ssh.ts';
-import { systemCommands } from './system.ts';
-import { tokenCommands } from './tokens.ts';
-import { transitCommands } from './transit.ts';
+import { commands } from '../commands/index.ts';
+import { connection, help, type VaultFlags } from './flags.ts';
+import type { VaultForm } from './form.ts';
 
-/** All commands of `vault` with their flags, including those that are not supported. */
-export const vaultCommands: VaultCommands = {
-  ...pathCommands,
-  ...kvCommands,
-  ...transitCommands,
-  ...tokenCommands,
-  ...systemCommands,
-  ...mountCommands,
-  ...namespaceCommands,
-  ...clusterCommands,
-  ...pkiCommands,
-  ...sshCommands,
-  ...serverCommands,
-  ...agentCommands,
-  ...refusedCommands,
-};
+/** A form of `vault`, completed with what it shares with its row. */
+export interface VaultCommand extends VaultForm {
+  readonly about: string;
+  readonly args: readonly string[];
+  readonly flags: VaultFlags;
+}
+
+/** The commands that `strongroom vault` has, including those that are not supported, sorted by name. */
+export const vaultCommands: ReadonlyMap<string, VaultCommand> = new Map(
+  Object.entries(commands)
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .flatMap(([name, row]) => {
+      if (row.vault === undefined) return [];
+      const { about = '', args = {}, isLocal = false } = 'about' in row ? row : {};
+      return [[name, { about, args: Object.keys(args), isLocal, flags: {}, ...row.vault }]];
+    }),
+);
+
+/** Returns the command that the words begin with. No command of `vault` is also a group. */
+export function findCommand(words: readonly string[]): [name: string, VaultCommand] | undefined {
+  return [...vaultCommands].find(([name]) => `${words.join(' ')} `.startsWith(`${name} `));
+}
+
+/** The flags that a command has in addition to its own. */
+export function sharedFlags({ isLocal }: VaultCommand): VaultFlags {
+  return isLocal === true ? help : { ...connection, ...help };
+}

@@ -1,9 +1,9 @@
 import { readTyped } from '../input/secret-text.ts';
-import type { CommandCall } from './command.ts';
+import type { VaultCall } from './form.ts';
 
 /** Returns the secret in a command's first argument. "-" reads standard input, and without an argument the terminal asks. */
 export async function hiddenArgument(
-  { args: [argument], io }: CommandCall<never>,
+  { args: [argument], io }: VaultCall,
   label: string,
 ): Promise<string> {
   const prompt = `${label} (will be hidden): `;

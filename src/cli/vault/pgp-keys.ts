@@ -2,17 +2,16 @@ import { readFileSync } from 'node:fs';
 import { homePath, savedText } from '../../lib/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
 import { usageError } from '../errors/usage.ts';
-import { list, text } from './flags.ts';
+import { flag } from '../flag.ts';
 
-const HOLDERS =
-  'files with the public keys of the holders: each gets a share that only they can read';
-
-export const pgpKeys = list(HOLDERS);
-export const pgpKey = text('a file with the PGP public key that the token is encrypted for');
+export const pgpKeys = flag.list(
+  'files with the public keys of the holders: each gets a share that only they can read',
+);
+export const pgpKey = flag.text('a file with the PGP public key that the token is encrypted for');
 
 /** Returns public keys in the server's format. Undefined if there are none. @throws StrongroomError `cli.usage` */
-export function pgpKeysIn(files: readonly string[] | undefined): readonly string[] | undefined {
-  return files?.flatMap((one) => one.split(',')).map(pgpKeyIn);
+export function pgpKeysIn(files: readonly string[]): readonly string[] | undefined {
+  return files.length === 0 ? undefined : files.flatMap((one) => one.split(',')).map(pgpKeyIn);
 }
 
 /** @throws StrongroomError `cli.usage` */

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { http } from '../../wire/index.ts';
-import { type Api, required } from './api.ts';
+import type { Api } from './api.ts';
+import { required } from './failures.ts';
 
 export interface Finding {
   readonly check: string;

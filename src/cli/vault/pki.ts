@@ -3,76 +3,54 @@ import type { http } from '../../wire/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { type JsonObject, readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
-import { required, UNWRAPPED } from './api.ts';
-import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { printed, text } from './flags.ts';
+import { UNWRAPPED } from './api.ts';
+import { required } from './failures.ts';
+import type { VaultCall } from './form.ts';
 import { checksOf, type Finding } from './pki-health.ts';
 import { splitPair } from './typed-command.ts';
 
-type Call = CommandCall<never>;
+export async function checkHealth(c: VaultCall, mount: string): Promise<number> {
+  const findings = await checksOf(c.api, mount);
+  const rows = findings.map((one) => [one.check, one.status, one.endpoint, one.message]);
+  await c.out.rows(byCheck(findings), ['check', 'status', 'endpoint', 'message'], rows);
+  return Math.max(...findings.map(({ status }) => STATUS[status]), 0);
+}
 
-/** Commands for certificate authorities. */
-export const pkiCommands: VaultCommands = {
-  'pki health-check': command({
-    about: 'check a PKI mount for present and coming problems',
-    args: ['mount'],
-    flags: { format: printed.format },
-    async run(c, mount) {
-      const findings = await checksOf(c.api, mount);
-      const rows = findings.map((one) => [one.check, one.status, one.endpoint, one.message]);
-      await c.out.rows(byCheck(findings), ['check', 'status', 'endpoint', 'message'], rows);
-      return Math.max(...findings.map(({ status }) => STATUS[status]), 0);
-    },
-  }),
-  'pki issue': command({
-    about: 'create a CA in one mount, signed by an issuer of another',
-    args: ['parent', 'child-mount', 'data...'],
-    flags: { ...printed, issuer_name: text('the name of the new issuer') },
-    async run(c) {
-      const [parent = '', child = '', ...words] = c.args;
-      const data = await readKeyValues(words, c.io);
-      await makeBelow(c, { parent, child, data, name: c.flags.text('issuer_name') });
-    },
-  }),
-  'pki reissue': command({
-    about: 'create a CA like an existing one, signed by an issuer',
-    args: ['parent', 'template', 'child-mount', 'data...'],
-    flags: { ...printed, issuer_name: text('the name of the new issuer') },
-    async run(c) {
-      const [parent = '', template = '', child = '', ...words] = c.args;
-      const like = (await issuerAt(c, template, UNWRAPPED)).certificate;
-      const data = { ...likenessOf(like), ...(await readKeyValues(words, c.io)) };
-      await makeBelow(c, { parent, child, data, name: c.flags.text('issuer_name') });
-    },
-  }),
-  'pki verify-sign': command({
-    about: 'check whether one issuer has signed the certificate of another',
-    args: ['issuer', 'issued'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [above = '', below = ''] = c.args;
-      const match = matchOf(await issuerAt(c, above), await issuerAt(c, below));
-      const rows = Object.entries(match).map(([name, isSo]) => [name, String(isSo)]);
-      if (c.out.isTable) c.out.line(`issuer:${trimSlashes(above)}\nissued:${trimSlashes(below)}\n`);
-      await c.out.rows(match, ['field', 'value'], rows);
-    },
-  }),
-  'pki list-intermediates': command({
-    about: 'list the CAs that an issuer has signed, in all PKI mounts or the given ones',
-    args: ['parent', '[child...]'],
-    flags: { format: printed.format },
-    async run(c, parent, ...children) {
-      const above = await issuerAt(c, parent);
-      const found: [string, boolean][] = [];
-      for (const path of await issuersBelow(c, children)) {
-        const match = matchOf(above, await issuerAt(c, path));
-        found.push([path, match.signature_match && match.subject_match]);
-      }
-      const rows = found.map(([path, isMatch]) => [path, String(isMatch)]);
-      await c.out.rows(Object.fromEntries(found), ['intermediate', 'match?'], rows);
-    },
-  }),
-};
+export async function issue(c: VaultCall<'issuer_name'>): Promise<void> {
+  const [parent = '', child = '', ...words] = c.args;
+  const data = await readKeyValues(words, c.io);
+  await makeBelow(c, parent, trimSlashes(child), data);
+}
+
+export async function reissue(c: VaultCall<'issuer_name'>): Promise<void> {
+  const [parent = '', template = '', child = '', ...words] = c.args;
+  const like = (await issuerAt(c, template, UNWRAPPED)).certificate;
+  const data = { ...likenessOf(like), ...(await readKeyValues(words, c.io)) };
+  await makeBelow(c, parent, trimSlashes(child), data);
+}
+
+export async function verifySign(c: VaultCall): Promise<void> {
+  const [above = '', below = ''] = c.args;
+  const match = matchOf(await issuerAt(c, above), await issuerAt(c, below));
+  const rows = Object.entries(match).map(([name, isSo]) => [name, String(isSo)]);
+  if (c.out.isTable) c.out.line(`issuer:${trimSlashes(above)}\nissued:${trimSlashes(below)}\n`);
+  await c.out.rows(match, ['field', 'value'], rows);
+}
+
+export async function listIntermediates(
+  c: VaultCall,
+  parent: string,
+  children: readonly string[],
+): Promise<void> {
+  const above = await issuerAt(c, parent);
+  const found: [string, boolean][] = [];
+  for (const path of await issuersBelow(c, children)) {
+    const match = matchOf(above, await issuerAt(c, path));
+    found.push([path, match.signature_match && match.subject_match]);
+  }
+  const rows = found.map(([path, isMatch]) => [path, String(isMatch)]);
+  await c.out.rows(Object.fromEntries(found), ['intermediate', 'match?'], rows);
+}
 
 const STATUS: Readonly<Record<Finding['status'], number>> = {
   ok: 0,
@@ -97,7 +75,7 @@ interface Authority {
   readonly chain: readonly X509Certificate[];
 }
 
-async function issuerAt({ api }: Call, path: string, headers = {}): Promise<Authority> {
+async function issuerAt({ api }: VaultCall, path: string, headers = {}): Promise<Authority> {
   const at = trimSlashes(path).replace(/\/json$/, '');
   const { body } = await api.send<http.Envelope<Signed>>('GET', `${at}/json`, undefined, headers);
   const data = body?.data;
@@ -121,7 +99,7 @@ function matchOf(above: Authority, below: Authority) {
   };
 }
 
-async function issuersBelow({ api }: Call, children: readonly string[]) {
+async function issuersBelow({ api }: VaultCall, children: readonly string[]) {
   const mounts = children.filter((one) => !one.includes('/issuer/'));
   const named = children.filter((one) => one.includes('/issuer/'));
   if (children.length === 0) {
@@ -139,16 +117,12 @@ async function issuersBelow({ api }: Call, children: readonly string[]) {
 
 /** Creates an intermediate authority. Its key is created in its own mount, and never leaves it. */
 async function makeBelow(
-  c: CommandCall<'field' | 'format'>,
-  wanted: {
-    readonly parent: string;
-    readonly child: string;
-    readonly data: JsonObject;
-    readonly name: string | undefined;
-  },
+  c: VaultCall<'issuer_name'>,
+  parent: string,
+  child: string,
+  data: JsonObject,
 ): Promise<void> {
-  const { parent, data, name } = wanted;
-  const child = trimSlashes(wanted.child);
+  const name = c.options.text('issuer_name');
   const write = async <Data>(path: string, body: object) =>
     required((await c.api.fetch<http.Envelope<Data>>('POST', path, body, UNWRAPPED)).data);
   const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/internal`, data);

@@ -1,19 +1,20 @@
 import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
+import type { Invocation } from '../cli.ts';
 import { leaseFields, wrappingFields } from '../envelope-fields.ts';
 import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
+import type { Options } from '../options.ts';
 import { renderSection, renderTable } from '../output/table.ts';
-import type { FlagValues } from './typed-command.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
 export class Printer {
   readonly #io: CliIo;
-  readonly #flags: FlagValues;
+  readonly #options: Options;
 
-  constructor(io: CliIo, flags: FlagValues) {
+  constructor({ io, options }: Invocation) {
     this.#io = io;
-    this.#flags = flags;
+    this.#options = options;
   }
 
   get isTable(): boolean {
@@ -21,7 +22,10 @@ export class Printer {
   }
 
   get #format(): string {
-    return (this.#flags.text('format') ?? (this.#io.env['VAULT_FORMAT'] || 'table')).toLowerCase();
+    return (
+      this.#options.text('format') ??
+      (this.#io.env['VAULT_FORMAT'] || 'table')
+    ).toLowerCase();
   }
 
   line(text: string): void {
@@ -49,9 +53,9 @@ export class Printer {
     // In JSON and YAML, the warnings are part of the document.
     if (this.isTable) this.warn(response.warnings);
     const { auth, wrap_info, lease_duration: seconds = 0 } = response;
-    const refresh = seconds > 0 ? { refresh_interval: duration(seconds) } : {};
+    const refresh = seconds > 0 ? { refresh_interval: goDuration(seconds) } : {};
     const rows = {
-      ...(leaseFields(response, duration) ?? refresh),
+      ...(leaseFields(response, goDuration) ?? refresh),
       ...(auth ? quoted(fields) : wrap_info ? fields : sorted(fields)),
     };
     await this.print(withoutEmpty(response), () =>
@@ -67,7 +71,7 @@ export class Printer {
 
   /** Prints only the requested field, for programs without a line break. @returns false if no field was requested. */
   async field(data: Payload | null | undefined): Promise<boolean> {
-    const name = this.#flags.text('field');
+    const name = this.#options.text('field');
     if (name === undefined) return false;
     const value = plainNumber(data?.[name]);
     if (value === undefined || value === null)
@@ -124,14 +128,14 @@ export function keyValues(entries: Payload): string {
     const value = plainNumber(input);
     return [
       name,
-      DURATION.test(name) && typeof value === 'number' ? duration(value) : goText(input),
+      DURATION.test(name) && typeof value === 'number' ? goDuration(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
 }
 
 /** Fields in which `vault` prints a number of seconds as a duration. */
-const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
+const DURATION = /^(?:.+_)?(?:ttl|period|goDuration)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
 function goText(input: unknown): string {
@@ -150,14 +154,14 @@ function inner(value: unknown): string {
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */
 export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payload {
-  if (wrap) return wrappingFields(wrap, duration);
+  if (wrap) return wrappingFields(wrap, goDuration);
   if (!auth) return data ?? {};
   if (auth.mfa_requirement) return factorsOf(auth.mfa_requirement);
   const meta = Object.entries(auth.metadata ?? {});
   return {
     token: auth.client_token,
     token_accessor: auth.accessor,
-    token_duration: auth.lease_duration === 0 ? '∞' : duration(auth.lease_duration ?? 0),
+    token_duration: auth.lease_duration === 0 ? '∞' : goDuration(auth.lease_duration ?? 0),
     token_renewable: auth.renewable,
     token_policies: auth.token_policies ?? auth.policies,
     identity_policies: auth.identity_policies ?? [],
@@ -195,7 +199,7 @@ function withoutEmpty(answer: http.Envelope): Payload {
 }
 
 /** Formats seconds like `vault`: "768h", "1h30m", "45s". */
-export function duration(seconds: number): string {
+export function goDuration(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 3600), 'h'],
     [Math.floor((seconds % 3600) / 60), 'm'],

@@ -1,32 +1,28 @@
 import { nearestWord } from '../../lib/index.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { plainWords } from '../input/wanted-help.ts';
 import type { CliIo } from '../io.ts';
-import { Api, Wrapped } from './api.ts';
-import {
-  type CommandCall,
-  checkArgs,
-  checkModes,
-  sharedFlags,
-  type VaultCommand,
-} from './command.ts';
-import { vaultCommands } from './commands.ts';
-import { completionsOf } from './completion.ts';
-import { failureOf } from './failures.ts';
-import { connection, type Flags, help } from './flags.ts';
-import { helpOf, listOf } from './help.ts';
+import { type Options, propertyOf } from '../options.ts';
+import { Api } from './api.ts';
+import { findCommand, sharedFlags, type VaultCommand, vaultCommands } from './commands.ts';
+import { failureOf, Wrapped } from './failures.ts';
+import { connection, help, printed, type VaultFlags } from './flags.ts';
+import { countArgs, type VaultCall } from './form.ts';
+import { completionsOf, helpOf, listOf } from './help.ts';
 import { Printer } from './printer.ts';
-import { FlagValues, readTyped, type TypedCommand } from './typed-command.ts';
-import { ShownInstead } from './unsent-request.ts';
+import { readOptions, readTyped, type TypedCommand } from './typed-command.ts';
+import { NotSent } from './unsent-request.ts';
 
 const WORDS_MAX = 4;
 /** The exit status for an unknown command, the same as in shells. */
 const NO_COMMAND = 127;
-const allFlags: Flags = Object.assign(
+const allFlags: VaultFlags = Object.assign(
   { ...connection, ...help },
-  ...Object.values(vaultCommands).map(({ flags }) => flags),
+  ...[...vaultCommands.values()].map(({ flags }) => flags),
 );
+const names = [...vaultCommands.keys()];
 
 /**
  * The command line of Vault, for scripts that were written for it. Commands, flags, variables, output and exit status
@@ -45,24 +41,24 @@ export async function runVault(args: readonly string[], io: CliIo): Promise<numb
   const typed = readTyped(
     plainWords(args),
     allFlags,
-    (start) => start.length === 2 && vaultCommands[start[0] ?? '']?.passesOn === true,
+    (start) => start.length === 2 && vaultCommands.get(start[0] ?? '')?.passesOn === true,
   );
   const { words } = typed;
-  const length = [...Array(WORDS_MAX + 1).keys()]
-    .reverse()
-    .find((one) => Object.hasOwn(vaultCommands, words.slice(0, one).join(' ')));
-  const name = words.slice(0, length ?? 0).join(' ');
-  const command = vaultCommands[name];
+  const [name = '', command] = findCommand(words) ?? [];
   if (typed.flags.some((flag) => ['help', 'h'].includes(flag.name))) {
     io.out(command === undefined ? listOf(words) : helpOf(name, command));
     return 0;
   }
   if (command === undefined) {
     io.err(`${unknownCommandMessage(words)}${listOf(words)}`);
-    const isGroup = Object.keys(vaultCommands).some((one) => one.startsWith(`${words[0]} `));
-    return isGroup ? 1 : NO_COMMAND;
+    return names.some((one) => one.startsWith(`${words[0]} `)) ? 1 : NO_COMMAND;
   }
-  return await runCommand(name, command, { flags: typed.flags, words: words.slice(length) }, io);
+  return await runCommand(
+    name,
+    command,
+    { flags: typed.flags, words: words.slice(name.split(' ').length) },
+    io,
+  );
 }
 
 async function runCommand(
@@ -73,42 +69,73 @@ async function runCommand(
 ): Promise<number> {
   const { words: args } = typed;
   try {
-    const typedFlags = command.isAbsent === true ? [] : typed.flags;
-    const flags = new FlagValues(name, typedFlags, { ...command.flags, ...sharedFlags(command) });
-    checkModes(command, flags);
+    const flags = { ...command.flags, ...sharedFlags(command) };
+    const options = readOptions(name, command.isAbsent === true ? [] : typed.flags, flags);
+    checkModes(command, options);
     checkArgs(command, args);
-    const out = new Printer(io, flags);
+    const setting = (flag: string) =>
+      options.has(flag)
+        ? String(options.value(flag))
+        : io.env[flags[flag]?.variable ?? ''] || undefined;
     let api: Api | undefined;
-    const call: CommandCall = {
-      io: flags.flag('non-interactive') === true ? withoutUser(io) : io,
-      flags,
-      out,
+    const call: VaultCall<string> = {
+      io: options.flag('non-interactive') ? withoutUser(io) : io,
+      options,
+      setting,
+      out: new Printer({ io, options }),
       args,
       // The HTTP client is created on demand, because not every command needs a server, and the settings for it may be
       // invalid.
       get api() {
-        api ??= new Api(io, flags);
+        api ??= new Api({ io, options }, setting);
         return api;
       },
     };
     return await ended(call, command.run(call, ...args.map(trimSlashes)));
   } catch (error) {
     if (io.signal.aborted) return exitStatus.interrupted;
-    const [text, status] = failureOf(error, name, args);
+    const [text, status] = failureOf(error, name, command.failure, args);
     io.err(`${text}\n`);
     return status;
   }
 }
 
+function checkArgs({ args: named }: VaultCommand, args: readonly string[]): void {
+  const least = named.filter((name) => name.startsWith('<')).length;
+  const most = named.some((name) => name.includes('...')) ? Number.POSITIVE_INFINITY : named.length;
+  countArgs(args, least, most);
+}
+
+/** @throws StrongroomError `cli.usage` if one flag would make another one ineffective. */
+function checkModes({ modes, flags }: VaultCommand, options: Options): void {
+  if (modes === undefined) return;
+  // The flags that have an effect, in the order in which they were typed. A switch such as "-self=false" has none.
+  const own = Object.entries(options.values).flatMap(([property, value]) =>
+    Object.keys(flags).filter(
+      (name) => propertyOf(name) === property && value !== false && !(name in printed),
+    ),
+  );
+  const mode = own.find((name) => name in modes);
+  const counting = modes[mode ?? ''];
+  const lost = own.find((name) => name !== mode && counting?.includes(name) === false);
+  if (lost === undefined) return;
+  const others = Object.keys(modes).filter((name) => modes[name]?.includes(lost) === true);
+  throw usageError(
+    mode === undefined
+      ? `The flag -${lost} has no effect without -${others.join(' or -')}`
+      : `Cannot use -${mode} with -${lost}`,
+  );
+}
+
 /**
  * Runs a command. Any request in it may end it early, because its response was wrapped, or because it is only printed.
  */
-async function ended({ io, out }: CommandCall, run: Promise<number | void>): Promise<number> {
+async function ended({ io, out }: VaultCall, run: Promise<number | void>): Promise<number> {
   try {
     return (await run) ?? 0;
   } catch (error) {
     if (error instanceof Wrapped) await out.envelope(error.response);
-    else if (error instanceof ShownInstead) io.out(`${error.text}\n`);
+    else if (error instanceof NotSent) io.out(`${error.message}\n`);
     else throw error;
     return 0;
   }
@@ -122,7 +149,6 @@ function withoutUser(io: CliIo): CliIo {
 
 /** Returns the message for an unknown command. */
 function unknownCommandMessage(words: readonly string[]): string {
-  const names = Object.keys(vaultCommands);
   const whole = words.join(' ');
   if (names.some((name) => name === whole || name.startsWith(`${whole} `)) || whole === '')
     return '';

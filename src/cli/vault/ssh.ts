@@ -9,38 +9,21 @@ import type { http } from '../../wire/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
-import { required } from './api.ts';
-import { type CommandCall, command, type VaultCommands } from './command.ts';
-import { isSwitch, printed, text } from './flags.ts';
+import { required } from './failures.ts';
+import type { VaultCall } from './form.ts';
 
-const sshFlags = {
-  ...printed,
-  mode: text('how to log in: by a certificate, or by a password that works once', {
-    choices: ['ca', 'otp'],
-  }),
-  role: text('the role that allows it'),
-  'no-exec': isSwitch('only print the certificate or password'),
-  'mount-point': text('the mount path of the engine; default: ssh/'),
-  'ssh-executable': text('the SSH program; default: ssh', { variable: 'VAULT_SSH_EXECUTABLE' }),
-  'strict-host-key-checking': text('what ssh does about a host that it does not know', {
-    variable: 'VAULT_SSH_STRICT_HOST_KEY_CHECKING',
-  }),
-  'user-known-hosts-file': text('the file with the hosts that it knows', {
-    variable: 'VAULT_SSH_USER_KNOWN_HOSTS_FILE',
-  }),
-  'public-key-path': text('the public key to sign; default: ~/.ssh/id_rsa.pub'),
-  'private-key-path': text('its private key; default: ~/.ssh/id_rsa'),
-  'valid-principals': text(
-    'the users that the certificate is valid for; default: the one who logs in',
-  ),
-  'host-key-mount-point': text('where an engine is mounted that signs the keys of hosts', {
-    variable: 'VAULT_SSH_HOST_KEY_MOUNT_POINT',
-  }),
-  'host-key-hostnames': text('the hosts that it signs for, with commas; default: all', {
-    variable: 'VAULT_SSH_HOST_KEY_HOSTNAMES',
-  }),
-};
-type Call = CommandCall<keyof typeof sshFlags>;
+type Call = VaultCall<
+  | 'mode'
+  | 'role'
+  | 'no-exec'
+  | 'mount-point'
+  | 'ssh-executable'
+  | 'strict-host-key-checking'
+  | 'user-known-hosts-file'
+  | `${'public' | 'private'}-key-path`
+  | 'valid-principals'
+  | `host-key-${'mount-point' | 'hostnames'}`
+>;
 
 /** The SSH certificate extensions that `vault` always requests, whatever the role's defaults are. */
 const EXTENSIONS = {
@@ -51,32 +34,24 @@ const EXTENSIONS = {
   'permit-user-rc': '',
 };
 
-export const sshCommands: VaultCommands = {
-  ssh: command({
-    about: 'log in to a host with a certificate or password from the vault',
-    args: ['[user@]host', '[argument of ssh...]'],
-    flags: sshFlags,
-    passesOn: true,
-    async run(c) {
-      const [target = '', ...args] = c.args;
-      const at = target.lastIndexOf('@');
-      const login = {
-        user: at < 0 ? userInfo().username : target.slice(0, at),
-        host: target.slice(at + 1),
-        args,
-      };
-      if (settingOf(c, 'role') === undefined) throw usageError('The flag -role is missing');
-      switch (c.flags.text('mode')?.toLowerCase()) {
-        case 'ca':
-          return await byCertificate(c, login);
-        case 'otp':
-          return await byPassword(c, login);
-        default:
-          throw usageError('The flag -mode is missing: write -mode=ca or -mode=otp');
-      }
-    },
-  }),
-};
+export async function ssh(c: Call): Promise<number | void> {
+  const [target = '', ...args] = c.args;
+  const at = target.lastIndexOf('@');
+  const login = {
+    user: at < 0 ? userInfo().username : target.slice(0, at),
+    host: target.slice(at + 1),
+    args,
+  };
+  if (settingOf(c, 'role') === undefined) throw usageError('The flag -role is missing');
+  switch (c.options.text('mode')?.toLowerCase()) {
+    case 'ca':
+      return await byCertificate(c, login);
+    case 'otp':
+      return await byPassword(c, login);
+    default:
+      throw usageError('The flag -mode is missing: write -mode=ca or -mode=otp');
+  }
+}
 
 interface Login {
   readonly user: string;
@@ -85,11 +60,8 @@ interface Login {
   readonly args: readonly string[];
 }
 
-/** Reads a setting from its flag or environment variable. */
-function settingOf({ flags, io }: Call, name: keyof typeof sshFlags): string | undefined {
-  const { variable = '' } = sshFlags[name];
-  return (flags.text(name) ?? io.env[variable]) || undefined;
-}
+/** Reads a setting from its flag or environment variable. An empty one counts as absent. */
+const settingOf = (c: Call, name: Parameters<Call['setting']>[0]) => c.setting(name) || undefined;
 
 function mountOf(c: Call): string {
   return trimSlashes(settingOf(c, 'mount-point') ?? 'ssh');
@@ -105,7 +77,7 @@ async function byCertificate(c: Call, login: Login): Promise<number | void> {
     cert_type: 'user',
     extensions: EXTENSIONS,
   });
-  if (c.flags.flag('no-exec') === true) return await c.out.envelope(body);
+  if (c.options.flag('no-exec')) return await c.out.envelope(body);
   const folder = mkdtempSync(join(tmpdir(), 'vault-ssh-'));
   try {
     const certificate = join(folder, 'signed-key-cert.pub');
@@ -144,7 +116,7 @@ async function byPassword(c: Call, login: Login): Promise<number | void> {
     username: login.user,
     ip: address,
   });
-  if (c.flags.flag('no-exec') === true) return await c.out.envelope(body);
+  if (c.options.flag('no-exec')) return await c.out.envelope(body);
   const { key } = required(body.data);
   // `sshpass` types the one-time password. It reads it from the environment, which the list of processes does not show.
   if (spawnSync('sshpass', ['-V']).error === undefined)
@@ -160,8 +132,7 @@ async function logIn(
   options: readonly string[],
   password?: string,
 ): Promise<number> {
-  const ssh = settingOf(c, 'ssh-executable') ?? 'ssh';
-  const line = [ssh, ...options, `${user}@${host}`, ...args];
+  const line = [settingOf(c, 'ssh-executable') ?? 'ssh', ...options, `${user}@${host}`, ...args];
   const [program = '', ...rest] = password === undefined ? line : ['sshpass', '-e', ...line];
   const env = password === undefined ? process.env : { ...process.env, SSHPASS: password };
   const session = spawn(program, rest, { stdio: 'inherit', env });

@@ -4,25 +4,11 @@ import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { wrappedKey } from '../input/wrapped-key.ts';
-import { required } from './api.ts';
-import { type CommandCall, command, type VaultCommands } from './command.ts';
+import { required } from './failures.ts';
+import type { VaultCall } from './form.ts';
 import { splitPair } from './typed-command.ts';
 
-/** Commands that import existing keys. */
-export const transitCommands: VaultCommands = {
-  'transit import': command({
-    about: 'import a key as MOUNT/keys/NAME',
-    args: ['path', 'key', 'data...'],
-    run: (c) => importKey(c, 'import'),
-  }),
-  'transit import-version': command({
-    about: 'import the next version of such a key',
-    args: ['path', 'key', 'data...'],
-    run: (c) => importKey(c, 'import_version'),
-  }),
-};
-
-async function importKey(c: CommandCall<never>, how: string): Promise<void> {
+export async function importKey(c: VaultCall, how: string): Promise<void> {
   const [path = '', material = '', ...settings] = c.args;
   const [, mount = '', name = ''] = /^(.+)\/keys\/([^/]+)$/.exec(trimSlashes(path)) ?? [];
   if (name === '') throw usageError('The path has to be MOUNT/keys/NAME');

@@ -1,7 +1,9 @@
 import { nearestWord } from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
+import type { Flag } from '../flag.ts';
 import { parseDuration } from '../input/durations.ts';
-import type { Flag, Flags } from './flags.ts';
+import { Options, propertyOf } from '../options.ts';
+import type { VaultFlags } from './flags.ts';
 
 const ALIKE = 4;
 
@@ -26,7 +28,7 @@ interface TypedFlag {
  */
 export function readTyped(
   args: readonly string[],
-  all: Flags,
+  all: VaultFlags,
   isWhole: (words: readonly string[]) => boolean = () => false,
 ): TypedCommand {
   const words: string[] = [];
@@ -47,56 +49,31 @@ export function readTyped(
   return { words, flags };
 }
 
-/** The checked flags of one command. Only flags that the command declares can be read. */
-export class FlagValues<in Name extends string = string> {
-  readonly #values: ReadonlyMap<string, readonly string[]>;
-  /** The names of the flags that have an effect. A switch such as "-self=false" has none. */
-  readonly names: readonly string[];
-
-  /** @throws StrongroomError `cli.usage` for an unknown flag or an invalid value. No flag is ignored. */
-  constructor(command: string, typed: readonly TypedFlag[], flags: Flags) {
-    const values = new Map<string, string[]>();
-    for (const { name: typedName, value } of typed) {
-      const [name, flag] = flagOf(typedName, flags) ?? unknown(command, typedName, flags);
-      if (flag.refused !== undefined)
-        throw usageError(`Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
-      values.set(name, [...(values.get(name) ?? []), checked(typedName, flag, value)]);
-    }
-    this.#values = values;
-    this.names = [...values.keys()].filter(
-      (name) => flags[name]?.takes !== 'switch' || isTrue(values.get(name)?.at(-1)),
-    );
+/**
+ * Checks the typed flags of a command and returns their values. Numbers and durations stay texts, because the server
+ * parses them.
+ * @throws StrongroomError `cli.usage` for an unknown flag or an invalid value. No flag is ignored.
+ */
+export function readOptions(
+  command: string,
+  typed: readonly TypedFlag[],
+  flags: VaultFlags,
+): Options {
+  const texts = new Map<string, string[]>();
+  for (const { name: typedName, value } of typed) {
+    const [name, flag] = flagOf(typedName, flags) ?? unknown(command, typedName, flags);
+    if (flag.refused !== undefined)
+      throw usageError(`Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
+    texts.set(name, [...(texts.get(name) ?? []), checked(typedName, flag, value)]);
   }
+  const values = [...texts].map(([name, all]) => [propertyOf(name), parsed(flags[name], all)]);
+  return new Options(Object.fromEntries(values));
+}
 
-  has(name: Name): boolean {
-    return this.#values.has(name);
-  }
-
-  /** The last value of the flag. */
-  text(name: Name): string | undefined {
-    return this.#values.get(name)?.at(-1);
-  }
-
-  count(name: Name): number | undefined {
-    const text = this.text(name);
-    return text === undefined ? undefined : Number(text);
-  }
-
-  /** Returns the value of a switch. Undefined if it is not set. */
-  flag(name: Name): boolean | undefined {
-    const text = this.text(name);
-    return text === undefined ? undefined : isTrue(text);
-  }
-
-  all(name: Name): readonly string[] | undefined {
-    return this.#values.get(name);
-  }
-
-  /** The pairs "a=b" of a flag that can be repeated. */
-  pairs(name: Name): Readonly<Record<string, string>> | undefined {
-    const pairs = this.#values.get(name);
-    return pairs && Object.fromEntries(pairs.map(splitPair));
-  }
+function parsed(flag: Flag | undefined, texts: readonly string[]): unknown {
+  if (flag?.takes === 'list') return texts;
+  if (flag?.takes === 'pairs') return Object.fromEntries(texts.map(splitPair));
+  return flag?.takes === 'switch' ? isTrue(texts.at(-1)) : texts.at(-1);
 }
 
 /** Splits "key=value" at the first "=". */
@@ -110,13 +87,13 @@ export function isTrue(text: string | undefined): boolean {
   return /^(?:1|t|true)$/i.test(text ?? '');
 }
 
-function flagOf(name: string, flags: Flags): readonly [string, Flag] | undefined {
+function flagOf(name: string, flags: VaultFlags): readonly [string, Flag] | undefined {
   const own = Object.hasOwn(flags, name) ? flags[name] : undefined;
   if (own !== undefined) return [name, own];
   return Object.entries(flags).find(([, { short }]) => short === name);
 }
 
-function unknown(command: string, name: string, flags: Flags): never {
+function unknown(command: string, name: string, flags: VaultFlags): never {
   const names = Object.keys(flags);
   // The beginnings of flags are compared, too, because "-policies" differs from "-policy" by more than a typo.
   const alike = names.find((one) => one.slice(0, ALIKE) === name.slice(0, ALIKE));

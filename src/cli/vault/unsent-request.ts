@@ -1,7 +1,7 @@
 import { shellWord } from '../../lib/index.ts';
-import { sudoRules } from '../show-policy.ts';
+import type { Options } from '../options.ts';
+import { hclOf } from '../show-policy.ts';
 import type { Connection } from './flags.ts';
-import type { FlagValues } from './typed-command.ts';
 
 /** A request that is printed instead of being sent. */
 export interface Unsent {
@@ -17,31 +17,23 @@ export interface Unsent {
   readonly file?: string;
 }
 
-export type Instead = (unsent: Unsent) => Promise<string>;
+export type RequestPrinter = (unsent: Unsent) => Promise<string>;
 
-/** Ends a command with the text that is printed instead of running it. */
-export class ShownInstead extends Error {
-  readonly text: string;
-
-  constructor(text: string) {
-    super('nothing was done');
-    this.name = 'Shown';
-    this.text = text;
-  }
-}
+/** Ends a command whose request is only printed. The message is the text to print. */
+export class NotSent extends Error {}
 
 /** Returns how a request is printed, if the user does not want it sent. */
-export function insteadOf(flags: FlagValues<Connection>): Instead | undefined {
-  if (flags.flag('output-curl-string') === true)
-    return (unsent) => Promise.resolve(curlOf(flags, unsent));
-  return flags.flag('output-policy') === true ? policyOf : undefined;
+export function requestPrinterOf(options: Options<Connection>): RequestPrinter | undefined {
+  if (options.flag('output-curl-string'))
+    return (unsent) => Promise.resolve(curlOf(options, unsent));
+  return options.flag('output-policy') ? policyOf : undefined;
 }
 
 /** Returns a command line with `curl`. It does not contain the stored token. */
-function curlOf(flags: FlagValues<Connection>, unsent: Unsent): string {
+function curlOf(options: Options<Connection>, unsent: Unsent): string {
   const { method, url, headers, isOwnToken, body, file } = unsent;
   const named = (flag: Connection, option: string) => {
-    const value = flags.text(flag);
+    const value = options.text(flag);
     return value === undefined ? [] : [option, shellWord(value)];
   };
   const sent = Object.entries(headers).flatMap(([name, value]) =>
@@ -57,7 +49,7 @@ function curlOf(flags: FlagValues<Connection>, unsent: Unsent): string {
   );
   return [
     'curl',
-    ...(flags.flag('tls-skip-verify') === true ? ['--insecure'] : []),
+    ...(options.flag('tls-skip-verify') ? ['--insecure'] : []),
     ...(method === 'GET' ? [] : ['-X', method]),
     ...named('ca-cert', '--cacert'),
     ...named('ca-path', '--capath'),
@@ -83,7 +75,7 @@ async function policyOf({ method, path: target }: Unsent): Promise<string> {
   const [path = '', query = ''] = target.split('?');
   const isList = new URLSearchParams(query).get('list') === 'true';
   const capabilities = isList ? ['list'] : (CAPABILITIES[method] ?? []);
-  const needsSudoAt = await sudoRules();
+  const { needsSudoAt } = await import('../../server/index.ts');
   const all = [...capabilities, ...(needsSudoAt(path, capabilities) ? ['sudo'] : [])];
-  return `path ${JSON.stringify(path)} {\n  capabilities = [${all.map((one) => JSON.stringify(one)).join(', ')}]\n}`;
+  return hclOf({ [path]: { capabilities: all } }).trimEnd();
 }

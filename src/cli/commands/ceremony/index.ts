@@ -24,7 +24,11 @@ const nodeFlags = {
 
 /** `strongroom ceremony`: creates keys in front of witnesses, with a transcript that others can check. */
 export const ceremonyCommands: CommandTable = {
-  ceremony: { about: 'create and change the root key in front of witnesses' },
+  ceremony: {
+    about: 'create and change the root key in front of witnesses',
+    noPolicy:
+      'its script says what is done; ask for that of "operator slot", "operator rotate" and "operator seal"',
+  },
   'ceremony identity': {
     about: "create a person's signing key, on their own machine",
     args: { '<name>': 'name of the person' },

@@ -38,7 +38,7 @@ export async function identity(cli: Cli, name: string): Promise<void> {
   const { io, options } = cli;
   const out = options.text('out') ?? '';
   newDestination(out);
-  const from = options.text('passphraseFrom');
+  const from = options.text('passphrase-from');
   const passphrase = await readSecretText(io, from, 'passphrase');
   if (from === undefined) {
     const again = await readSecretText(io, undefined, 'passphrase, once more');
@@ -87,7 +87,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
     known: roster === undefined ? undefined : parseRoster(readTextFile(roster), roster),
     script: agreed === undefined ? undefined : readTextFile(agreed),
   });
-  const attestations = attestationsIn(records, options.text('attestationRoot'));
+  const attestations = attestationsIn(records, options.text('attestation-root'));
   const certificate = options.text('certificate');
   const certificates = certificate === undefined ? undefined : certificatesOf(records, certificate);
   const faults = [
@@ -203,7 +203,7 @@ export async function open(cli: Cli, folder: string): Promise<void> {
   const locked = parseIdentity(readTextFile(file), file);
   const box = boxesIn(folder).find(({ name }) => name === locked.name);
   if (box === undefined) throw usageError(`There is nothing for ${locked.name} in ${folder}`);
-  const passphrase = await readSecretText(io, options.text('passphraseFrom'), 'passphrase');
+  const passphrase = await readSecretText(io, options.text('passphrase-from'), 'passphrase');
   using own = await unlockIdentity(locked, passphrase);
   using secret = own.open(fromHex(box.sealed));
   const text = `${utf8Text(secret.reveal())}\n`;

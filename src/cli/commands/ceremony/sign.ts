@@ -94,7 +94,7 @@ async function typedQuestion({ io }: Cli): Promise<ReadQuestion> {
 }
 
 async function unlocked({ io, options }: Cli, screen: Screen, locked: LockedIdentity) {
-  const from = options.text('passphraseFrom');
+  const from = options.text('passphrase-from');
   if (from === undefined) {
     return unlockByPassphrase(io, locked, 'sign this', (text) => screen.line(text));
   }

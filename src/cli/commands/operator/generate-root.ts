@@ -1,9 +1,12 @@
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
-import { parseDuration } from '../../input/durations.ts';
+import { flag } from '../../flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { newDestination } from '../../output/write-file.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
+import { pgpKey } from '../../vault/pgp-keys.ts';
 import { printOnce } from './seal.ts';
 
 /** Creates a root token with the root key, for a cluster that has lost its last root token. */
@@ -14,21 +17,46 @@ export const generateRootCommand: CommandTable = {
       '-c, --config <file>': 'configuration of a node whose HSM is reachable from here',
       '--shares-from <@file...>': 'key shares, each in a file; by default you are asked',
       '--one-share [@file]': 'enter one share; whoever enters the last one gets the token',
-      '--ttl <duration>': {
-        about: 'lifetime of the token; 0: until it is revoked',
-        parse: parseDuration,
+      '--ttl <duration>': flag.duration('lifetime of the token; 0: until it is revoked', {
         preset: '1h',
-      },
+      }),
       '--out <file>': 'write the token to a new file (mode 0600) as JSON instead',
     },
     run: generateRoot,
+    vault: vaultForm({
+      about: 'create a root token, with enough key shares',
+      args: ['[share]'],
+      flags: {
+        ...printed,
+        init: flag.switch('start an attempt'),
+        status: flag.switch('show the progress'),
+        cancel: flag.switch('cancel the attempt'),
+        'generate-otp': flag.switch('make a one-time password'),
+        decode: flag.text('decode a token with its one-time password'),
+        otp: flag.text('the one-time password'),
+        'pgp-key': pgpKey,
+        'recovery-token': flag.switch('a token for a server in recovery mode', {
+          refused: 'no server has such a mode: see "strongroom operator recover"',
+        }),
+        nonce: flag.text('the nonce of the attempt'),
+      },
+      modes: {
+        init: ['otp', 'pgp-key'],
+        status: [],
+        cancel: ['nonce'],
+        decode: ['otp'],
+        'generate-otp': [],
+        '': ['nonce'],
+      },
+      run: async (c) => (await import('../../vault/key-attempts.ts')).generateRoot(c),
+    }),
   },
 };
 
 async function generateRoot(cli: Cli): Promise<void> {
   const out = cli.options.text('out');
   if (out !== undefined) newDestination(out);
-  if (cli.options.has('oneShare')) return await submitShare(cli, out);
+  if (cli.options.has('one-share')) return await submitShare(cli, out);
   const { holdRoot } = await import('../../../server/index.ts');
   const sealed = await cli.call('recovery.begin', {});
   using holder = await holdRoot(sealed, {
@@ -47,7 +75,7 @@ async function generateRoot(cli: Cli): Promise<void> {
 /** Submits one share, so that holders need not meet. */
 async function submitShare(cli: Cli, out: string | undefined): Promise<void> {
   const { io, options } = cli;
-  const share = await readSecretText(io, options.text('oneShare'), 'share');
+  const share = await readSecretText(io, options.text('one-share'), 'share');
   const answer = await cli.call('recovery.giveShare', { share, ...lifeOf(cli) });
   const { sharesGiven, sharesNeeded, ...made } = answer;
   if (made.rootToken !== '') return await printOnce(cli, made, out);
@@ -67,7 +95,7 @@ function lifeOf({ options }: Cli): { readonly ttlMs?: number } {
 
 /** Reads the shares from `--shares-from`, or at the terminal one after another until there are enough. */
 export async function* sharesOf({ io, options }: Cli): AsyncIterable<string> {
-  const files = options.list('sharesFrom');
+  const files = options.list('shares-from');
   for (const from of files) yield readSecretText(io, from, 'share');
   if (files.length > 0) return;
   for (let count = 1; ; count++) {

@@ -1,9 +1,13 @@
 import type { CommandTable } from '../../command-table.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
 import { nodeId } from '../node-id.ts';
+import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
 import { recoverCommand } from './recover.ts';
+import { rekeyCommands } from './rekey.ts';
 import { rotateCommands, slotCommands } from './rotate.ts';
 import { sealCommands } from './seal.ts';
 import { snapshotCommands } from './snapshot.ts';
@@ -21,11 +25,18 @@ export const operatorCommands: CommandTable = {
   ...recoverCommand,
   ...switchRegionCommand,
   ...raftCommands,
+  ...autopilotCommands,
+  ...rekeyCommands,
   'operator key-status': {
     about: 'show the version of the data key and the id of the root key',
     operation: 'seal.status',
     print: (cli, { keyringEpoch, rootId }) =>
       cli.printAnswer({ keyringEpoch, rootId }, { keyring_epoch: keyringEpoch, root_id: rootId }),
+    vault: vaultForm({
+      about: 'show which encryption key is in use, and since when',
+      flags: printed,
+      request: () => ['GET', 'sys/key-status'],
+    }),
   },
   'operator step-down': {
     about: 'hand leadership to another voter',
@@ -36,5 +47,12 @@ export const operatorCommands: CommandTable = {
       return { node: to === undefined ? 0 : await nodeId(cli, to) };
     },
     done: () => 'Leadership handed over',
+    vault: vaultForm({
+      about: 'hand the leadership to another node',
+      async run(c) {
+        await c.api.send('PUT', 'sys/step-down');
+        c.out.line(`Success! Stepped down: ${c.api.address.origin}`);
+      },
+    }),
   },
 };

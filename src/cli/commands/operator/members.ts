@@ -1,14 +1,17 @@
 import { StrongroomError, shellWord } from '../../../lib/index.ts';
-import type { messages, ResponseOf } from '../../../wire/index.ts';
+import type { http, messages, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
-import type { CommandTable, Row } from '../../command-table.ts';
+import type { CommandTable, StrongroomRow } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
-import { parseDuration } from '../../input/durations.ts';
+import { flag } from '../../flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { durationText, timeText } from '../../output/times.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
 import { printItems } from '../../print-items.ts';
+import { required } from '../../vault/failures.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
 import { nodeId } from '../node-id.ts';
 import { admissionCommands } from './admission.ts';
 import { snapshotCommands } from './snapshot.ts';
@@ -31,7 +34,7 @@ const printMembers = printItems<ResponseOf<'cluster.status'>, 'members'>('member
 
 type Change = 'cluster.promote' | 'cluster.demote' | 'cluster.remove';
 
-const change = (operation: Change, about: string, outcome: string): Row => ({
+const change = (operation: Change, about: string, outcome: string): StrongroomRow => ({
   about,
   args: { '<node>': "the node's id or name" },
   operation,
@@ -47,7 +50,25 @@ const demote = change('cluster.demote', 'turn a voter into a learner', 'is a lea
 const remove = change('cluster.remove', 'remove a node permanently', 'is removed');
 
 export const membersCommands: CommandTable = {
-  'operator members': { about: 'list, add, promote and remove nodes' },
+  'operator members': {
+    about: 'list, add, promote and remove nodes',
+    vault: vaultForm({
+      about: 'list the nodes with their addresses',
+      flags: { format: printed.format },
+      request: () => ['GET', 'sys/ha-status'],
+      async print(c, body: http.Envelope<http.HaStatus>) {
+        const rows = required(body.data).nodes.map((one) => [
+          one.hostname,
+          one.api_address,
+          one.cluster_address,
+          String(one.active_node),
+          one.version,
+        ]);
+        const head = ['Host Name', 'API Address', 'Cluster Address', 'Active Node', 'Version'];
+        await c.out.rows(body, head, rows);
+      },
+    }),
+  },
   'operator members list': {
     about: 'list the nodes with their roles and progress',
     isDefault: true,
@@ -64,11 +85,7 @@ export const membersCommands: CommandTable = {
       },
       '--node-region <region>': 'region of the node',
       '--name <name>': 'only for a node with this name',
-      '--ttl <duration>': {
-        about: 'how long the token is valid',
-        parse: parseDuration,
-        preset: '10m',
-      },
+      '--ttl <duration>': flag.duration('how long the token is valid', { preset: '10m' }),
       '--host <host...>': 'also allow this host in its certificate, such as a load balancer',
       '--out <file>': 'write the token to a new file (mode 0600) instead',
     },
@@ -77,6 +94,7 @@ export const membersCommands: CommandTable = {
   ...admissionCommands,
   'operator members join': {
     about: 'store a join token on this machine; the node joins when it starts',
+    isLocal: true,
     args: { '[token]': '"-" (standard input) or @FILE; without it the terminal asks' },
     flags: {
       '-c, --config <file>': {
@@ -98,12 +116,44 @@ export const raftCommands: CommandTable = {
     about: 'as "operator members list"',
     operation: 'cluster.status',
     print: printMembers,
+    vault: vaultForm({
+      about: 'list the nodes',
+      flags: { format: printed.format },
+      request: () => ['GET', 'sys/storage/raft/configuration'],
+      async print(c, body: http.Envelope<http.RaftConfiguration>) {
+        const rows = required(body.data).config.servers.map((one) => [
+          one.node_id,
+          one.address,
+          one.leader ? 'leader' : 'follower',
+          String(one.voter),
+        ]);
+        await c.out.rows(body, ['Node', 'Address', 'State', 'Voter'], rows);
+      },
+    }),
   },
-  'operator raft promote': promote,
-  'operator raft demote': demote,
-  'operator raft remove-peer': remove,
+  'operator raft promote': {
+    ...promote,
+    vault: peerForm('promote', 'Server promoted', 'make a node a voter'),
+  },
+  'operator raft demote': {
+    ...demote,
+    vault: peerForm('demote', 'Server demoted', 'make a node a non-voter'),
+  },
+  'operator raft remove-peer': {
+    ...remove,
+    vault: peerForm('remove-peer', 'Peer removed', remove.about),
+  },
   ...snapshotCommands('operator raft'),
 };
+
+function peerForm(action: string, done: string, about: string) {
+  return vaultForm({
+    about,
+    flags: { format: printed.format },
+    request: (_, server_id) => ['POST', `sys/storage/raft/${action}`, { server_id }],
+    done: () => `${done} successfully!`,
+  });
+}
 
 /**
  * Describes a member's state. The seal is checked first, because the first release reports a sealed node as healthy.
@@ -129,7 +179,7 @@ async function makeJoinToken(cli: Cli): Promise<void> {
   const answer = await cli.call('cluster.createJoinToken', {
     kind: options.text('kind') ?? 'voter',
     // `--region` can also mean the node's region here, because only the leader creates join tokens.
-    region: options.text('nodeRegion') ?? options.text('region') ?? '',
+    region: options.text('node-region') ?? options.text('region') ?? '',
     ttlMs: options.number('ttl') ?? 0,
     name: options.text('name') ?? '',
     // `hosts` is sent only if needed, because a server of the first release rejects unknown fields.

@@ -90,10 +90,10 @@ async function withOwnNode<T>(
     addresses: isNamed ? target.addresses : [own.address],
     caPem: own.insecurePlaintext
       ? undefined
-      : options.has('caCert')
+      : options.has('ca-cert')
         ? target.caPem
         : readTextFile(own.caFile),
-    insecurePlaintext: options.flag('insecurePlaintext') || own.insecurePlaintext,
+    insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,
     token: undefined,
   });
   return await use(client, controlKey);

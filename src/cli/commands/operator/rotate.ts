@@ -2,23 +2,33 @@ import { hasCode, type Payload, type StrongroomError } from '../../../lib/index.
 import type { RequestOf, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
-import { parseCount, parseDuration } from '../../input/durations.ts';
+import { flag } from '../../flag.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { newDestination } from '../../output/write-file.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
 import { slotTable } from '../status.ts';
 import { sharesOf } from './generate-root.ts';
 import { printRotations } from './rotations.ts';
 import { printOnce } from './seal.ts';
 
 const sharesFlags = {
-  '--key-shares <count>': { about: 'number of key shares of a shamir slot', parse: parseCount },
-  '--key-threshold <count>': { about: 'number of shares needed to unseal', parse: parseCount },
+  '--key-shares <count>': flag.count('number of key shares of a shamir slot'),
+  '--key-threshold <count>': flag.count('number of shares needed to unseal'),
   '--out <file>': 'write the shares to a new file (mode 0600) instead',
 };
 
 /** Commands that rotate keys while the vault is running. */
 export const rotateCommands: CommandTable = {
-  'operator rotate': { about: 'rotate keys while the vault is running' },
+  'operator rotate': {
+    about: 'rotate keys while the vault is running',
+    vault: vaultForm({
+      about: 'create a new encryption key for new data',
+      flags: { format: printed.format },
+      request: () => ['PUT', 'sys/rotate'],
+      done: () => 'Success! Rotated key',
+    }),
+  },
   'operator rotate keyring': {
     about: 'create a new data key, and re-encrypt existing data with it in the background',
     isDefault: true,
@@ -59,15 +69,14 @@ export const rotateCommands: CommandTable = {
   'operator rotate ca': {
     about: 'create a new certificate authority; run it again to see the progress',
     flags: {
-      '--keep-former <duration>': {
-        about: 'time for clients, and nodes that are off, to switch (7d)',
-        parse: parseDuration,
-      },
+      '--keep-former <duration>': flag.duration(
+        'time for clients, and nodes that are off, to switch (7d)',
+      ),
       '--finish': 'all clients have the new CA: retire the old one when all nodes have switched',
     },
     operation: 'seal.rotateCa',
     request: ({ options }) => ({
-      keepFormerMs: options.number('keepFormer') ?? 0,
+      keepFormerMs: options.number('keep-former') ?? 0,
       finish: options.flag('finish'),
     }),
     print: printRotations,
@@ -92,6 +101,7 @@ export const slotCommands: CommandTable = {
     args: { '<name>': '' },
     flags: {
       '--kind <kind>': {
+        about: '',
         choices: ['pkcs11', 'awskms', 'gcpckms', 'azurekeyvault', 'shamir', 'dev'],
         isRequired: true,
       },
@@ -139,8 +149,8 @@ async function makeSlotKeys<Answer extends { readonly shares: readonly string[] 
   const out = options.text('out');
   if (out !== undefined) newDestination(out);
   const answer = await make({
-    shares: options.number('keyShares') ?? 0,
-    threshold: options.number('keyThreshold') ?? 0,
+    shares: options.number('key-shares') ?? 0,
+    threshold: options.number('key-threshold') ?? 0,
   });
   if (answer.shares.length > 0) await printOnce(cli, answer, out);
   else print(answer);
@@ -165,7 +175,7 @@ async function collectShares(
   refusal: StrongroomError,
 ) {
   const { io, options } = cli;
-  const byFiles = options.list('sharesFrom').length > 0;
+  const byFiles = options.list('shares-from').length > 0;
   const { nonce, sharesNeeded } = await cli.call('seal.startRekey', request);
   let isMade = false;
   try {

@@ -3,33 +3,55 @@ import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
 import { usageError } from '../../errors/usage.ts';
-import { parseCount } from '../../input/durations.ts';
+import { flag } from '../../flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
+import { pgpKey, pgpKeys } from '../../vault/pgp-keys.ts';
 import { printSealStatus } from '../status.ts';
 
 export const sealCommands: CommandTable = {
   'operator init': {
     about: 'initialise a new vault; shows the root token and the key shares once',
     flags: {
-      '-n, --key-shares <count>': {
-        about: 'number of key shares of a shamir slot',
-        parse: parseCount,
-      },
-      '-t, --key-threshold <count>': {
-        about: 'number of shares needed to unseal',
-        parse: parseCount,
-      },
+      '-n, --key-shares <count>': flag.count('number of key shares of a shamir slot'),
+      '-t, --key-threshold <count>': flag.count('number of shares needed to unseal'),
       '--out <file>': 'write them to a new file (mode 0600) as JSON instead',
       '--status': 'only check whether it is initialised (exit status 0) or not (2)',
     },
     run: init,
+    vault: vaultForm({
+      flags: {
+        format: printed.format,
+        status: flag.switch('only check whether the vault is initialised (exit status 2: not yet)'),
+        'key-shares': flag.count('the number of key shares; default: 5', { short: 'n' }),
+        'key-threshold': flag.count('the number of shares needed to unseal; default: 3', {
+          short: 't',
+        }),
+        'recovery-shares': flag.count(
+          'the number of recovery shares, for a vault that an HSM unseals',
+        ),
+        'recovery-threshold': flag.count('the number of recovery shares needed'),
+        'pgp-keys': pgpKeys,
+        'recovery-pgp-keys': pgpKeys,
+        'root-token-pgp-key': pgpKey,
+      },
+      modes: { status: [] },
+      run: async (c) => (await import('../../vault/seal.ts')).init(c),
+    }),
   },
   'operator seal': {
     about: 'seal all nodes; they stay sealed until you unseal them, also after a restart',
     operation: 'seal.seal',
     print: printSealStatus,
+    vault: vaultForm({
+      about: 'seal the server; it refuses all requests until it is unsealed',
+      request: () => ['PUT', 'sys/seal'],
+      done: () => 'Success! Vault is sealed.',
+      failure: 'sealing',
+    }),
   },
   'operator unseal': {
     about: 'enter one key share, or undo "operator seal"',
@@ -42,6 +64,18 @@ export const sealCommands: CommandTable = {
     request: unsealing,
     // An accepted share is a success, even if more are needed.
     print: printSealStatus,
+    vault: vaultForm({
+      about: 'enter one key share; without it, the terminal asks',
+      flags: {
+        ...printed,
+        reset: flag.switch('discard the shares entered so far'),
+        migrate: flag.switch('migrate to another seal', {
+          refused: 'what opens the vault is changed with "strongroom operator slot"',
+        }),
+      },
+      run: async (c) => (await import('../../vault/seal.ts')).unseal(c),
+      failure: 'unsealing',
+    }),
   },
 };
 
@@ -51,8 +85,8 @@ async function init(cli: Cli): Promise<number> {
   const out = options.text('out');
   if (out !== undefined) newDestination(out);
   const answer = await cli.makeKeys('seal.init', {
-    shares: options.number('keyShares') ?? 0,
-    threshold: options.number('keyThreshold') ?? 0,
+    shares: options.number('key-shares') ?? 0,
+    threshold: options.number('key-threshold') ?? 0,
   });
   await printOnce(cli, answer, out);
   return exitStatus.ok;

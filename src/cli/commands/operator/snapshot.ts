@@ -1,11 +1,14 @@
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isStoreAddress } from '../../../lib/index.ts';
+import { pipeline } from 'node:stream/promises';
+import { homePath, isStoreAddress } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
 import { usageError } from '../../errors/usage.ts';
+import { flag } from '../../flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { type Destination, destinationOf } from '../../output/destination.ts';
@@ -16,8 +19,9 @@ import {
   safeForTerminal,
 } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
-import { writeTo } from '../../output/write-file.ts';
+import { newDestination, writeTo } from '../../output/write-file.ts';
 import { restoreSnapshot } from '../../restore-snapshot.ts';
+import { vaultForm } from '../../vault/form.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 /** The help text for the argument that names a snapshot. */
@@ -32,6 +36,32 @@ const toArg = {
     '"-" for standard output; an existing file is replaced only when the new one is complete',
 };
 
+const saveOverHttp = vaultForm({
+  async run(c) {
+    const [file = ''] = c.args;
+    const to = newDestination(file);
+    await writeTo(c.io, to, await c.api.download('sys/storage/raft/snapshot'));
+  },
+});
+
+const restoreOverHttp = vaultForm({
+  about: 'replace the whole state with that of a file',
+  flags: {
+    force: flag.switch('accept a snapshot of another vault, or with other keys', { short: 'f' }),
+  },
+  async run(c) {
+    const [file = ''] = c.args;
+    const isForced = c.options.flag('force');
+    // The file is checked first, so that the server doesn't wait for one that does not exist.
+    await requireReadable(file);
+    // Reads the file again for each server, because a node that does not lead may have received a part before it
+    // redirects.
+    await c.api.upload(`sys/storage/raft/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
+      pipeline(createReadStream(homePath(file)), sent),
+    );
+  },
+});
+
 /** Commands for snapshots, the encrypted copies of the whole state. `vault` has them below `operator raft`. */
 export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTable => ({
   [`${group} snapshot`]: { about: 'save, restore and inspect snapshots' },
@@ -39,6 +69,7 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
     about: 'save the whole state to a file, encrypted',
     args: toArg,
     run: save,
+    vault: group === 'operator raft' ? saveOverHttp : undefined,
   },
   [`${group} snapshot restore`]: {
     about: 'replace the whole state with a snapshot',
@@ -50,10 +81,12 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
       '--shares-from <@file...>': 'key shares of that time, each in a file',
     },
     run: restore,
+    vault: group === 'operator raft' ? restoreOverHttp : undefined,
   },
   [`${group} snapshot inspect`]: {
     about: 'check a snapshot and show what it contains and what can open it; needs no server',
     args: { '<file>': SOURCE },
+    isLocal: true,
     run: inspect,
   },
   [`${group} snapshot copy`]: {
@@ -69,7 +102,7 @@ async function restore(cli: Cli, file: string): Promise<void> {
     throw usageError('Cannot restore without --yes: everything written since the snapshot is lost');
   const client = await cli.client();
   const shares: string[] = [];
-  for (const from of options.list('sharesFrom')) {
+  for (const from of options.list('shares-from')) {
     shares.push(await readSecretText(io, from, 'share'));
   }
   const warnings: string[] = [];
@@ -77,7 +110,7 @@ async function restore(cli: Cli, file: string): Promise<void> {
     onWarning: (warning: string) => warnings.push(warning),
     foreign: options.flag('foreign'),
     shares,
-    reviveTokens: options.flag('reviveTokens'),
+    reviveTokens: options.flag('revive-tokens'),
   };
   const revision = await (file === '-'
     ? client.restoreSnapshot(snapshotAt(io, file), io.signal, how)
@@ -193,5 +226,17 @@ async function* fileAt(path: string): AsyncGenerator<Uint8Array> {
     }
   } catch (error) {
     throw unreadable(path, error);
+  }
+}
+
+/** Checks that a file can be read. Opening it isn't enough, because that also works for a folder. */
+async function requireReadable(file: string): Promise<void> {
+  const bytes = createReadStream(homePath(file));
+  try {
+    await once(bytes, 'readable');
+  } catch (error) {
+    throw unreadable(file, error);
+  } finally {
+    bytes.destroy();
   }
 }

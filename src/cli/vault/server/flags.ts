@@ -1,31 +1,55 @@
-import { count, duration, isSwitch, list, text } from '../flags.ts';
+import { flag } from '../../flag.ts';
 
 const LOG_FILE = 'name it in the configuration as log_file, and have logrotate keep it short';
 
 export const serverFlags = {
-  config: list('a configuration file of Vault (HCL or JSON), or a folder of them'),
-  'log-level': text('the lowest level to log', {
+  config: flag.list('a configuration file of Vault (HCL or JSON), or a folder of them'),
+  'log-level': flag.text('the lowest level to log', {
     choices: ['trace', 'debug', 'info', 'warn', 'error'],
     variable: 'VAULT_LOG_LEVEL',
   }),
-  'log-file': text('a file to log to', { refused: LOG_FILE }),
-  'log-format': text('the log format; it is always JSON', { choices: ['json'] }),
-  'log-rotate-bytes': count('when to begin a new log file', { refused: LOG_FILE }),
-  'log-rotate-duration': duration('the age at which a new log file begins', { refused: LOG_FILE }),
-  'log-rotate-max-files': count('how many to keep', { refused: LOG_FILE }),
-  'exit-on-core-shutdown': isSwitch('end when the vault stops', {
+  'log-file': flag.text('a file to log to', { refused: LOG_FILE }),
+  'log-format': flag.text('the log format; it is always JSON', { choices: ['json'] }),
+  'log-rotate-bytes': flag.count('when to begin a new log file', { refused: LOG_FILE }),
+  'log-rotate-duration': flag.duration('the age at which a new log file begins', {
+    refused: LOG_FILE,
+  }),
+  'log-rotate-max-files': flag.count('how many to keep', { refused: LOG_FILE }),
+  'exit-on-core-shutdown': flag.switch('end when the vault stops', {
     refused: 'it always does',
   }),
-  recovery: isSwitch('serve nothing but raw storage', {
+  recovery: flag.switch('serve nothing but raw storage', {
     refused: 'see "strongroom operator recover"',
   }),
-  dev: isSwitch('start a development server, which stores nothing permanently'),
-  'dev-root-token-id': text('its root token', { variable: 'VAULT_DEV_ROOT_TOKEN_ID' }),
-  'dev-listen-address': text('its address; default: 127.0.0.1:8200', {
+  dev: flag.switch('start a development server, which stores nothing permanently'),
+  'dev-root-token-id': flag.text('its root token', { variable: 'VAULT_DEV_ROOT_TOKEN_ID' }),
+  'dev-listen-address': flag.text('its address; default: 127.0.0.1:8200', {
     variable: 'VAULT_DEV_LISTEN_ADDRESS',
   }),
-  'dev-tls': isSwitch('start a development server with TLS, and print where its CA is'),
-  'dev-tls-cert-dir': text('folder for the CA, vault-ca.pem'),
-  'dev-kv-v1': isSwitch('mount "secret" without versions'),
-  'dev-no-store-token': isSwitch("don't write ~/.vault-token"),
+  'dev-tls': flag.switch('start a development server with TLS, and print where its CA is'),
+  'dev-tls-cert-dir': flag.text('folder for the CA, vault-ca.pem'),
+  'dev-kv-v1': flag.switch('mount "secret" without versions'),
+  'dev-no-store-token': flag.switch("don't write ~/.vault-token"),
 };
+
+const DEVELOPMENT = [
+  'config',
+  'dev',
+  'dev-tls',
+  'dev-tls-cert-dir',
+  'dev-kv-v1',
+  'dev-root-token-id',
+  'dev-listen-address',
+  'dev-no-store-token',
+  'log-level',
+  'log-format',
+] as const;
+
+export const serverModes = {
+  dev: DEVELOPMENT,
+  'dev-tls': DEVELOPMENT,
+  'dev-kv-v1': DEVELOPMENT,
+  // The flags of development servers are accepted without -dev, too, because Vault's container image always sets
+  // them.
+  '': ['config', 'log-level', 'log-format', 'dev-root-token-id', 'dev-listen-address'],
+} as const;

@@ -3,14 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programVersion, VAULT_SPOKEN } from '../../../lib/index.ts';
 import { parseNodeConfig } from '../../../server/config/index.ts';
-import type { DevFlags } from '../../commands/dev-server.ts';
-import { runDevServer, runServer } from '../../commands/server.ts';
+import type { Invocation } from '../../cli.ts';
+import { devFlagsOf } from '../../commands/dev-server.ts';
 import { exitStatusOf } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
 import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
-import type { CommandCall } from '../command.ts';
-import type { FlagValues } from '../typed-command.ts';
+import { runDevServer, runServer } from '../../run-server.ts';
 import { devSettingsOf } from './dev-settings.ts';
 import type { serverFlags } from './flags.ts';
 import { logLevelOf } from './log-level.ts';
@@ -30,12 +29,12 @@ const DEVELOPMENT = ['dev', 'dev-tls', 'dev-kv-v1'] as const;
  * @returns the exit status.
  */
 export async function runVaultServer({
-  flags,
   io,
-}: Pick<CommandCall<keyof typeof serverFlags>, 'flags' | 'io'>): Promise<number> {
-  const paths = flags.all('config') ?? [];
-  const level = flags.text('log-level');
-  const isDev = DEVELOPMENT.some((flag) => flags.flag(flag) === true);
+  options,
+}: Invocation<keyof typeof serverFlags>): Promise<number> {
+  const paths = options.list('config');
+  const level = options.text('log-level');
+  const isDev = DEVELOPMENT.some((flag) => options.flag(flag));
   if (!isDev && paths.length === 0)
     throw usageError('Must specify at least one config path using -config');
   using passing = passingFolder();
@@ -50,11 +49,12 @@ export async function runVaultServer({
     if (isDev) {
       const { config, notes } = devSettingsOf(settings());
       warn(notes);
-      return await runDevServer(io, devFlagsOf(flags), config);
+      const logLevel = level === undefined ? undefined : logLevelOf(level);
+      return await runDevServer(io, { ...devFlagsOf(options), logLevel }, config);
     }
     warn(
       (['dev-root-token-id', 'dev-listen-address'] as const)
-        .filter((flag) => flags.text(flag))
+        .filter((flag) => options.text(flag))
         .map((flag) => `The flag -${flag} has no effect without -dev`),
     );
     const first = translate();
@@ -68,22 +68,6 @@ export async function runVaultServer({
     io.err(explainFailure(error, 'table'));
     return exitStatusOf(error);
   }
-}
-
-function devFlagsOf(flags: FlagValues<keyof typeof serverFlags>): DevFlags {
-  const token = flags.text('dev-root-token-id');
-  const listen = flags.text('dev-listen-address');
-  const certDir = flags.text('dev-tls-cert-dir');
-  const level = flags.text('log-level');
-  return {
-    ...(token === undefined ? {} : { devRootTokenId: token }),
-    ...(listen === undefined ? {} : { devListenAddress: listen }),
-    ...(certDir === undefined ? {} : { devTlsCertDir: certDir }),
-    ...(level === undefined ? {} : { logLevel: logLevelOf(level) }),
-    devTls: flags.flag('dev-tls') === true,
-    devKvV1: flags.flag('dev-kv-v1') === true,
-    devNoStoreToken: flags.flag('dev-no-store-token') === true,
-  };
 }
 
 /** Returns the file, or the configuration files in a folder. */

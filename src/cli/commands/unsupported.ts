@@ -1,5 +1,6 @@
+import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { command, type VaultCommands } from './command.ts';
+import { vaultOnly } from '../vault/form.ts';
 
 const SHARES = 'a namespace is open as long as the vault is: "namespace lock" stops serving it';
 const PLUGINS = 'engines and auth methods come with the server, and none is added';
@@ -21,12 +22,12 @@ const ABSENT: Readonly<Record<string, string>> = {
   plugin: PLUGINS,
 };
 
-export const refusedCommands: VaultCommands = Object.fromEntries(
+export const unsupportedCommands: CommandTable = Object.fromEntries(
   Object.entries(ABSENT).map(([name, why]) => [
     name,
-    command({
+    vaultOnly({
       about: `not here: ${why}`,
-      args: ['data...'],
+      args: ['[data...]'],
       isAbsent: true,
       run: () => Promise.reject(usageError(`There is no "vault ${name}" here: ${why}`)),
     }),

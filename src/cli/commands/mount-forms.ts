@@ -1,0 +1,164 @@
+import type { http } from '../../wire/index.ts';
+import { flag } from '../flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
+import { required } from '../vault/failures.ts';
+import { printed } from '../vault/flags.ts';
+import { type VaultCall, vaultForm } from '../vault/form.ts';
+import { goDuration } from '../vault/printer.ts';
+
+const settingFlags = {
+  description: flag.text('a description for people'),
+  'default-lease-ttl': flag.duration(
+    'the default lifetime of its tokens and leases; "system": that of the server',
+  ),
+  'max-lease-ttl': flag.duration('their maximum lifetime'),
+  'listing-visibility': flag.text('unauth: list it on the login page', {
+    choices: ['unauth', 'hidden'],
+  }),
+  'audit-non-hmac-request-keys': flag.list('a field of requests that the audit log shows in clear'),
+  'audit-non-hmac-response-keys': flag.list(
+    'a field of responses that the audit log shows in clear',
+  ),
+  'passthrough-request-headers': flag.list('a request header that is passed to it'),
+  'allowed-response-headers': flag.list('a response header that it may set'),
+  options: flag.pairs('an option of the engine or method'),
+  version: flag.count('the version of kv; 2 keeps versions of each secret'),
+};
+const tokenType = {
+  'token-type': flag.text('the type of tokens that it issues', {
+    choices: ['default-service', 'default-batch', 'service', 'batch'],
+  }),
+};
+const PLUGINS = 'engines and auth methods come with the server, each in one version';
+const pluginVersion = { 'plugin-version': flag.text('which version of it', { refused: PLUGINS }) };
+const lockoutFlags = {
+  'user-lockout-threshold': flag.count('the number of wrong passwords that lock a user'),
+  'user-lockout-duration': flag.duration('how long the lock lasts'),
+  'user-lockout-counter-reset-duration': flag.duration(
+    'the time after which wrong passwords no longer count',
+  ),
+  'user-lockout-disable': flag.switch('never lock users'),
+};
+const newMountFlags = {
+  'plugin-name': flag.text('what it is made of', { refused: PLUGINS }),
+  'external-entropy-access': flag.switch('use an external source of randomness', {
+    refused: 'every engine uses the random numbers of the server',
+  }),
+  path: flag.text('the mount path; default: the type'),
+  local: flag.switch('do not replicate it to other regions'),
+  'seal-wrap': flag.switch('encrypt its data once more, with the seal'),
+  'force-no-cache': flag.switch('read from storage each time'),
+};
+
+/** The forms of `vault secrets` or `vault auth`, which differ only in their paths and words. */
+export function mountForms(group: 'secrets' | 'auth') {
+  const [base, what] =
+    group === 'auth' ? ['sys/auth', 'auth method'] : ['sys/mounts', 'secrets engine'];
+  const one = group === 'auth' ? `an ${what}` : `a ${what}`;
+  // A secrets engine has no such flags, so they are never set in its requests.
+  const lockout = (group === 'auth' ? lockoutFlags : {}) as typeof lockoutFlags;
+  const whole = (path: string) => (group === 'auth' ? `auth/${path.replace(/^auth\//, '')}` : path);
+  return {
+    list: vaultForm({
+      about: `list each ${what} with its path`,
+      flags: { format: printed.format, detailed: flag.switch('include ids and default lifetimes') },
+      failure: group === 'auth' ? 'listing enabled authentications' : 'listing secrets engines',
+      request: () => ['GET', base],
+      async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
+        const entries = Object.entries(required(data)).sort(([a], [b]) => (a < b ? -1 : 1));
+        const isDetailed = c.options.flag('detailed');
+        const rows = entries.map(([path, { type, accessor, description, uuid, config }]) => {
+          const more = isDetailed ? [uuid, goDuration(config?.default_lease_ttl ?? 0)] : [];
+          return [path, type, accessor, description || 'n/a', ...more];
+        });
+        const more = isDetailed ? ['UUID', 'Default TTL'] : [];
+        await c.out.rows(data, ['Path', 'Type', 'Accessor', 'Description', ...more], rows);
+      },
+    }),
+    enable: vaultForm({
+      about: `enable a new ${what}`,
+      flags: { ...settingFlags, ...newMountFlags, ...tokenType, ...pluginVersion },
+      failure: group === 'auth' ? 'enabling $1 auth' : 'enabling',
+      async run(c, type) {
+        const path = trimSlashes(c.options.text('path') || type);
+        await c.api.send('POST', `${base}/${path}`, {
+          type,
+          ...settingsOf(c),
+          local: c.options.value('local'),
+          seal_wrap: c.options.value('seal-wrap'),
+          config: unlessEmpty({
+            ...configOf(c),
+            force_no_cache: c.options.value('force-no-cache'),
+          }),
+        });
+        const enabled = group === 'auth' ? `${type} ${what}` : `the ${type} ${what}`;
+        c.out.line(`Success! Enabled ${enabled} at: ${path}/`);
+      },
+    }),
+    disable: vaultForm({
+      about: `remove ${one} and all its data`,
+      failure: `disabling ${what} at $1`,
+      request: (_, path) => ['DELETE', `${base}/${path}`],
+      done: (path) => `Success! Disabled the ${what} (if it existed) at: ${path}/`,
+    }),
+    move: vaultForm({
+      about: `move ${one} with all its data`,
+      args: ['<source>', '<destination>'],
+      failure: group === 'auth' ? undefined : 'moving secrets engine $1 to $2',
+      request: (_, from, to) => ['POST', 'sys/remount', { from: whole(from), to: whole(to) }],
+      done: (from, to) => `Success! Finished moving ${what} ${from}/ to ${to}/`,
+    }),
+    tune: vaultForm({
+      about: `change the settings of ${one}`,
+      args: ['<path>'],
+      flags: {
+        ...settingFlags,
+        ...tokenType,
+        ...pluginVersion,
+        ...lockout,
+      },
+      failure: `tuning ${what} $1`,
+      request: (c, path) => [
+        'POST',
+        `${base}/${path}/tune`,
+        { ...settingsOf(c), ...configOf(c), user_lockout_config: lockoutOf(c) },
+      ],
+      done: (path) => `Success! Tuned the ${what} at: ${path}/`,
+    }),
+  };
+}
+
+type Settings = VaultCall<keyof typeof settingFlags | keyof typeof tokenType>;
+
+function settingsOf({ options }: Settings): object {
+  const version = options.text('version');
+  const all = { ...options.pairs('options'), ...(version === undefined ? {} : { version }) };
+  return { description: options.text('description'), options: unlessEmpty(all) };
+}
+
+function lockoutOf({ options }: VaultCall<keyof typeof lockoutFlags>): object | undefined {
+  return unlessEmpty({
+    lockout_threshold: options.text('user-lockout-threshold'),
+    lockout_duration: options.text('user-lockout-duration'),
+    lockout_counter_reset_duration: options.text('user-lockout-counter-reset-duration'),
+    lockout_disable: options.value('user-lockout-disable'),
+  });
+}
+
+function configOf({ options }: Settings): object {
+  return {
+    default_lease_ttl: options.text('default-lease-ttl'),
+    max_lease_ttl: options.text('max-lease-ttl'),
+    listing_visibility: options.text('listing-visibility'),
+    token_type: options.text('token-type'),
+    audit_non_hmac_request_keys: options.value('audit-non-hmac-request-keys'),
+    audit_non_hmac_response_keys: options.value('audit-non-hmac-response-keys'),
+    passthrough_request_headers: options.value('passthrough-request-headers'),
+    allowed_response_headers: options.value('allowed-response-headers'),
+  };
+}
+
+/** Returns undefined for an object without any value, so that the request leaves it out. */
+function unlessEmpty(fields: object): object | undefined {
+  return Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
+}

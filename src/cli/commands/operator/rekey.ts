@@ -1,0 +1,47 @@
+import type { CommandTable } from '../../command-table.ts';
+import { flag } from '../../flag.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultOnly } from '../../vault/form.ts';
+import { pgpKeys } from '../../vault/pgp-keys.ts';
+
+const rekey = vaultOnly({
+  about: 'create new key shares, with enough of the old ones',
+  args: ['[share]'],
+  flags: {
+    ...printed,
+    init: flag.switch('start an attempt'),
+    status: flag.switch('show the progress'),
+    cancel: flag.switch('cancel the attempt'),
+    'key-shares': flag.count('the number of new shares; default: 5', { short: 'n' }),
+    'key-threshold': flag.count('the number of shares needed to unseal; default: 3', {
+      short: 't',
+    }),
+    verify: flag.switch('the new shares take effect only after their holders have entered them'),
+    target: flag.text(
+      'which key shares: those that unseal the vault, or those in addition to an HSM',
+      {
+        choices: ['barrier', 'recovery', 'hsm'],
+      },
+    ),
+    'pgp-keys': pgpKeys,
+    backup: flag.switch('store a backup of the encrypted shares on the server'),
+    'backup-retrieve': flag.switch('show that backup'),
+    'backup-delete': flag.switch('delete that backup'),
+    nonce: flag.text('the nonce of the attempt'),
+  },
+  modes: {
+    init: ['key-shares', 'key-threshold', 'verify', 'pgp-keys', 'backup', 'target'],
+    status: ['verify', 'target'],
+    cancel: ['nonce', 'verify', 'target'],
+    'backup-retrieve': ['target'],
+    'backup-delete': ['target'],
+    '': ['nonce', 'verify', 'target'],
+  },
+  run: async (c) => (await import('../../vault/key-attempts.ts')).rekey(c),
+});
+
+export const rekeyCommands: CommandTable = {
+  'operator rekey': rekey,
+  // Newer versions of OpenBao call `operator rekey` by this name.
+  'operator rotate-keys': rekey,
+};

@@ -1,0 +1,59 @@
+import type { Payload } from '../lib/index.ts';
+import { Cli, type Invocation } from './cli.ts';
+import type { OperationRow, StrongroomRow } from './command-table.ts';
+import { exitStatus } from './errors/exit-status.ts';
+import { usageError } from './errors/usage.ts';
+import { listAll } from './list-all.ts';
+import { printEnvelope, sendPathRequest } from './path-request.ts';
+import { showPolicy } from './show-policy.ts';
+
+/** Runs a command of `strongroom`, or prints its policy for `--show-policy`. @returns the exit status. */
+export async function runCommand(
+  row: StrongroomRow,
+  { io, options }: Invocation,
+  args: readonly string[],
+): Promise<number> {
+  let status: number = exitStatus.ok;
+  const run = async (invocation: Invocation) => {
+    await using cli = await Cli.open(invocation, row.csv === true);
+    if ('run' in row) status = (await row.run(cli, ...args)) ?? exitStatus.ok;
+    else await runOperation(row as OperationRow<string>, cli, args);
+  };
+  if ('start' in row) await row.start({ io, options });
+  else if (options.flag('show-policy')) await showPolicy({ io, options }, run);
+  else await run({ io, options });
+  return status;
+}
+
+async function runOperation(
+  row: OperationRow<string>,
+  cli: Cli,
+  args: readonly string[],
+): Promise<void> {
+  if (row.refusal !== undefined && !cli.options.flag('yes')) throw usageError(row.refusal(...args));
+  if (row.wrapped !== undefined && cli.options.has('wrap-ttl')) {
+    if (!cli.options.flag('show-policy')) {
+      const answer = await sendPathRequest(cli, await row.wrapped(cli, ...args));
+      return printEnvelope(cli, answer, 'Done.');
+    }
+    await cli.call('wrapping.wrap', {}, {});
+  }
+  const request = (await row.request?.(cli, ...args)) ?? byName(row, args);
+  const answer =
+    row.pages === undefined
+      ? await cli.call(row.operation, request)
+      : await listAll(cli, row.operation, request, row.pages);
+  if (row.print !== undefined) row.print(cli, answer, ...args);
+  else if (row.done !== undefined) {
+    cli.printDone(row.done(...args), answer);
+    cli.warn(answer);
+  } else {
+    cli.printAnswer(answer);
+    cli.warn(answer);
+  }
+}
+
+function byName({ args = {} }: StrongroomRow, values: readonly string[]): Payload {
+  const names = Object.keys(args).map((arg) => arg.replace(/[<>]/g, ''));
+  return Object.fromEntries(names.map((name, at) => [name, values[at]]));
+}
