@@ -1,6 +1,7 @@
 import type { SignedHead } from '../audit/index.ts';
 import { StrongroomError } from '../lib/index.ts';
 import type { Cli } from './cli.ts';
+import { usageError } from './errors/usage.ts';
 import { readTextFile } from './input/secret-text.ts';
 import type { CallOptions } from './io.ts';
 
@@ -146,10 +147,8 @@ export function headsFromFile(path: string): KnownHeads {
     };
   } catch (cause) {
     if (cause instanceof StrongroomError) throw cause;
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot use ${path}: it was not written by "strongroom audit heads"`,
-      { cause },
-    );
+    throw usageError(`Cannot use ${path}: it was not written by "strongroom audit heads"`, {
+      cause,
+    });
   }
 }

@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { StrongroomError, stringifyExactly } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
+import { usageError } from './errors/usage.ts';
 import type { CliIo, PathRequest } from './io.ts';
 
 /** The port that Vault's clients use, so that roles which allow their redirect address allow this one, too. */
@@ -26,11 +27,9 @@ export async function loginWithBrowser(
     server.listen(port, '127.0.0.1');
     await once(server, 'listening');
   } catch (cause) {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot listen for the browser on port ${port}: name another as port=NUMBER`,
-      { cause },
-    );
+    throw usageError(`Cannot listen for the browser on port ${port}: name another as port=NUMBER`, {
+      cause,
+    });
   }
   try {
     const { port: taken } = server.address() as AddressInfo;

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { hasCode, reportedError, StrongroomError } from '../lib/index.ts';
-import { VaultHttp } from '../vault-http/index.ts';
+import { errorsIn, type VaultAnswer, VaultHttp } from '../vault-http/index.ts';
 import type { PathRequest, Target } from './io.ts';
 
 /** The hint for the most common mistake in paths: leaving out "data/" or "metadata/" for a KV secret. */
@@ -52,7 +52,7 @@ async function requestFrom(
     consumer: target.consumer,
     timeoutMs: target.deadlineMs,
   });
-  const { status, headers, bytes } = await node.ask({
+  const answer = await node.ask({
     ...request,
     body: body === undefined ? undefined : Buffer.from(body),
     headers: {
@@ -61,9 +61,8 @@ async function requestFrom(
     },
     signal,
   });
-  const text = bytes.toString('utf8');
-  if (status >= 300) throw refusal(status, headers, text, request.path);
-  return text === '' ? warningIn(headers) : text;
+  if (answer.status >= 300) throw refusal(answer, request.path);
+  return answer.bytes.toString('utf8') || warningIn(answer.headers);
 }
 
 /** Returns the warning header of a response without a body, as the JSON that other warnings come in. */
@@ -73,13 +72,9 @@ function warningIn({ 'x-strongroom-warning': warning }: IncomingHttpHeaders): st
     : '';
 }
 
-function refusal(
-  status: number,
-  { 'x-strongroom-error': code, 'x-strongroom-refusal': id }: IncomingHttpHeaders,
-  text: string,
-  path: string,
-): StrongroomError {
-  const errors = errorsOf(text);
+function refusal({ status, headers, body }: VaultAnswer, path: string): StrongroomError {
+  const { 'x-strongroom-error': code, 'x-strongroom-refusal': id } = headers;
+  const errors = errorsIn(body);
   const why =
     errors.length > 0 ? errors.map((one) => one.trim()).join('; ') : `nothing is at ${path}`;
   const mayBeVersioned = status === 404 && /^(?:kv|request|mount)\.|^$/.test(String(code ?? ''));
@@ -89,13 +84,4 @@ function refusal(
     details: typeof id === 'string' ? { refusal: id } : {},
     http: status,
   });
-}
-
-function errorsOf(text: string): readonly string[] {
-  try {
-    const { errors } = JSON.parse(text) as { readonly errors?: unknown };
-    return Array.isArray(errors) ? errors.map(String) : [];
-  } catch {
-    return [];
-  }
 }

@@ -1,16 +1,11 @@
-import {
-  type Payload,
-  parseExactly,
-  plainNumber,
-  StrongroomError,
-  stringifyExactly,
-} from '../lib/index.ts';
+import { type Payload, parseExactly, plainNumber, stringifyExactly } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
 import type { Cli } from './cli.ts';
 import { leaseFields, wrappingFields } from './envelope-fields.ts';
 import { usageError } from './errors/usage.ts';
 import { trimSlashes } from './input/secret-path.ts';
 import type { PathRequest } from './io.ts';
+import { noSuchField, printValue } from './output/print-value.ts';
 import { durationText } from './output/times.ts';
 import { resolveTarget } from './target.ts';
 
@@ -34,16 +29,9 @@ export function printEnvelope(cli: Cli, response: http.Envelope | undefined, don
   const lease = leaseFields(response ?? {}, (seconds) => seconds);
   if (field !== undefined) {
     const all: Payload = { ...lease, ...tokenAliases(response?.auth), ...fields };
-    if (!Object.hasOwn(all, field)) {
-      const names = Object.keys(fields).join(', ') || 'nothing';
-      throw new StrongroomError(
-        'cli.no-such-field',
-        `Cannot print field ${JSON.stringify(field)}: the answer has ${names}`,
-      );
-    }
+    if (!Object.hasOwn(all, field)) throw noSuchField(field, fields);
     const value = plainNumber(all[field]);
-    const text = typeof value === 'string' ? value : stringifyExactly(value);
-    cli.io.out(`${text}${cli.io.isTerminal ? '\n' : ''}`);
+    printValue(cli.io, typeof value === 'string' ? value : stringifyExactly(value));
   } else if (response === undefined || hasOnlyWarnings(response))
     cli.printDone(done, response ?? {});
   else cli.printAnswer(response, { ...fields, ...lease });

@@ -1,4 +1,4 @@
-export { isRefusal, requireAnswer } from './require-answer.ts';
+export { errorsIn, isRefusal, requireAnswer } from './require-answer.ts';
 export {
   type VaultAnswer,
   VaultHttp,

@@ -12,10 +12,10 @@ const LINE_BYTES_MAX = 200;
 export function requireAnswer(answer: VaultAnswer, what: string): VaultAnswer {
   const { status, headers, body, bytes } = answer;
   if (status < 400) return answer;
-  const { errors } = (body ?? {}) as { readonly errors?: unknown };
-  const messages = Array.isArray(errors) ? errors.map((one) => inOneLine(String(one))) : [];
   const why =
-    messages.join('; ') || lineIn(bytes) || (status === 404 ? 'nothing is there' : 'no reason');
+    errorsIn(body).map(inOneLine).join('; ') ||
+    lineIn(bytes) ||
+    (status === 404 ? 'nothing is there' : 'no reason');
   const code = headers['x-strongroom-error'];
   throw reportedError({
     code: typeof code === 'string' ? code : status < 500 ? 'request.invalid' : 'node.internal',
@@ -23,6 +23,12 @@ export function requireAnswer(answer: VaultAnswer, what: string): VaultAnswer {
     details: { status },
     http: status,
   });
+}
+
+/** Returns the error messages in the body of a refusal. */
+export function errorsIn(body: unknown): readonly string[] {
+  const errors = typeof body === 'object' && body !== null && 'errors' in body && body.errors;
+  return Array.isArray(errors) ? errors.map(String) : [];
 }
 
 /** Joins an error of Vault into one line. Some are lists: "1 error occurred:", and then one line for each. */

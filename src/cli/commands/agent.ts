@@ -47,10 +47,9 @@ export const agentCommand: CommandTable = {
       ),
       '--check': 'only check the configuration, and print what would happen',
       '--exit-after-auth': 'end once everything is written',
-      '--log-level <level>': {
-        about: 'lowest level to log (info)',
+      '--log-level <level>': flag.text('lowest level to log (info)', {
         choices: ['debug', 'info', 'warn', 'error'],
-      },
+      }),
     },
     async run({ io, options }) {
       const configs = options.list('config');

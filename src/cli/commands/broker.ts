@@ -13,7 +13,7 @@ type Rule = NonNullable<RequestOf<'broker.putService'>['rules']>[number];
 
 const rule = (about: string) => ({
   about: `${about}, such as "GET /repos/*", a method or a path; repeat it for more`,
-  parse: (text: string, before: readonly string[] = []) => [...before, text],
+  parse: collectEach,
 });
 
 export const brokerCommands: CommandTable = {
@@ -79,7 +79,7 @@ export const brokerCommands: CommandTable = {
   'broker serve': {
     about: 'run a broker for many programs, which identify themselves by their own tokens',
     flags: {
-      '--listen <address>': { about: 'host and port', preset: '127.0.0.1:3128' },
+      '--listen <address>': flag.text('host and port', { preset: '127.0.0.1:3128' }),
       '--tls-cert <file>': 'encrypt the way from the programs: certificate in PEM',
       '--tls-key <file>': 'its key in PEM',
       '--authority <path>': 'a secret for the authority that several brokers share; created if new',
@@ -130,8 +130,7 @@ async function entityName(cli: Cli, name: string): Promise<string> {
     // The check is skipped for callers who may change entities but not read them, so that they can still stop an agent.
     if (error.code === 'auth.permission-denied') return name;
     if (error.traits.http !== 404) throw error;
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot find the entity ${JSON.stringify(name)}, so nothing has changed. "strongroom entity list" shows all; a token without an entity ends with "strongroom token revoke"`,
       { cause: error },
     );

@@ -21,7 +21,9 @@ export const chaosCommands: CommandTable = {
     about: 'run a scenario; exit status 3 if its verdict is "failed"',
     args: scenarioArg,
     flags: {
-      '--on <ground>': { about: 'simulation, processes, containers or live', preset: 'processes' },
+      '--on <ground>': flag.text('simulation, processes, containers or live', {
+        preset: 'processes',
+      }),
       '--seed <number>': flag.count('seed for everything random; printed with the verdict'),
       '--out <folder>': 'folder for the record',
       '--target <file>': 'with --on live: the running cluster, and what may be done to it',

@@ -9,7 +9,7 @@ import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { durationText } from '../output/times.ts';
 
 const mountFlag = {
-  '--mount <path>': { about: 'where the engine is mounted', preset: 'database' },
+  '--mount <path>': flag.text('where the engine is mounted', { preset: 'database' }),
 } as const;
 
 export const databaseCommands: CommandTable = {

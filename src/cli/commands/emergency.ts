@@ -1,6 +1,7 @@
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { flag } from '../flag.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { listRequests } from '../list-requests.ts';
 import { textOf } from '../output/table.ts';
@@ -9,7 +10,7 @@ import { printItems } from '../print-items.ts';
 import { printAuth, printField } from './token.ts';
 
 /** Default path of the auth method. */
-const MOUNT = { '--path <name>': { about: 'path of the auth method', preset: 'emergency' } };
+const MOUNT = { '--path <name>': flag.text('path of the auth method', { preset: 'emergency' }) };
 
 const mountOf = ({ options }: Cli) => ({ mount: options.text('path') ?? 'emergency' });
 const step = <Name extends 'emergency.approve' | 'emergency.refuse'>(

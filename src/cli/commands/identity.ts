@@ -155,8 +155,7 @@ async function idOf(cli: Cli, operation: Getter, argument: string): Promise<stri
     return (await cli.call(operation, named(argument))).id;
   } catch (error) {
     if (!(error instanceof StrongroomError) || error.traits.http !== 404) throw error;
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       operation === 'identity.getGroup'
         ? `Cannot find the group ${JSON.stringify(argument)}: "strongroom group list" shows all`
         : `Cannot find the entity ${JSON.stringify(argument)}: "strongroom entity list" shows all; people who have only logged in have a generated name like entity_1a2b`,

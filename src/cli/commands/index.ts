@@ -91,7 +91,9 @@ export const commands: CommandTable = {
     about: 'print a completion script: source <(strongroom completion bash)',
     args: { '<shell>': flag.text('', { choices: ['bash', 'zsh', 'fish'] }) },
     isLocal: true,
-    run: async (cli, shell) => cli.io.out(completionScript(shell, programRow, strongroomCommands)),
+    async run({ io }, shell) {
+      io.out(completionScript(shell, programRow, strongroomCommands));
+    },
   },
   // `../run.ts` starts `strongroom vault` before commander, because it parses flags differently.
   vault: {

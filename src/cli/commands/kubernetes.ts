@@ -4,6 +4,7 @@ import type { VaultHttpOptions } from '../../vault-http/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
 
 // The code for Kubernetes is loaded on demand, because no other command needs it.
@@ -21,10 +22,9 @@ export const kubernetesCommands: CommandTable = {
   'kubernetes csi-provider': {
     about: 'provide volumes for the Secrets Store CSI driver',
     flags: {
-      '--socket <path>': {
-        about: 'socket where the driver expects it',
+      '--socket <path>': flag.text('socket where the driver expects it', {
         preset: '/var/run/secrets-store-csi-providers/vault.sock',
-      },
+      }),
       '--pods <folder>': "the kubelet's folder of pods, whose volumes are then kept up to date",
     },
     run: csiProvider,
@@ -32,15 +32,13 @@ export const kubernetesCommands: CommandTable = {
   'kubernetes injector': {
     about: 'add an agent to pods, which writes their secrets',
     flags: {
-      '--image <name>': { about: 'the image of the agent', isRequired: true },
-      '--service <name>': {
-        about: "name of the injector's Service",
+      '--image <name>': flag.text('the image of the agent', { isRequired: true }),
+      '--service <name>': flag.text("name of the injector's Service", {
         preset: 'strongroom-injector',
-      },
-      '--listen <host:port>': {
-        about: 'address where it listens for the API server',
+      }),
+      '--listen <host:port>': flag.text('address where it listens for the API server', {
         preset: '0.0.0.0:8443',
-      },
+      }),
     },
     run: injector,
   },

@@ -6,7 +6,7 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
 import { folderPath } from '../input/secret-path.ts';
-import { readSecretText } from '../input/secret-text.ts';
+import { readShares } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { resolveTarget } from '../target.ts';
@@ -18,7 +18,7 @@ export const kvRestoreCommand: CommandTable = {
     about: 'restore a secret or a folder from a backup, as new versions',
     args: { '<path>': 'MOUNT/PATH, or MOUNT/FOLDER/ for everything in it' },
     flags: {
-      '--from <file>': { about: SOURCE, isRequired: true },
+      '--from <file>': flag.text(SOURCE, { isRequired: true }),
       ...mountFlag,
       '--version <number>': flag.count('a version other than the one that was current then'),
       '--yes': "don't ask for confirmation",
@@ -79,10 +79,7 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   const from = options.text('from') ?? '';
   if (from === '-' && !options.flag('yes'))
     throw usageError('Cannot read standard input twice: add --yes, or name a file');
-  const shares: string[] = [];
-  for (const one of options.list('shares-from')) {
-    shares.push(await readSecretText(io, one, 'share'));
-  }
+  const shares = await readShares(io, options.list('shares-from'));
   await using snapshot = await searchSnapshot(snapshotAt(io, from));
   const request = {
     ...folderPath(path, options.text('mount')),

@@ -13,9 +13,10 @@ import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
 import { parseVersions } from '../input/durations.ts';
-import { type JsonObject, readKeyValues } from '../input/key-values.ts';
+import { type JsonObject, readKeyValues, removalOf } from '../input/key-values.ts';
 import { folderPath, type SecretPath } from '../input/secret-path.ts';
 import { paging } from '../list-all.ts';
+import { printValue } from '../output/print-value.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
 import { printNames } from '../print-items.ts';
@@ -84,11 +85,10 @@ export const kvCommands: CommandTable = {
       '--remove-data <key>': flag.list(
         'a field to remove; repeat it, or separate with commas, for more',
       ),
-      '--method <method>': {
-        about: '"rw" reads and then writes, for tokens without the capability "patch"',
-        choices: ['patch', 'rw'],
-        preset: 'patch',
-      },
+      '--method <method>': flag.text(
+        '"rw" reads and then writes, for tokens without the capability "patch"',
+        { choices: ['patch', 'rw'], preset: 'patch' },
+      ),
     },
     run: patch,
     vault: vaultForm({
@@ -100,9 +100,7 @@ export const kvCommands: CommandTable = {
         'remove-data': flag.list('a key to remove'),
         method: flag.text(
           'patch: in one request; rw: by reading and writing; default: whichever is allowed',
-          {
-            choices: ['patch', 'rw'],
-          },
+          { choices: ['patch', 'rw'] },
         ),
       },
       run: patchSecret,
@@ -174,20 +172,14 @@ export const kvCommands: CommandTable = {
     args: secretArg,
     flags: { ...mountFlag, '--versions <list>': { ...versionsFlag, isRequired: true } },
     run: (cli, path: string) => changeVersions(cli, 'kv.undelete', path, 'Undeleted'),
-    vault: vaultForm({
-      flags: versioned,
-      run: (c) => sendVersions(c, 'undelete'),
-    }),
+    vault: vaultForm({ flags: versioned, run: (c) => sendVersions(c, 'undelete') }),
   },
   'kv destroy': {
     about: 'erase versions permanently',
     args: secretArg,
     flags: { ...mountFlag, '--versions <list>': { ...versionsFlag, isRequired: true } },
     run: (cli, path: string) => changeVersions(cli, 'kv.destroy', path, 'Destroyed'),
-    vault: vaultForm({
-      flags: versioned,
-      run: (c) => sendVersions(c, 'destroy'),
-    }),
+    vault: vaultForm({ flags: versioned, run: (c) => sendVersions(c, 'destroy') }),
   },
   'kv rollback': {
     about: 'make an older version the current one again',
@@ -227,8 +219,7 @@ function versionRequest(cli: Cli, path: string): RequestOf<'kv.get'> {
 async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   const { io, options } = cli;
   const secret = secretOf(cli, path);
-  const removed = options.list('remove-data').map((key) => [key, null] as const);
-  const values = { ...(await readKeyValues(data, io)), ...Object.fromEntries(removed) };
+  const values = { ...(await readKeyValues(data, io)), ...removalOf(options.list('remove-data')) };
   if (Object.keys(values).length === 0)
     throw usageError('Nothing to change: give data or --remove-data');
   const answer =
@@ -369,9 +360,8 @@ function printField(cli: Cli, answer: ResponseOf<'kv.get'>, field: string): void
       `Cannot print field ${JSON.stringify(field)}: the value is null, which only --format=json can show`,
     );
   }
-  // Pipes get exactly the value. A terminal also gets a line break.
   const text = plainNumber(value);
-  cli.io.out(`${typeof text === 'string' ? text : cellText(text)}${cli.io.isTerminal ? '\n' : ''}`);
+  printValue(cli.io, typeof text === 'string' ? text : cellText(text));
 }
 
 function dataOf({ data }: ResponseOf<'kv.get'>): JsonObject | undefined {

@@ -2,7 +2,7 @@ import type { http } from '../../wire/index.ts';
 import { flag } from '../flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { required } from '../vault/failures.ts';
-import { printed } from '../vault/flags.ts';
+import { printed, type VaultFlags } from '../vault/flags.ts';
 import { type VaultCall, vaultForm } from '../vault/form.ts';
 import { goDuration } from '../vault/printer.ts';
 
@@ -55,8 +55,8 @@ export function mountForms(group: 'secrets' | 'auth') {
   const [base, what] =
     group === 'auth' ? ['sys/auth', 'auth method'] : ['sys/mounts', 'secrets engine'];
   const one = group === 'auth' ? `an ${what}` : `a ${what}`;
-  // A secrets engine has no such flags, so they are never set in its requests.
-  const lockout = (group === 'auth' ? lockoutFlags : {}) as typeof lockoutFlags;
+  const lockout = group === 'auth' ? lockoutFlags : {};
+  const tuneFlags: VaultFlags = { ...settingFlags, ...tokenType, ...pluginVersion, ...lockout };
   const whole = (path: string) => (group === 'auth' ? `auth/${path.replace(/^auth\//, '')}` : path);
   return {
     list: vaultForm({
@@ -111,12 +111,7 @@ export function mountForms(group: 'secrets' | 'auth') {
     tune: vaultForm({
       about: `change the settings of ${one}`,
       args: ['<path>'],
-      flags: {
-        ...settingFlags,
-        ...tokenType,
-        ...pluginVersion,
-        ...lockout,
-      },
+      flags: tuneFlags,
       failure: `tuning ${what} $1`,
       request: (c, path) => [
         'POST',

@@ -54,10 +54,9 @@ export const mountCommands: CommandTable = {
     args: { '<type>': 'such as kv' },
     flags: {
       ...mountFlags('an engine'),
-      '--version <number>': {
-        about: 'version of the kv engine; 2 keeps versions of secrets',
+      '--version <number>': flag.text('version of the kv engine; 2 keeps versions of secrets', {
         choices: ['1', '2'],
-      },
+      }),
     },
     operation: 'namespace.mount',
     ...enabling('Mounted'),

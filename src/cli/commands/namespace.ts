@@ -2,6 +2,7 @@ import type { http } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { flag } from '../flag.ts';
+import { removalOf } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { paging } from '../list-all.ts';
 import { printItems } from '../print-items.ts';
@@ -94,11 +95,8 @@ export const namespaceCommands: CommandTable = {
       'remove-custom-metadata': flag.list('a key of the custom metadata to remove'),
     },
     request({ options }, path) {
-      const removed = options.list('remove-custom-metadata').map((name) => [name, null]);
-      const custom_metadata = {
-        ...options.pairs('custom-metadata'),
-        ...Object.fromEntries(removed),
-      };
+      const removed = removalOf(options.list('remove-custom-metadata'));
+      const custom_metadata = { ...options.pairs('custom-metadata'), ...removed };
       return ['PATCH', `sys/namespaces/${path}`, { custom_metadata }];
     },
   }),

@@ -13,7 +13,7 @@ import { writeTo } from '../output/write-file.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm, vaultOnly } from '../vault/form.ts';
 
-const atMount = { '--mount <path>': { about: 'where the engine is mounted', preset: 'pki' } };
+const atMount = { '--mount <path>': flag.text('where the engine is mounted', { preset: 'pki' }) };
 const role = { '<role>': 'the role that allows it' };
 const wanted = {
   ...atMount,

@@ -5,6 +5,7 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
 import { destinationOf } from '../output/destination.ts';
@@ -117,10 +118,9 @@ export const policyCommands: CommandTable = {
     args: { '<file...>': 'expectations in YAML, or a policy' },
     flags: {
       '--path <path>': 'for one policy: a path as in policies, such as secret/data/team/db',
-      '--capability <capability>': {
-        about: 'for one policy: the capability to check',
+      '--capability <capability>': flag.text('for one policy: the capability to check', {
         choices: capabilities,
-      },
+      }),
       '--live': 'check the policies in the cluster instead of those in files',
     },
     run: test,

@@ -1,5 +1,6 @@
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
+import { printValue } from '../output/print-value.ts';
 import { resolveTarget } from '../target.ts';
 import { vaultForm } from '../vault/form.ts';
 
@@ -14,7 +15,7 @@ export const printCommands: CommandTable = {
           'Cannot print a token: there is none; set STRONGROOM_TOKEN or run "strongroom login -"',
         );
       }
-      io.out(`${token}${io.isTerminal ? '\n' : ''}`);
+      printValue(io, token);
     },
     isLocal: true,
     vault: vaultForm({

@@ -1,8 +1,6 @@
 import type { CommandTable } from '../command-table.ts';
 import { flag } from '../flag.ts';
-
-/** Collects a repeated flag without splitting it at commas, because a path can contain one. */
-const collectPaths = (path: string, before: readonly string[] = []) => [...before, path];
+import { collectEach } from '../input/key-values.ts';
 
 export const runCommand: CommandTable = {
   run: {
@@ -36,11 +34,11 @@ export const runCommand: CommandTable = {
       '--allow-others': 'with --broker: the same for all other hosts',
       '--allow-read <path>': {
         about: 'with --broker: a file or folder that it can read; repeat it for more',
-        parse: collectPaths,
+        parse: collectEach,
       },
       '--allow-write <path>': {
         about: 'with --broker: the same, and change; it can always change the current project',
-        parse: collectPaths,
+        parse: collectEach,
       },
       '--pass-env <name>': flag.list('with --broker: a variable that it gets; repeat it for more'),
     },

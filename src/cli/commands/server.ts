@@ -25,10 +25,9 @@ export const serverCommand: CommandTable = {
         process.exit(await runDevServer(io, devFlagsOf(options)));
       const config = options.text('config');
       if (config === undefined)
-        throw usageError(
-          'Cannot start a node without a configuration',
-          'name it with -c FILE; for development "strongroom server --dev" needs none',
-        );
+        throw usageError('Cannot start a node without a configuration', {
+          next: 'name it with -c FILE; for development "strongroom server --dev" needs none',
+        });
       const { readNodeConfig } = await import('../../server/index.ts');
       process.exit(await runServer(() => readNodeConfig(config), io));
     },

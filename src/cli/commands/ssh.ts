@@ -41,9 +41,7 @@ export const sshCommands: CommandTable = {
         ),
         'host-key-mount-point': flag.text(
           'where an engine is mounted that signs the keys of hosts',
-          {
-            variable: 'VAULT_SSH_HOST_KEY_MOUNT_POINT',
-          },
+          { variable: 'VAULT_SSH_HOST_KEY_MOUNT_POINT' },
         ),
         'host-key-hostnames': flag.text('the hosts that it signs for, with commas; default: all', {
           variable: 'VAULT_SSH_HOST_KEY_HOSTNAMES',
@@ -60,7 +58,7 @@ export const sshCommands: CommandTable = {
       '<file>': 'the key, such as ~/.ssh/id_ed25519.pub',
     },
     flags: {
-      '--mount <path>': { about: 'where the engine is mounted', preset: 'ssh' },
+      '--mount <path>': flag.text('where the engine is mounted', { preset: 'ssh' }),
       '--for <name>': flag.list(
         "a user or host for the certificate; repeat it for more; default: the role's",
       ),

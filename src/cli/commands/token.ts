@@ -1,12 +1,14 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
+import type { Payload } from '../../lib/index.ts';
 import type { http, RequestOf, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
 import { readSecretText } from '../input/secret-text.ts';
+import type { PathRequest } from '../io.ts';
 import { paging } from '../list-all.ts';
 import type { Options } from '../options.ts';
+import { noSuchField, printValue } from '../output/print-value.ts';
 import { cellText, renderTable, textOf } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 import { printItems, printNames } from '../print-items.ts';
@@ -39,47 +41,15 @@ export const tokenCommands: CommandTable = {
       '--orphan': 'the new token survives when yours ends',
       '--no-default-policy': 'without the default policy',
       '--no-renewable': 'cannot be renewed',
-      '--type <type>': {
-        about: `"batch" tokens aren't stored, and can't be renewed or revoked`,
+      '--type <type>': flag.text(`"batch" tokens aren't stored, and can't be renewed or revoked`, {
         choices: ['service', 'batch', 'default'],
-      },
+      }),
       '--role <name>': 'create the token from this token role',
       '-f, --field <name>': 'print only this field of the answer, such as token',
     },
     operation: 'token.create',
-    request: ({ options }) => ({
-      policies: options.list('policy'),
-      ttlMs: options.number('ttl') ?? 0,
-      explicitMaxTtlMs: options.number('explicit-max-ttl') ?? 0,
-      periodMs: options.number('period') ?? 0,
-      numUses: options.number('use-limit') ?? 0,
-      ...(options.flag('renewable') ? {} : { renewable: false }),
-      noParent: options.flag('orphan'),
-      role: options.text('role') ?? '',
-      type: (options.text('type') ?? '').replace('default', ''),
-      noDefaultPolicy: !options.flag('default-policy'),
-      displayName: options.text('display-name') ?? '',
-      meta: options.pairs('metadata'),
-    }),
-    wrapped: ({ options }) => {
-      const role = options.text('role');
-      const seconds = (name: string) => `${Math.ceil((options.number(name) ?? 0) / 1_000)}s`;
-      const body = {
-        policies: options.list('policy'),
-        ttl: seconds('ttl'),
-        explicit_max_ttl: seconds('explicit-max-ttl'),
-        period: seconds('period'),
-        num_uses: options.number('use-limit') ?? 0,
-        ...(options.flag('renewable') ? {} : { renewable: false }),
-        no_parent: options.flag('orphan'),
-        type: (options.text('type') ?? '').replace('default', ''),
-        no_default_policy: !options.flag('default-policy'),
-        display_name: options.text('display-name') ?? '',
-        meta: options.pairs('metadata'),
-      };
-      const path = `auth/token/create${role === undefined ? '' : `/${role}`}`;
-      return { method: 'PUT', path, body: JSON.stringify(body) };
-    },
+    request: newToken,
+    wrapped: newTokenByPath,
     print: (cli, answer) => {
       if (cli.options.has('field')) printField(cli, answer);
       else printAuth(cli, answer, 'show');
@@ -170,7 +140,7 @@ export const tokenCommands: CommandTable = {
       ...accessorFlag,
       '--self': 'your own token',
       '--orphan': 'keep its child tokens',
-      '--mode <mode>': { about: '"orphan" is the same as --orphan', choices: ['orphan'] },
+      '--mode <mode>': flag.text('"orphan" is the same as --orphan', { choices: ['orphan'] }),
     },
     run: revoke,
     vault: vaultForm({
@@ -232,6 +202,43 @@ export const tokenCommands: CommandTable = {
   },
 };
 
+function newToken({ options }: Cli) {
+  return {
+    policies: options.list('policy'),
+    ttlMs: options.number('ttl') ?? 0,
+    explicitMaxTtlMs: options.number('explicit-max-ttl') ?? 0,
+    periodMs: options.number('period') ?? 0,
+    numUses: options.number('use-limit') ?? 0,
+    ...(options.flag('renewable') ? {} : { renewable: false }),
+    noParent: options.flag('orphan'),
+    role: options.text('role') ?? '',
+    type: (options.text('type') ?? '').replace('default', ''),
+    noDefaultPolicy: !options.flag('default-policy'),
+    displayName: options.text('display-name') ?? '',
+    meta: options.pairs('metadata'),
+  };
+}
+
+function newTokenByPath(cli: Cli): PathRequest {
+  const token = newToken(cli);
+  const seconds = (ms: number) => `${Math.ceil(ms / 1_000)}s`;
+  const body = {
+    policies: token.policies,
+    ttl: seconds(token.ttlMs),
+    explicit_max_ttl: seconds(token.explicitMaxTtlMs),
+    period: seconds(token.periodMs),
+    num_uses: token.numUses,
+    renewable: token.renewable,
+    no_parent: token.noParent,
+    type: token.type,
+    no_default_policy: token.noDefaultPolicy,
+    display_name: token.displayName,
+    meta: token.meta,
+  };
+  const path = `auth/token/create${cli.options.has('role') ? `/${token.role}` : ''}`;
+  return { method: 'PUT', path, body: JSON.stringify(body) };
+}
+
 async function lookup(cli: Cli, which?: string): Promise<void> {
   const named = await namedToken(cli, which);
   const { token: _hidden, ...answer } = await (named === undefined
@@ -286,13 +293,8 @@ async function namedToken(cli: Cli, from: string | undefined): Promise<NamedToke
 export function printField({ io, options }: Cli, answer: Payload): void {
   const field = options.text('field') ?? '';
   const value = answer[field];
-  if (value === undefined) {
-    throw new StrongroomError(
-      'cli.no-such-field',
-      `Cannot print field ${JSON.stringify(field)}: the answer has ${Object.keys(answer).join(', ')}`,
-    );
-  }
-  io.out(`${textOf(value)}${io.isTerminal ? '\n' : ''}`);
+  if (value === undefined) throw noSuchField(field, answer);
+  printValue(io, textOf(value));
 }
 
 export function printAuth(

@@ -13,10 +13,9 @@ export const topCommand: CommandTable = {
   top: {
     about: 'show who sends the most requests now; updates itself on a terminal',
     flags: {
-      '--by <what>': {
-        about: 'group by this',
+      '--by <what>': flag.text('group by this', {
         choices: ['identity', 'address', 'mount', 'operation'],
-      },
+      }),
       '--limit <count>': flag.count('maximum number of lines', { preset: '20' }),
       '--every <duration>': flag.duration('time between updates; also updates in a pipe'),
       '--once': 'print once and exit',

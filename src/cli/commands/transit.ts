@@ -14,7 +14,7 @@ import { vaultForm, vaultOnly } from '../vault/form.ts';
 const key = { '<key>': 'its name' };
 const message = { '[message]': '@FILE, or standard input' };
 const mount = {
-  '-m, --mount <mount>': { about: 'where the engine is mounted', preset: 'transit' },
+  '-m, --mount <mount>': flag.text('where the engine is mounted', { preset: 'transit' }),
 };
 const by = {
   ...mount,

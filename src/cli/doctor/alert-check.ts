@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 import type { Check } from './check.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -37,12 +37,8 @@ async function rulesOf(server: string): Promise<ReadonlySet<string>> {
     };
     return new Set(data.groups.flatMap(({ rules }) => rules.map(({ name }) => name)));
   } catch (error) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot query Prometheus: that address returns no list of rules',
-      {
-        cause: error,
-      },
-    );
+    throw usageError('Cannot query Prometheus: that address returns no list of rules', {
+      cause: error,
+    });
   }
 }

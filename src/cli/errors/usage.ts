@@ -10,9 +10,15 @@ const EQUIVALENTS: Readonly<Record<string, string>> = {
   'secrets tune': 'the settings of a kv mount: "strongroom kv config put MOUNT"',
 };
 
-/** Returns the error for invalid arguments or flags. @param next what the user can do instead. */
-export function usageError(message: string, next?: string): StrongroomError {
-  return new StrongroomError('cli.usage', message, next === undefined ? {} : { details: { next } });
+/** Returns the error for invalid arguments or flags. `next` is what the user can do instead. */
+export function usageError(
+  message: string,
+  { next, ...more }: { readonly next?: string | undefined; readonly cause?: unknown } = {},
+): StrongroomError {
+  return new StrongroomError('cli.usage', message, {
+    ...more,
+    details: next === undefined ? {} : { next },
+  });
 }
 
 /**
@@ -32,5 +38,5 @@ export function commanderError(path: string, text: string): StrongroomError {
     unknown !== undefined && Object.hasOwn(EQUIVALENTS, words)
       ? EQUIVALENTS[words]
       : `"${path} --help" shows what there is`;
-  return usageError(`Cannot run "${path}": ${why}`, next);
+  return usageError(`Cannot run "${path}": ${why}`, { next });
 }

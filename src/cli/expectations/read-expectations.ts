@@ -159,7 +159,9 @@ function isPolicy(file: string): boolean {
 function onePolicy(file: string): StrongroomError {
   return usageError(
     `Cannot test ${file} by itself: it is a policy, and nothing says what is expected of it`,
-    'ask one thing with --path and --capability; or write a file with "policies:" and "expect:", as docs/policies.md shows',
+    {
+      next: 'ask one thing with --path and --capability; or write a file with "policies:" and "expect:", as docs/policies.md shows',
+    },
   );
 }
 

@@ -80,6 +80,16 @@ export function collectList(text: string, before: readonly string[] = []): strin
   return [...before, ...text.split(',').map((one) => one.trim())].filter((one) => one !== '');
 }
 
+/** Parses a flag that can be repeated, without splitting it at commas. */
+export function collectEach(text: string, before: readonly string[] = []): string[] {
+  return [...before, text];
+}
+
+/** Returns the part of a merge patch that removes keys (RFC 7396). */
+export function removalOf(keys: readonly string[]): JsonObject {
+  return Object.fromEntries(keys.map((key) => [key, null]));
+}
+
 function parseObject(saved: string, source: string): JsonObject {
   const text = plainLines(saved);
   const fault = jsonFault(text);

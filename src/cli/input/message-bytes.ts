@@ -1,8 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { homePath } from '../../lib/index.ts';
-import { unreadable } from '../errors/file-trouble.ts';
 import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
+import { readFileBytes } from './secret-text.ts';
 
 /**
  * Reads the exact bytes to encrypt or sign: `@file` is a file, and "-" or nothing is standard input.
@@ -19,10 +17,5 @@ export async function readMessage(io: CliIo, from: string | undefined): Promise<
     throw usageError(
       'Cannot accept a message as an argument, where other users of this machine can see it: write it to standard input, or name a file as @FILE',
     );
-  const path = homePath(from.slice(1));
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
+  return readFileBytes(from.slice(1));
 }

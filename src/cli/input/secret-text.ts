@@ -27,6 +27,13 @@ export async function readSecretText(
   return trimmed;
 }
 
+/** Reads key shares, one from each source. */
+export async function readShares(io: CliIo, sources: readonly string[]): Promise<string[]> {
+  const shares: string[] = [];
+  for (const from of sources) shares.push(await readSecretText(io, from, 'share'));
+  return shares;
+}
+
 async function readFrom(
   io: CliIo,
   from: string | undefined,
@@ -84,6 +91,16 @@ export function readTextFile(file: string, onNote?: (note: string) => void): str
     if (!text.startsWith(MARK)) return text;
     onNote?.(`${path} begins with a byte order mark, which is left out`);
     return text.slice(MARK.length);
+  } catch (error) {
+    throw unreadable(path, error);
+  }
+}
+
+/** Reads the exact bytes of a file. @throws StrongroomError `cli.file-unreadable` */
+export function readFileBytes(file: string): Buffer {
+  const path = homePath(file);
+  try {
+    return readFileSync(path);
   } catch (error) {
     throw unreadable(path, error);
   }

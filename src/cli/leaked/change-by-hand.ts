@@ -6,6 +6,7 @@ import {
   utf8Bytes,
 } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import type { Remedy } from './remedy.ts';
 import { reportLeak } from './report-leak.ts';
@@ -32,8 +33,7 @@ export async function changePlainSecret(
 }
 
 export function changeByHand(path: string, why: string, cause?: unknown): StrongroomError {
-  return new StrongroomError(
-    'cli.usage',
+  return usageError(
     `Cannot change ${path} by itself: ${why}. Change the password where it is used, then give the new one: strongroom leaked ${shellWord(path)} password=-`,
     { cause },
   );

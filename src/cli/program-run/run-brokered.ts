@@ -76,13 +76,13 @@ function requireServices(services: readonly BrokeredService[], { only = [] }: Br
   if (missing.length > 0) {
     throw usageError(
       `Cannot use ${missing.join(', ')}: there is no such service, or your token may not use it`,
-      'list those that you can use: "strongroom broker usable"',
+      { next: 'list those that you can use: "strongroom broker usable"' },
     );
   }
   if (services.length > 0) return;
   throw usageError(
     'Cannot start the program with a broker, because there is no service that your token may use',
-    'create one: "strongroom broker add github secret/github#token"',
+    { next: 'create one: "strongroom broker add github secret/github#token"' },
   );
 }
 

@@ -1,6 +1,7 @@
 import type { http } from '../../wire/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
+import { removalOf } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { CommandFailure, Refused } from './failures.ts';
 import { dataOfArgs, type VaultCall } from './form.ts';
@@ -57,9 +58,7 @@ export async function putSecret(c: VaultCall<'mount' | 'cas'>): Promise<void> {
 export async function patchSecret(
   c: VaultCall<'mount' | 'cas' | 'remove-data' | 'method'>,
 ): Promise<void> {
-  // Null removes a member in a merge patch (RFC 7396).
-  const dropped = c.options.list('remove-data').map((name) => [name, null]);
-  const data = { ...(await dataOfArgs(c)), ...Object.fromEntries(dropped) };
+  const data = { ...(await dataOfArgs(c)), ...removalOf(c.options.list('remove-data')) };
   if (Object.keys(data).length === 0) throw usageError('Must supply data');
   const secret = await locate(c);
   if (!secret.isVersioned) throw new CommandFailure('K/V engine mount must be version 2 for patch');
@@ -147,11 +146,7 @@ export async function writeMetadata(
 ): Promise<void> {
   const at = pathIn(await locate(c), 'metadata');
   const { options } = c;
-  const notes = {
-    ...options.pairs('custom-metadata'),
-    // Null removes a member in a merge patch (RFC 7396).
-    ...Object.fromEntries(dropped.map((name) => [name, null])),
-  };
+  const notes = { ...options.pairs('custom-metadata'), ...removalOf(dropped) };
   await c.api.send(method, at, {
     max_versions: options.text('max-versions'),
     cas_required: options.value('cas-required'),

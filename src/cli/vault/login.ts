@@ -5,6 +5,7 @@ import { usageError } from '../errors/usage.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { isNamedInPath } from '../logins.ts';
+import { printValue } from '../output/print-value.ts';
 import { withSecondFactor } from '../second-factor.ts';
 import { UNWRAPPED } from './api.ts';
 import { required, Wrapped } from './failures.ts';
@@ -54,7 +55,7 @@ export async function login(
     return await out.print(first, () => keyValues(fieldsOf(first)));
   }
   const token = required(body.auth).client_token;
-  if (isAlone) return io.out(io.isTerminal ? `${token}\n` : token);
+  if (isAlone) return printValue(io, token);
   if (isStored) {
     storeToken(io, token);
     if (io.env['VAULT_TOKEN'])

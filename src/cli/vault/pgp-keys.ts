@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { homePath, savedText } from '../../lib/index.ts';
-import { unreadable } from '../errors/file-trouble.ts';
+import { savedText } from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
+import { readFileBytes } from '../input/secret-text.ts';
 
 export const pgpKeys = flag.list(
   'files with the public keys of the holders: each gets a share that only they can read',
@@ -20,18 +19,10 @@ export function pgpKeyIn(file: string): string {
     throw usageError(
       `Cannot fetch from Keybase the key of ${file}: save it to a file, and name that`,
     );
-  const bytes = bytesOf(homePath(file));
+  const bytes = readFileBytes(file);
   const text = savedText(bytes);
   if (text === undefined) return bytes.toString('base64');
   // A file may also hold the PGP key as base64, which is how Vault's manual exports keys.
   const joined = text.replace(/\s/g, '');
   return /^[A-Za-z0-9+/]+={0,2}$/.test(joined) ? joined : Buffer.from(text).toString('base64');
-}
-
-function bytesOf(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
 }

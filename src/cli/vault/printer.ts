@@ -5,6 +5,7 @@ import { leaseFields, wrappingFields } from '../envelope-fields.ts';
 import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import type { Options } from '../options.ts';
+import { printValue } from '../output/print-value.ts';
 import { renderSection, renderTable } from '../output/table.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
@@ -77,8 +78,7 @@ export class Printer {
     if (value === undefined || value === null)
       throw usageError(`Field "${name}" not present in secret`);
     if (this.isTable) {
-      const text = typeof value === 'object' ? goText(value) : String(value as string);
-      this.#io.out(this.#io.isTerminal ? `${text}\n` : text);
+      printValue(this.#io, typeof value === 'string' ? value : goText(value));
     } else await this.print(value, () => '');
     return true;
   }

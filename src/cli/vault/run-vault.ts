@@ -53,12 +53,8 @@ export async function runVault(args: readonly string[], io: CliIo): Promise<numb
     io.err(`${unknownCommandMessage(words)}${listOf(words)}`);
     return names.some((one) => one.startsWith(`${words[0]} `)) ? 1 : NO_COMMAND;
   }
-  return await runCommand(
-    name,
-    command,
-    { flags: typed.flags, words: words.slice(name.split(' ').length) },
-    io,
-  );
+  const rest = words.slice(name.split(' ').length);
+  return await runCommand(name, command, { ...typed, words: rest }, io);
 }
 
 async function runCommand(

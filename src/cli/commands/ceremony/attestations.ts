@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   type AttestationFindings,
   type AttestedKey,
@@ -11,7 +10,7 @@ import { homePath, StrongroomError } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
 import { usageError } from '../../errors/usage.ts';
-import { readTextFile } from '../../input/secret-text.ts';
+import { readFileBytes, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
 import { writeTo } from '../../output/write-file.ts';
 
@@ -65,12 +64,7 @@ function attestedKeys(records: readonly CeremonyRecord[]): readonly AttestedKey[
 
 function rootsFrom(file: string) {
   const path = homePath(file);
-  let bytes: Buffer;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
+  const bytes = readFileBytes(path);
   const roots = certificatesIn(bytes);
   if (roots.length > 0) return roots;
   throw new StrongroomError('cli.file-unreadable', `There is no X.509 certificate in ${path}`);

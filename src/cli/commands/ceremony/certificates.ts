@@ -1,8 +1,8 @@
 import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { authorityKeysIn, type CeremonyRecord, certificatesIn } from '../../../ceremony/index.ts';
 import { homePath, StrongroomError } from '../../../lib/index.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
+import { readFileBytes } from '../../input/secret-text.ts';
 
 export interface CheckedCertificate {
   /** The subject of the certificate, or "public key" for a key alone. */
@@ -41,12 +41,7 @@ interface NamedKey {
 
 function publicKeysIn(file: string): readonly NamedKey[] {
   const path = homePath(file);
-  let bytes: Buffer;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
+  const bytes = readFileBytes(path);
   const certificates = certificatesIn(bytes);
   if (certificates.length > 0) {
     return certificates.map(({ subject, publicKey }) => ({

@@ -1,4 +1,5 @@
 import type { CommandTable } from '../../command-table.ts';
+import { flag } from '../../flag.ts';
 
 // The code for ceremonies is loaded on demand, because only a ceremony needs a node's configuration, HSMs and a client.
 const load = () => import('./hold.ts');
@@ -15,10 +16,9 @@ const passphraseFlag = {
   '--passphrase-from <@file>': 'read the passphrase from "-" or @FILE instead of asking',
 };
 const nodeFlags = {
-  '-c, --config <file>': {
-    about: 'configuration of a node whose HSM is reachable from here',
+  '-c, --config <file>': flag.text('configuration of a node whose HSM is reachable from here', {
     isRequired: true,
-  },
+  }),
   ...answersFlag,
 } as const;
 
@@ -33,7 +33,7 @@ export const ceremonyCommands: CommandTable = {
     about: "create a person's signing key, on their own machine",
     args: { '<name>': 'name of the person' },
     flags: {
-      '--out <file>': { about: 'a new file, protected by a passphrase', isRequired: true },
+      '--out <file>': flag.text('a new file, protected by a passphrase', { isRequired: true }),
       ...passphraseFlag,
     },
     run: async (cli, name: string) => (await loadPapers()).identity(cli, name),
@@ -64,15 +64,17 @@ export const ceremonyCommands: CommandTable = {
   'ceremony page': {
     about: 'create a page to print and archive',
     args: transcriptArg,
-    flags: { '--out <file>': { about: 'where the page is written', isRequired: true } },
+    flags: { '--out <file>': flag.text('where the page is written', { isRequired: true }) },
     run: async (cli, file: string) => (await loadPapers()).page(cli, file),
   },
   'ceremony attestation': {
     about: "extract the attestation of an HSM, for the vendor's own tool",
     args: transcriptArg,
     flags: {
-      '--slot <name>': { about: 'the slot whose key was attested', isRequired: true },
-      '--out <file>': { about: 'output file, exactly as the HSM produced it', isRequired: true },
+      '--slot <name>': flag.text('the slot whose key was attested', { isRequired: true }),
+      '--out <file>': flag.text('output file, exactly as the HSM produced it', {
+        isRequired: true,
+      }),
     },
     run: async (cli, file: string) => (await loadAttestations()).takeOut(cli, file),
   },
@@ -80,10 +82,9 @@ export const ceremonyCommands: CommandTable = {
     about: 'sign a question from a ceremony elsewhere, on your own machine',
     args: { '[question]': `the question's file or folder, or "-"; by default you type it` },
     flags: {
-      '--identity <file>': {
-        about: 'file of your identity; it stays on this machine',
+      '--identity <file>': flag.text('file of your identity; it stays on this machine', {
         isRequired: true,
-      },
+      }),
       ...passphraseFlag,
       '--out <file>': 'output file; default: beside the question',
     },
@@ -93,7 +94,7 @@ export const ceremonyCommands: CommandTable = {
     about: 'open what a ceremony encrypted for you: your key share, or the first token',
     args: { '<folder>': 'folder of the ceremony, or its boxes.json' },
     flags: {
-      '--identity <file>': { about: 'file of your identity', isRequired: true },
+      '--identity <file>': flag.text('file of your identity', { isRequired: true }),
       ...passphraseFlag,
       '--out <file>': 'write it to a new file (mode 0600) instead',
     },

@@ -78,11 +78,10 @@ export const membersCommands: CommandTable = {
   'operator members join-token': {
     about: 'create a token with which one node can join',
     flags: {
-      '--kind <kind>': {
-        about: 'role of the node',
+      '--kind <kind>': flag.text('role of the node', {
         choices: ['voter', 'replica'],
         preset: 'voter',
-      },
+      }),
       '--node-region <region>': 'region of the node',
       '--name <name>': 'only for a node with this name',
       '--ttl <duration>': flag.duration('how long the token is valid', { preset: '10m' }),
@@ -97,10 +96,9 @@ export const membersCommands: CommandTable = {
     isLocal: true,
     args: { '[token]': '"-" (standard input) or @FILE; without it the terminal asks' },
     flags: {
-      '-c, --config <file>': {
-        about: "the node's configuration, with its join section",
+      '-c, --config <file>': flag.text("the node's configuration, with its join section", {
         isRequired: true,
-      },
+      }),
     },
     run: join,
   },

@@ -4,6 +4,7 @@ import type { messages, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
+import { flag } from '../../flag.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { ApiClient } from '../../io.ts';
 import { renderTable } from '../../output/table.ts';
@@ -19,10 +20,9 @@ export const recoverCommand: CommandTable = {
   'operator recover': {
     about: 'continue after the permanent loss of most voters; run it on a remaining voter',
     flags: {
-      '-c, --config <file>': {
-        about: 'configuration of the node on this machine',
+      '-c, --config <file>': flag.text('configuration of the node on this machine', {
         isRequired: true,
-      },
+      }),
       '--yes': "don't ask for confirmation; data that only the lost voters had is lost",
     },
     run: recover,

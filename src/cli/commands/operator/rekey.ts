@@ -19,9 +19,7 @@ const rekey = vaultOnly({
     verify: flag.switch('the new shares take effect only after their holders have entered them'),
     target: flag.text(
       'which key shares: those that unseal the vault, or those in addition to an HSM',
-      {
-        choices: ['barrier', 'recovery', 'hsm'],
-      },
+      { choices: ['barrier', 'recovery', 'hsm'] },
     ),
     'pgp-keys': pgpKeys,
     backup: flag.switch('store a backup of the encrypted shares on the server'),

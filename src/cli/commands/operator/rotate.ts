@@ -100,11 +100,10 @@ export const slotCommands: CommandTable = {
     about: "add a way to unseal; name it in each node's configuration first (SIGHUP)",
     args: { '<name>': '' },
     flags: {
-      '--kind <kind>': {
-        about: '',
+      '--kind <kind>': flag.text('', {
         choices: ['pkcs11', 'awskms', 'gcpckms', 'azurekeyvault', 'shamir', 'dev'],
         isRequired: true,
-      },
+      }),
       ...sharesFlags,
     },
     run: (cli, name: string) => {

@@ -9,7 +9,7 @@ import type { CommandTable } from '../../command-table.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../flag.ts';
-import { readSecretText } from '../../input/secret-text.ts';
+import { readShares } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { type Destination, destinationOf } from '../../output/destination.ts';
 import {
@@ -101,10 +101,7 @@ async function restore(cli: Cli, file: string): Promise<void> {
   if (!options.flag('yes'))
     throw usageError('Cannot restore without --yes: everything written since the snapshot is lost');
   const client = await cli.client();
-  const shares: string[] = [];
-  for (const from of options.list('shares-from')) {
-    shares.push(await readSecretText(io, from, 'share'));
-  }
+  const shares = await readShares(io, options.list('shares-from'));
   const warnings: string[] = [];
   const how = {
     onWarning: (warning: string) => warnings.push(warning),

@@ -15,9 +15,7 @@ export const serverFlags = {
     refused: LOG_FILE,
   }),
   'log-rotate-max-files': flag.count('how many to keep', { refused: LOG_FILE }),
-  'exit-on-core-shutdown': flag.switch('end when the vault stops', {
-    refused: 'it always does',
-  }),
+  'exit-on-core-shutdown': flag.switch('end when the vault stops', { refused: 'it always does' }),
   recovery: flag.switch('serve nothing but raw storage', {
     refused: 'see "strongroom operator recover"',
   }),
