@@ -48,7 +48,7 @@ export class Cli implements Invocation, AsyncDisposable {
   /** @throws StrongroomError `cli.usage` if the environment names an unknown format. */
   static async open({ io, options }: Invocation, hasCsv: boolean): Promise<Cli> {
     const wanted = io.env['STRONGROOM_FORMAT'] ?? '';
-    if (wanted !== '' && !(formats as readonly string[]).includes(wanted)) {
+    if (wanted !== '' && !formats.some((one) => one === wanted)) {
       throw usageError(
         `Cannot use STRONGROOM_FORMAT ${JSON.stringify(wanted)}: write ${formats.join(', ')}`,
       );

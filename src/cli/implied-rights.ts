@@ -1,5 +1,4 @@
 import { folderPath } from './input/secret-path.ts';
-import { textOf } from './output/table.ts';
 import type { RehearsedRequest } from './rehearsal.ts';
 
 /** A request, and the one capability that it needs here if it doesn't need all of its usual ones. */
@@ -13,10 +12,10 @@ export interface Needed extends RehearsedRequest {
  */
 export function withImpliedRights(request: RehearsedRequest): readonly Needed[] {
   const { operation, payload } = request;
-  if (operation === 'inventory.list') return ofSecretsBelow(textOf(payload['below']));
+  if (operation === 'inventory.list') return ofSecretsBelow(payload.below ?? '');
   if (operation !== 'kv.move' && operation !== 'kv.copy') return [request];
-  const from = { ...payload, path: allIn(String(payload['path'])) };
-  const to = folderPath(String(payload['to']), undefined);
+  const from = { ...payload, path: allIn(payload.path ?? '') };
+  const to = folderPath(payload.to ?? '', undefined);
   const there = { ...to, path: allIn(to.path) };
   return [
     { operation, payload: from },

@@ -1,13 +1,16 @@
 import { hasCode, invalidRequest, type Payload, StrongroomError } from '../lib/index.ts';
 import type { CallOperation, KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
-import { textOf } from './output/table.ts';
+import type { SecretFields } from './input/mounts.ts';
 
 /** The KV operations that mounts without versions support, too. */
 const ALSO: ReadonlySet<string> = new Set(['get', 'put', 'list', 'delete', 'move', 'copy']);
 
 /** Adds a hint if the path is written as in the API or in policies, or is a folder. */
-function notFoundAt(refusal: StrongroomError, doing: string, payload: Payload): StrongroomError {
-  const [mount, path] = [textOf(payload['mount']), textOf(payload['path'])];
+function notFoundAt(
+  refusal: StrongroomError,
+  doing: string,
+  { mount = '', path = '' }: SecretFields,
+): StrongroomError {
   const inside = /^(?:meta)?data\/(.+)$/s.exec(path)?.[1];
   const help =
     inside !== undefined
@@ -37,7 +40,7 @@ export async function callEitherKv<Name extends string>(
     return (await retryWithoutVersions(
       call,
       operation,
-      request as Payload,
+      request as SecretFields,
       refusal,
     )) as ResponseOf<Name>;
   }
@@ -50,17 +53,17 @@ export async function callEitherKv<Name extends string>(
 async function retryWithoutVersions(
   call: CallOperation,
   operation: string,
-  payload: Payload,
+  payload: SecretFields,
   refusal: unknown,
 ): Promise<Payload> {
   const [engine, doing = ''] = operation.split('.');
   if (engine === 'kv' && hasCode(refusal, 'kv.not-found'))
     throw notFoundAt(refusal, doing, payload);
   const isOther = hasCode(refusal, 'mount.not-found', 'auth.permission-denied');
-  if (engine !== 'kv' || !isOther || payload['mount'] === undefined) throw refusal;
+  if (engine !== 'kv' || !isOther || payload.mount === undefined) throw refusal;
   const { mount, path, cas, version } = payload;
   const found = await call('namespace.findMount', {
-    path: `${textOf(mount)}/${textOf(path)}`,
+    path: `${mount}/${path ?? ''}`,
   }).catch((error: unknown) => {
     if (error instanceof StrongroomError) throw refusal;
     throw error;

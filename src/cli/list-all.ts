@@ -35,7 +35,7 @@ export async function listAll<Name extends string>(
 ): Promise<ResponseOf<Name>> {
   // `--limit 0` means no limit. It is not sent to the API, which would return only one page for 0.
   const limit = cli.options.number('limit') || undefined;
-  const items: (string | Payload)[] = [];
+  const items: (string | { readonly path?: string; readonly key?: string })[] = [];
   let after = cli.options.text('after') ?? '';
   for (;;) {
     const page = Math.min(PAGE, (limit ?? Number.POSITIVE_INFINITY) - items.length);
@@ -54,6 +54,6 @@ export async function listAll<Name extends string>(
       );
     }
     const last = items.at(-1) ?? '';
-    after = typeof last === 'string' ? last : String(last['path'] ?? last['key']);
+    after = typeof last === 'string' ? last : String(last.path ?? last.key);
   }
 }

@@ -1,9 +1,10 @@
 import type { Payload } from '../lib/index.ts';
+import type { SecretFields } from './input/mounts.ts';
 import type { ApiClient, CallOptions, CliIo } from './io.ts';
 
 export interface RehearsedRequest {
   readonly operation: string;
-  readonly payload: Payload;
+  readonly payload: SecretFields;
 }
 
 /** Thrown to end a command under `--show-policy` before its first change. */

@@ -81,7 +81,7 @@ async function withMounts(
     if (!(error instanceof StrongroomError)) throw error;
     const [first] = requests.filter(isAmbiguous);
     io.err(
-      `Taken for the mount: ${safeForTerminal(String(first?.payload['mount']))}. What is mounted cannot be read (${error.code}); name another one with --mount\n`,
+      `Taken for the mount: ${safeForTerminal(first?.payload.mount ?? '')}. What is mounted cannot be read (${error.code}); name another one with --mount\n`,
     );
     return requests;
   }
@@ -91,7 +91,7 @@ async function withMounts(
     if (payload !== undefined) return { ...one, payload };
     throw new StrongroomError(
       'mount.not-found',
-      `Cannot show the policy: nothing is mounted that holds ${JSON.stringify(`${String(one.payload['mount'])}/${String(one.payload['path'])}`)}`,
+      `Cannot show the policy: nothing is mounted that holds ${JSON.stringify(`${one.payload.mount}/${one.payload.path}`)}`,
     );
   });
 }

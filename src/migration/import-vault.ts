@@ -174,13 +174,13 @@ function namespaceItem(
   name: string,
 ): SettingsItem {
   const path = `sys/namespaces/${name}`;
-  const shaped = (data: Payload | undefined) =>
-    data && { custom_metadata: data['custom_metadata'] };
+  const shaped = (data?: { readonly custom_metadata: Payload | null }) =>
+    data && { custom_metadata: data.custom_metadata };
   return {
     path,
     there: async () => shaped(await source.read(path)),
     here: async () => shaped(await settings.read(path)),
-    write: async (wanted) => void (await settings.write(path, wanted)),
+    write: async (metadata) => void (await settings.write(path, metadata)),
   };
 }
 

@@ -5,6 +5,7 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../flag.ts';
+import { collectEach } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
 import { printItems, printNames } from '../print-items.ts';

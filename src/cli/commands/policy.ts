@@ -18,8 +18,6 @@ import { vaultForm } from '../vault/form.ts';
 import { breadthCommand } from './breadth.ts';
 import { whyCommand } from './why.ts';
 
-type Tested = (typeof capabilities)[number];
-
 const policyFile = { '<file>': 'HCL or JSON; "-" is standard input' };
 
 export const policyCommands: CommandTable = {
@@ -147,7 +145,7 @@ async function format(cli: Cli, file: string): Promise<number> {
 
 async function test(cli: Cli, ...files: string[]): Promise<number> {
   const path = cli.options.text('path');
-  const capability = cli.options.text('capability') as Tested | undefined;
+  const capability = capabilities.find((one) => one === cli.options.text('capability'));
   const [file = '', ...others] = files;
   if (path === undefined && capability === undefined) {
     const { runExpectations } = await import('../expectations/run-expectations.ts');

@@ -1,12 +1,19 @@
 import type { Payload } from '../../lib/index.ts';
 
+/** A request of any operation, with the fields that name a secret or a folder if it has them. */
+export type SecretFields = Payload &
+  Partial<Readonly<Record<'mount' | 'path' | 'to' | 'below', string>>>;
+
 /**
  * Corrects the mount of a request like a node does. The command line splits a path at the first "/", but a mount may
  * have several parts. No mount is inside another, so at most one fits.
  *
  * @returns undefined if none of `mounts` contains the path.
  */
-export function atItsMount(payload: Payload, mounts: readonly string[]): Payload | undefined {
+export function atItsMount(
+  payload: SecretFields,
+  mounts: readonly string[],
+): SecretFields | undefined {
   const { mount, path } = payload;
   if (typeof mount !== 'string' || typeof path !== 'string') return payload;
   const whole = `${mount}/${path}`;

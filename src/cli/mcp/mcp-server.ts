@@ -42,7 +42,15 @@ export interface McpServerOptions {
 interface Message {
   readonly id?: string | number | null;
   readonly method?: string;
-  readonly params?: Readonly<Record<string, unknown>>;
+  readonly params?: Params;
+}
+
+/** The parameters of all supported methods. */
+interface Params {
+  readonly requestId?: string | number;
+  readonly protocolVersion?: string;
+  readonly name?: string;
+  readonly arguments?: Readonly<Record<string, unknown>>;
 }
 
 class RpcError extends Error {
@@ -67,8 +75,8 @@ export async function serveMcp(
   const handle = async (message: Message) => {
     const { id, method = '', params = {} } = message;
     if (id === undefined || id === null) {
-      const cancelled = method === 'notifications/cancelled' ? params['requestId'] : undefined;
-      running.get(cancelled as string)?.abort();
+      const cancelled = method === 'notifications/cancelled' ? params.requestId : undefined;
+      if (cancelled !== undefined) running.get(cancelled)?.abort();
       return;
     }
     const stop = new AbortController();
@@ -109,13 +117,13 @@ export async function serveMcp(
 async function resultOf(
   { tools, version, instructions }: McpServerOptions,
   method: string,
-  params: Readonly<Record<string, unknown>>,
+  params: Params,
   signal: AbortSignal,
 ): Promise<object> {
   switch (method) {
     case 'initialize': {
       const protocolVersion =
-        REVISIONS.find((one) => one === params['protocolVersion']) ?? REVISIONS[0];
+        REVISIONS.find((one) => one === params.protocolVersion) ?? REVISIONS[0];
       const serverInfo = { name: 'strongroom', title: 'Strongroom', version };
       return { protocolVersion, capabilities: { tools: {} }, serverInfo, instructions };
     }
@@ -125,11 +133,13 @@ async function resultOf(
       // The tools can be returned whole, because JSON leaves out their functions.
       return { tools };
     case 'tools/call': {
-      const tool = tools.find(({ name }) => name === params['name']);
+      const tool = tools.find(({ name }) => name === params.name);
       if (tool === undefined) throw new RpcError(INVALID_PARAMS, 'There is no such tool');
-      const input = (params['arguments'] ?? {}) as Readonly<Record<string, unknown>>;
       try {
-        return { content: contentOf(await tool.call(input, signal)), isError: false };
+        return {
+          content: contentOf(await tool.call(params.arguments ?? {}, signal)),
+          isError: false,
+        };
       } catch (error) {
         return { content: contentOf([(error as Error).message]), isError: true };
       }

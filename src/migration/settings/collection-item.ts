@@ -28,7 +28,8 @@ export class CollectionItem implements SettingsItem {
     const data = await this.#sides.source.read(this.path);
     if (data === undefined) return undefined;
     const { byHand } = this.#collection;
-    this.isByHand = byHand !== undefined && byHand.of?.(data) !== false;
+    this.isByHand =
+      byHand !== undefined && (byHand.ifSet === undefined || Boolean(data[byHand.ifSet]));
     return this.#written(data);
   }
 

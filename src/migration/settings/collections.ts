@@ -28,8 +28,8 @@ export interface Collection {
 interface ByHand {
   readonly why: string;
   readonly next: string;
-  /** Selects the items to which the advice applies. */
-  readonly of?: (data: Payload) => boolean;
+  /** The advice applies only to items in which this field is true or a text that is not empty. */
+  readonly ifSet?: string;
 }
 
 export interface Collections {
@@ -52,7 +52,7 @@ const jwt: Collections = {
       byHand: {
         why: 'no server reveals its client secret',
         next: 'strongroom write {at}/config oidc_client_secret=-',
-        of: (data) => (data['oidc_client_id'] ?? '') !== '',
+        ifSet: 'oidc_client_id',
       },
     },
     { list: 'role', item: 'role/{name}' },
@@ -70,7 +70,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals secret ids; the role ids stay the same',
           next: 'make new ones: strongroom write {at}/role/NAME/secret-id',
-          of: (data) => data['bind_secret_id'] === true,
+          ifSet: 'bind_secret_id',
         },
       },
       { list: 'role', item: 'role/{name}/role-id', partOf: 'role/{name}' },
@@ -101,7 +101,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the password with which it searches the directory',
           next: 'strongroom write {at}/config bindpass=-',
-          of: (data) => (data['binddn'] ?? '') !== '',
+          ifSet: 'binddn',
         },
       },
       { list: 'groups', item: 'groups/{name}' },
@@ -116,7 +116,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the token with which it asks Kubernetes',
           next: 'strongroom write {at}/config token_reviewer_jwt=-',
-          of: (data) => data['token_reviewer_jwt_set'] === true,
+          ifSet: 'token_reviewer_jwt_set',
         },
       },
       { list: 'role', item: 'role/{name}' },
@@ -130,7 +130,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret key with which it asks AWS',
           next: 'strongroom write {at}/config/client access_key=ID secret_key=-',
-          of: (data) => (data['access_key'] ?? '') !== '',
+          ifSet: 'access_key',
         },
       },
       { item: 'config/identity' },
@@ -144,7 +144,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'they accept a role of AWS that is deleted and created again, until its unique id is known',
           next: 'once the method has its key: strongroom write {at}/role/NAME resolve_aws_unique_ids=true',
-          of: (data) => data['resolve_aws_unique_ids'] === true,
+          ifSet: 'resolve_aws_unique_ids',
         },
       },
     ],
@@ -157,7 +157,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the key with which it asks Google',
           next: 'strongroom write {at}/config credentials=@FILE, which most roles do not need',
-          of: (data) => (data['client_email'] ?? '') !== '',
+          ifSet: 'client_email',
         },
       },
       { list: 'roles', item: 'role/{name}', without: ['role_id'] },
@@ -177,7 +177,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret with which it asks Azure',
           next: 'strongroom write {at}/config client_secret=-, which most roles do not need',
-          of: (data) => (data['client_id'] ?? '') !== '',
+          ifSet: 'client_id',
         },
       },
       { list: 'role', item: 'role/{name}' },

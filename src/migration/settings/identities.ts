@@ -6,8 +6,11 @@ import type { ItemSet, SettingsItem, Sides } from './settings-item.ts';
 interface Alias {
   readonly name: string;
   readonly mount_accessor: string;
-  readonly custom_metadata?: Payload | null;
+  readonly custom_metadata?: Payload | null | undefined;
 }
+
+/** An alias with the path of its auth method, which is the same on both sides. */
+type MountAlias = Omit<Alias, 'mount_accessor'> & { readonly mount: string };
 
 /** An entity or a group, as Vault's API returns it. */
 interface Identity {
@@ -47,56 +50,60 @@ export function identitySets(sides: Identities): readonly ItemSet[] {
 }
 
 function entityItem(sides: Identities, name: string): SettingsItem {
-  const path = `identity/entity/name/${name}`;
-  const shaped = (side: 'there' | 'here', identity: Identity | undefined) =>
-    identity && {
-      policies: identity.policies,
-      metadata: identity.metadata,
-      disabled: identity.disabled,
-      aliases: aliasesOf(sides, side, identity.aliases ?? []),
-    };
-  return {
-    path,
-    there: async () => shaped('there', await sides.source.read(path)),
-    here: async () => shaped('here', await sides.settings.read(path)),
-    async write({ aliases, ...entity }) {
-      await sides.settings.write(path, entity);
-      const canonicalId = await requireId(sides, 'entity', name);
-      for (const alias of aliases as readonly Payload[])
-        await writeAlias(sides, 'identity/entity-alias', alias, canonicalId);
-    },
-  };
+  return identityItem(sides, 'entity', name, ({ policies, metadata, disabled, aliases }) => ({
+    policies,
+    metadata,
+    disabled,
+    aliases: aliases ?? [],
+  }));
 }
 
 /** Imports a group without its members, because they may not exist in the target yet. */
 function groupItem(sides: Identities, name: string): SettingsItem {
-  const path = `identity/group/name/${name}`;
+  return identityItem(sides, 'group', name, ({ type, policies, metadata, alias }) => ({
+    type,
+    policies,
+    metadata,
+    aliases: alias?.name === undefined ? [] : [alias],
+  }));
+}
+
+/** Imports an entity or a group, and then its aliases. @param fieldsOf selects the fields to import. */
+function identityItem(
+  sides: Identities,
+  kind: 'entity' | 'group',
+  name: string,
+  fieldsOf: (identity: Identity) => Payload & { readonly aliases: readonly Alias[] },
+): SettingsItem<Payload & { readonly aliases: readonly MountAlias[] }> {
+  const path = `identity/${kind}/name/${name}`;
   const shaped = (side: 'there' | 'here', identity: Identity | undefined) => {
-    const alias = identity?.alias;
-    return (
-      identity && {
-        type: identity.type,
-        policies: identity.policies,
-        metadata: identity.metadata,
-        aliases: aliasesOf(sides, side, alias?.name === undefined ? [] : [alias]),
-      }
-    );
+    const fields = identity && fieldsOf(identity);
+    return fields && { ...fields, aliases: aliasesOf(sides, side, fields.aliases) };
   };
   return {
     path,
     there: async () => shaped('there', await sides.source.read(path)),
     here: async () => shaped('here', await sides.settings.read(path)),
-    async write({ aliases, ...group }) {
-      await sides.settings.write(path, group);
-      const canonicalId = await requireId(sides, 'group', name);
-      for (const alias of aliases as readonly Payload[])
-        await writeAlias(sides, 'identity/group-alias', alias, canonicalId);
+    async write({ aliases, ...fields }) {
+      await sides.settings.write(path, fields);
+      const canonical_id = await requireId(sides, kind, name);
+      for (const { mount, ...alias } of aliases) {
+        const mount_accessor = sides.accessors.accessorHere(mount);
+        await sides.settings.write(`identity/${kind}-alias`, {
+          ...alias,
+          mount_accessor,
+          canonical_id,
+        });
+      }
     },
   };
 }
 
 /** Imports the members of a group by name. The entities of an external group follow from logins instead. */
-function membersItem(sides: Identities, name: string): SettingsItem {
+function membersItem(
+  sides: Identities,
+  name: string,
+): SettingsItem<Record<'entities' | 'groups', readonly string[]>> {
   const path = `identity/group/name/${name}`;
   const named = async (side: 'there' | 'here', identity: Identity | undefined) => {
     const isExternal = identity?.type === 'external';
@@ -118,9 +125,9 @@ function membersItem(sides: Identities, name: string): SettingsItem {
     there: async () => named('there', await sides.source.read(path)),
     here: async () => named('here', await sides.settings.read(path)),
     async write({ entities, groups }) {
-      const idsOf = async (kind: 'entity' | 'group', names: unknown) => {
+      const idsOf = async (kind: 'entity' | 'group', names: readonly string[]) => {
         const ids = [];
-        for (const one of names as readonly string[]) ids.push(await requireId(sides, kind, one));
+        for (const one of names) ids.push(await requireId(sides, kind, one));
         return ids;
       };
       const identity = await sides.source.read<Identity>(path);
@@ -139,26 +146,13 @@ function aliasesOf(
   { accessors }: Identities,
   side: 'there' | 'here',
   aliases: readonly Alias[],
-): readonly Payload[] {
+): readonly MountAlias[] {
   return aliases
     .flatMap(({ name, mount_accessor: accessor, custom_metadata: custom }) => {
       const mount = accessors.pathOf(side, accessor);
       return mount === undefined ? [] : [{ mount, name, custom_metadata: custom }];
     })
     .sort((a, b) => (`${a.mount} ${a.name}` < `${b.mount} ${b.name}` ? -1 : 1));
-}
-
-async function writeAlias(
-  { settings, accessors }: Identities,
-  path: string,
-  { mount, ...alias }: Payload,
-  canonicalId: string,
-): Promise<void> {
-  await settings.write(path, {
-    ...alias,
-    mount_accessor: accessors.accessorHere(String(mount)),
-    canonical_id: canonicalId,
-  });
 }
 
 async function requireId(

@@ -1,8 +1,8 @@
-import type { Payload } from '../../lib/index.ts';
 import type { SourceVault } from '../source-vault.ts';
 import type { TargetVault } from '../target-vault.ts';
 
 type Kind = 'entity' | 'group';
+type Identity = { readonly id: string; readonly name: string };
 
 /** Limit of cached names. Members of groups are looked up repeatedly. */
 const KNOWN_MAX = 10_000;
@@ -10,7 +10,7 @@ const KNOWN_MAX = 10_000;
 /** Looks up the names of entities and groups, because their ids differ on both sides. */
 export class NamesOfIds {
   readonly #sides: Readonly<
-    Record<'there' | 'here', (path: string) => Promise<Payload | undefined>>
+    Record<'there' | 'here', (path: string) => Promise<Identity | undefined>>
   >;
   readonly #known = new Map<string, Promise<string | undefined>>();
 
@@ -29,11 +29,15 @@ export class NamesOfIds {
     return this.#lookUp('here', `identity/${kind}/name/${name}`, 'id');
   }
 
-  async #lookUp(side: 'there' | 'here', path: string, field: string): Promise<string | undefined> {
+  async #lookUp(
+    side: 'there' | 'here',
+    path: string,
+    field: keyof Identity,
+  ): Promise<string | undefined> {
     const key = `${side} ${path}`;
     const known = this.#known.get(key);
     if (known !== undefined) return await known;
-    const lookup = this.#sides[side](path).then((data) => data?.[field] as string | undefined);
+    const lookup = this.#sides[side](path).then((data) => data?.[field]);
     if (this.#known.size >= KNOWN_MAX) this.#known.clear();
     this.#known.set(key, lookup);
     // A missing item is not cached, because it may be created soon.

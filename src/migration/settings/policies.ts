@@ -5,6 +5,8 @@ import type { ItemSet, SettingsItem } from './settings-item.ts';
 const OWN = /^(?:root|default|response-wrapping|control-group)$/;
 const GROUP_ID = /(?<=identity\.groups\.ids\.)[0-9a-f-]{36}/g;
 
+type Policy = { readonly policy?: string };
+
 export function policySet(sides: Identities, kind: 'acl' | 'password'): ItemSet {
   const list = `sys/policies/${kind}`;
   return {
@@ -20,14 +22,14 @@ function policyItem(sides: Identities, path: string): SettingsItem {
   return {
     path,
     async there() {
-      const data = await sides.source.read(path);
-      return data && { policy: await translated(sides, textIn(data['policy'])) };
+      const data = await sides.source.read<Policy>(path);
+      return data && { policy: await translated(sides, data.policy ?? '') };
     },
     async here() {
-      const data = await sides.settings.read(path);
-      return data && { policy: data['policy'] };
+      const data = await sides.settings.read<Policy>(path);
+      return data && { policy: data.policy };
     },
-    write: async (wanted) => void (await sides.settings.write(path, wanted)),
+    write: async (policy) => void (await sides.settings.write(path, policy)),
   };
 }
 
@@ -40,8 +42,4 @@ async function translated(sides: Identities, text: string): Promise<string> {
     if (here !== undefined && here !== '') result = result.replaceAll(id, here);
   }
   return result;
-}
-
-function textIn(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }

@@ -3,16 +3,16 @@ import type { SourceVault } from '../source-vault.ts';
 import type { TargetVault } from '../target-vault.ts';
 
 /** An item with a few settings, such as a role, a policy or an engine. */
-export interface SettingsItem {
+export interface SettingsItem<Settings extends Payload = Payload> {
   /** The item's name in reports, such as "auth/approle/role/web". */
   readonly path: string;
   /**
    * Reads the settings from the source, as the target should have them. Undefined if the source has deleted the item.
    */
-  there(): Promise<Payload | undefined>;
+  there(): Promise<Settings | undefined>;
   /** Reads the current settings from the target. */
-  here(): Promise<Payload | undefined>;
-  write(wanted: Payload, isNew: boolean): Promise<void>;
+  here(): Promise<Settings | undefined>;
+  write(settings: Settings, isNew: boolean): Promise<void>;
   /**
    * The path of the item that creates this one automatically. If an import created that item, it created this one, too.
    */

@@ -8,7 +8,6 @@ import {
 } from '../../../ceremony/index.ts';
 import { homePath, StrongroomError } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
-import { unreadable } from '../../errors/file-trouble.ts';
 import { usageError } from '../../errors/usage.ts';
 import { readFileBytes, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';

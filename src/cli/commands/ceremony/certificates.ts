@@ -1,7 +1,6 @@
 import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { authorityKeysIn, type CeremonyRecord, certificatesIn } from '../../../ceremony/index.ts';
 import { homePath, StrongroomError } from '../../../lib/index.ts';
-import { unreadable } from '../../errors/file-trouble.ts';
 import { readFileBytes } from '../../input/secret-text.ts';
 
 export interface CheckedCertificate {
