@@ -1,9 +1,8 @@
 import { Argument, Command, CommanderError, Option } from 'commander';
 import { hasCode, InvariantError, invariant, type StrongroomError } from '../lib/index.ts';
 import { formatOf } from './cli.ts';
-import { headingOf } from './command-groups.ts';
 import { flagsOf, type StrongroomRow } from './command-table.ts';
-import { programRow, strongroomCommands } from './commands/index.ts';
+import { headingOf, programRow, strongroomCommands } from './commands/index.ts';
 import { exitStatus, exitStatusOf } from './errors/exit-status.ts';
 import { explainFailure } from './errors/explain.ts';
 import { commanderError, usageError } from './errors/usage.ts';
@@ -56,7 +55,8 @@ export function createProgram(io: CliIo, outcome: Outcome): Command {
     const words = typed.split(' ');
     const group = groups.get(words.slice(0, -1).join(' '));
     invariant(group !== undefined, 'write the command after its group', { typed });
-    const command = commandOf(words.at(-1) ?? '', row).helpGroup(headingOf(typed) ?? 'Commands:');
+    const command = commandOf(words.at(-1) ?? '', row);
+    if (group === program) command.helpGroup(headingOf(typed));
     groups.set(typed, command);
     group.addCommand(command, { isDefault: row.isDefault === true });
     if (!('run' in row || 'operation' in row || 'start' in row)) continue;

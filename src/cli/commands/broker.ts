@@ -88,10 +88,7 @@ export const brokerCommands: CommandTable = {
         "the broker's own login, as for run: approle role_id=... secret_id=@FILE",
       '--allow-others': 'also pass on requests to hosts without a service',
     },
-    run: async (cli) => {
-      const { serveBroker } = await import('../broker/serve-broker.ts');
-      await serveBroker(cli);
-    },
+    run: async (cli) => (await import('../broker/serve-broker.ts')).serveBroker(cli),
   },
   'broker log': {
     about: 'show which program has used which service, on all nodes, newest first',

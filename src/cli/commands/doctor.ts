@@ -16,9 +16,6 @@ export const doctorCommand: CommandTable = {
       },
       '--prometheus <url>': 'where Prometheus is, to see whether it has the alerts',
     },
-    run: async (cli) => {
-      const { doctor } = await import('../doctor/doctor.ts');
-      return await doctor(cli);
-    },
+    run: async (cli) => (await import('../doctor/doctor.ts')).doctor(cli),
   },
 };

@@ -1,4 +1,3 @@
-import { inHelpOrder } from '../command-groups.ts';
 import type { CommandTable, StrongroomRow } from '../command-table.ts';
 import { completionScript } from '../completion.ts';
 import { usageError } from '../errors/usage.ts';
@@ -25,15 +24,17 @@ import { leaseCommands } from './lease.ts';
 import { leaverCommand } from './leaver.ts';
 import { loginCommand } from './login.ts';
 import { mcpCommand } from './mcp.ts';
-import { mountCommands } from './mounts.ts';
+import { authCommands, secretsCommands } from './mounts.ts';
 import { namespaceCommands } from './namespace.ts';
 import { operatorCommands } from './operator/index.ts';
 import { pathCommands } from './path.ts';
 import { pkiCommands } from './pki.ts';
 import { policyCommands } from './policy.ts';
 import { printCommands } from './print.ts';
+import { rotationCommands } from './rotation.ts';
 import { runCommand } from './run.ts';
 import { scanCommand } from './scan.ts';
+import { searchCommand } from './search.ts';
 import { serverCommand } from './server.ts';
 import { sshCommands } from './ssh.ts';
 import { statusCommand } from './status.ts';
@@ -45,56 +46,7 @@ import { upCommands } from './up.ts';
 import { versionCommand } from './version.ts';
 import { watchCommand } from './watch.ts';
 
-/** The table of all commands, for both command lines. */
-export const commands: CommandTable = {
-  ...serverCommand,
-  ...agentCommand,
-  ...statusCommand,
-  ...doctorCommand,
-  ...operatorCommands,
-  ...kvCommands,
-  ...importCommands,
-  ...runCommand,
-  ...databaseCommands,
-  ...transitCommands,
-  ...pkiCommands,
-  ...sshCommands,
-  ...tokenCommands,
-  ...leaseCommands,
-  ...loginCommand,
-  ...printCommands,
-  ...policyCommands,
-  ...identityCommands,
-  ...namespaceCommands,
-  ...mountCommands,
-  ...watchCommand,
-  ...kubernetesCommands,
-  ...lambdaLayerCommands,
-  ...driftCommands,
-  ...brokerCommands,
-  ...mcpCommand,
-  ...scanCommand,
-  ...inventoryCommand,
-  ...leakedCommand,
-  ...leaverCommand,
-  ...pathCommands,
-  ...auditCommands,
-  ...topCommand,
-  ...emergencyCommands,
-  ...approvalCommands,
-  ...ceremonyCommands,
-  ...chaosCommands,
-  ...upCommands,
-  ...versionCommand,
-  ...unsupportedCommands,
-  completion: {
-    about: 'print a completion script: source <(strongroom completion bash)',
-    args: { '<shell>': flag.text('', { choices: ['bash', 'zsh', 'fish'] }) },
-    isLocal: true,
-    async run({ io }, shell) {
-      io.out(completionScript(shell, programRow, strongroomCommands));
-    },
-  },
+const programCommands: CommandTable = {
   // `../run.ts` starts `strongroom vault` before commander, because it parses flags differently.
   vault: {
     about: "a drop-in replacement for Vault's command line, for scripts",
@@ -106,14 +58,76 @@ export const commands: CommandTable = {
       );
     },
   },
+  completion: {
+    about: 'print a completion script: source <(strongroom completion bash)',
+    args: { '<shell>': flag.text('', { choices: ['bash', 'zsh', 'fish'] }) },
+    isLocal: true,
+    async run({ io }, shell) {
+      io.out(completionScript(shell, programRow, strongroomCommands));
+    },
+  },
 };
 
-/** The rows that `strongroom` has, in the order of its help. */
+/** The parts of the table, below the headings of the help. Everyday commands come first. */
+const sections: Readonly<Record<string, readonly CommandTable[]>> = {
+  'Every day:': [loginCommand, kvCommands, runCommand, searchCommand, statusCommand],
+  'Try it on this machine:': [upCommands],
+  'Logins, keys and certificates:': [
+    databaseCommands,
+    pkiCommands,
+    sshCommands,
+    transitCommands,
+    rotationCommands,
+  ],
+  'Any path of the API:': [pathCommands],
+  'Secrets for programs:': [
+    agentCommand,
+    brokerCommands,
+    mcpCommand,
+    kubernetesCommands,
+    lambdaLayerCommands,
+    watchCommand,
+    driftCommands,
+  ],
+  'Owners and leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
+  'Permissions:': [
+    policyCommands,
+    tokenCommands,
+    leaseCommands,
+    authCommands,
+    identityCommands,
+    approvalCommands,
+    emergencyCommands,
+  ],
+  'The cluster:': [
+    operatorCommands,
+    doctorCommand,
+    topCommand,
+    auditCommands,
+    secretsCommands,
+    namespaceCommands,
+    importCommands,
+    serverCommand,
+    ceremonyCommands,
+    chaosCommands,
+  ],
+  'This program:': [printCommands, programCommands, versionCommand, unsupportedCommands],
+};
+
+/** The rows of all commands, for both command lines. */
+export const commands = Object.values(sections)
+  .flat()
+  .flatMap((table) => Object.entries(table));
+
+/** The rows that `strongroom` has. */
 export const strongroomCommands: ReadonlyMap<string, StrongroomRow> = new Map(
-  inHelpOrder(
-    Object.entries(commands).filter((one): one is [string, StrongroomRow] => 'about' in one[1]),
-  ),
+  commands.filter((one): one is [string, StrongroomRow] => 'about' in one[1]),
 );
+
+/** Returns the heading above a command or group in the program's help. */
+export function headingOf(name: string): string {
+  return Object.keys(sections).find((one) => sections[one]?.some((table) => name in table)) ?? '';
+}
 
 /** The program itself, with the flags that all its commands have. */
 export const programRow: StrongroomRow = {

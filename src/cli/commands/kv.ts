@@ -38,8 +38,6 @@ import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
 import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
-import { rotationCommands } from './rotation.ts';
-import { searchCommand } from './search.ts';
 
 const dataHelp = 'key=value, key=@FILE, key=-, @FILE.json or -';
 const versionsFlag = { about: 'versions, such as 1,2', parse: parseVersions };
@@ -203,11 +201,9 @@ export const kvCommands: CommandTable = {
     request: (_, mount) => ['PUT', `sys/mounts/${mount}/tune`, { options: { version: '2' } }],
     done: (mount) => `Success! Tuned the secrets engine at: ${mount}/`,
   }),
-  ...searchCommand,
   ...kvRestoreCommand,
   ...kvMoveCommands,
   ...kvMetadataCommands,
-  ...rotationCommands,
 };
 
 type Written = ResponseOf<'kv.put'>;

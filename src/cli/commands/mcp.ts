@@ -9,9 +9,6 @@ export const mcpCommand: CommandTable = {
       '--broker-address <url>':
         'use a broker for many programs, so that your login only needs "use"',
     },
-    run: async (cli) => {
-      const { runMcp } = await import('../mcp/run-mcp.ts');
-      await runMcp(cli);
-    },
+    run: async (cli) => (await import('../mcp/run-mcp.ts')).runMcp(cli),
   },
 };

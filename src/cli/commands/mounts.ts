@@ -41,7 +41,7 @@ const atPath = {
 const engines = mountForms('secrets');
 const methods = mountForms('auth');
 
-export const mountCommands: CommandTable = {
+export const secretsCommands: CommandTable = {
   secrets: { about: 'mount and unmount secrets engines' },
   'secrets list': {
     about: 'list the mounts of the namespace',
@@ -73,6 +73,9 @@ export const mountCommands: CommandTable = {
   },
   'secrets move': { vault: engines.move },
   'secrets tune': { vault: engines.tune },
+};
+
+export const authCommands: CommandTable = {
   auth: { about: 'enable and disable auth methods, which let people and programs log in' },
   'auth list': {
     about: 'list the auth methods of the namespace',

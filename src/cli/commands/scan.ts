@@ -19,10 +19,7 @@ export const scanCommand: CommandTable = {
       '--sarif <file>': 'write a report for your code host; "-" for standard output',
       '--show-secrets': 'print whole secrets, not only their first letters',
     },
-    run: async (cli, ...paths) => {
-      const { scan } = await import('../scan/scan.ts');
-      return await scan(cli, paths);
-    },
+    run: async (cli, ...paths) => (await import('../scan/scan.ts')).scan(cli, paths),
     vault: vaultForm({
       isLocal: false,
       about: 'list the names below a path and in its folders',

@@ -11,8 +11,8 @@ export interface VaultCommand extends VaultForm {
 
 /** The commands that `strongroom vault` has, including those that are not supported, sorted by name. */
 export const vaultCommands: ReadonlyMap<string, VaultCommand> = new Map(
-  Object.entries(commands)
-    .sort(([one], [other]) => (one < other ? -1 : 1))
+  commands
+    .toSorted(([one], [other]) => (one < other ? -1 : 1))
     .flatMap(([name, row]) => {
       if (row.vault === undefined) return [];
       const { about = '', args = {}, isLocal = false } = 'about' in row ? row : {};
