@@ -1,18 +1,15 @@
-import { once } from 'node:events';
 import { get } from 'node:https';
-import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Http1Connections } from '../../src/api/port/http1-connections.ts';
 import { approle, jwt, userpass } from '../../src/auth/index.ts';
 import type { CliIo, PathRequest, Target } from '../../src/cli/io.ts';
 import { loginWith } from '../../src/cli/logins.ts';
 import { ownLogin } from '../../src/cli/program-run/program-login.ts';
-import { runVault } from '../../src/cli/vault/run-vault.ts';
-import { reportedError, systemClock } from '../../src/lib/index.ts';
+import { reportedError } from '../../src/lib/index.ts';
 import { type HttpVault, startHttpVault } from '../api/http/http-vault.ts';
 import { type IdentityProvider, startIdentityProvider } from '../harness/identity-provider.ts';
 import { riddle } from '../harness/riddle.ts';
 import { codeAt, keyIn } from '../harness/second-factor.ts';
+import { vaultCommandFor } from './vault-command.ts';
 
 let http: HttpVault;
 let provider: IdentityProvider;
@@ -155,30 +152,12 @@ it('has somebody log in with a browser, which comes back to this machine', async
   expect(http.vault.vault.knows(token)).toBe(true);
 
   // The same for scripts that use `vault`.
-  const connections = new Http1Connections({
-    clock: systemClock,
-    http: http.face,
-    bodyBytesMax: 1024 * 1024,
-    requestMsMax: 30_000,
-    onGreeting: () => {},
-  });
-  const server = createServer((socket) => connections.take(socket)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  let printed = '';
-  const io = {
-    ...terminal(undefined, browse),
-    out(text: string) {
-      printed += text;
-    },
-    env: { VAULT_ADDR: `http://127.0.0.1:${port}` },
-    homeDir: '/nowhere',
-  };
-  const words = ['login', '-method=oidc', '-token-only', ...given];
-  expect(await runVault(words, io)).toBe(0);
-  connections.cut();
-  server.close();
-  expect(http.vault.vault.knows(printed)).toBe(true);
+  using command = await vaultCommandFor(http);
+  const { err } = terminal(undefined, browse);
+  const line = `login -method=oidc -token-only ${given.join(' ')}`;
+  const { status, out } = await command.run(line, { err, env: { VAULT_TOKEN: '' } });
+  expect(status).toBe(0);
+  expect(http.vault.vault.knows(out)).toBe(true);
 });
 
 it('a project’s login from AWS is for containers, and not for people with a key of their own', () => {

@@ -1,36 +1,23 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Http1Connections } from '../../src/api/port/http1-connections.ts';
-import type { CliIo } from '../../src/cli/index.ts';
-import { runVault } from '../../src/cli/vault/run-vault.ts';
 import { sshEngine } from '../../src/engines/index.ts';
-import { type Payload, systemClock } from '../../src/lib/index.ts';
+import type { Payload } from '../../src/lib/index.ts';
 import { managedKeys, noHsms } from '../../src/vault/index.ts';
 import { type HttpVault, startHttpVault } from '../api/http/http-vault.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { run } from './fake-io.ts';
+import { type VaultCommand, vaultCommandFor } from './vault-command.ts';
 
 const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIO1S6g5Bib7vT8eoFnvTl3dZSjOQL/GkH1nkRcDS9++a me';
 
 let http: HttpVault;
-let address = '';
-let connections: Http1Connections;
-const server = createServer((socket) => connections.take(socket));
+let command: VaultCommand;
 
 beforeAll(async () => {
   http = await startHttpVault([sshEngine(managedKeys(noHsms))]);
-  connections = new Http1Connections({
-    clock: systemClock,
-    http: http.face,
-    bodyBytesMax: 1024 * 1024,
-    requestMsMax: 30_000,
-    onGreeting: () => {},
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  address = `http://127.0.0.1:${(server.address() as { readonly port: number }).port}`;
+  command = await vaultCommandFor(http);
   await http.ask('POST /v1/sys/mounts/ssh', { type: 'ssh' });
   await http.ask('POST /v1/ssh/config/ca', { key_type: 'ed25519' });
   await http.ask('POST /v1/ssh/roles/dev', {
@@ -44,8 +31,7 @@ beforeAll(async () => {
   await http.ask('POST /v1/ssh/roles/once', otp);
 });
 afterAll(async () => {
-  connections.cut();
-  server.close();
+  command[Symbol.dispose]();
   await http[Symbol.asyncDispose]();
 });
 
@@ -65,19 +51,7 @@ function spy() {
   };
 }
 
-async function vault(line: string) {
-  const seen = { out: '', err: '' };
-  const io: Partial<CliIo> = {
-    out: (text) => void (seen.out += text),
-    err: (text) => void (seen.err += text),
-    env: { VAULT_ADDR: address, VAULT_TOKEN: http.vault.rootToken },
-    homeDir: '/nowhere',
-    isTerminal: false,
-    signal: new AbortController().signal,
-  };
-  const status = await runVault(line.split(' '), io as CliIo);
-  return { status, ...seen };
-}
+const vault = (line: string) => command.run(line);
 
 const shown = (certificate: string) =>
   execFileSync('ssh-keygen', ['-L', '-f', '-'], { input: certificate, encoding: 'utf8' });

@@ -1,52 +1,24 @@
-import { createServer } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Http1Connections } from '../../src/api/port/http1-connections.ts';
-import type { CliIo } from '../../src/cli/index.ts';
-import { runVault } from '../../src/cli/vault/run-vault.ts';
-import { systemClock } from '../../src/lib/index.ts';
 import { type PkiVault, startPki } from '../engines/pki/pki-fixture.ts';
+import { type VaultCommand, vaultCommandFor } from './vault-command.ts';
 
 let pki: PkiVault;
-let address = '';
-let connections: Http1Connections;
-const server = createServer((socket) => connections.take(socket));
+let command: VaultCommand;
 
 beforeAll(async () => {
   pki = await startPki();
-  connections = new Http1Connections({
-    clock: systemClock,
-    http: pki.face,
-    bodyBytesMax: 1024 * 1024,
-    requestMsMax: 30_000,
-    onGreeting: () => {},
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  address = `http://127.0.0.1:${(server.address() as { readonly port: number }).port}`;
+  command = await vaultCommandFor(pki);
   pki.vault.clock.nowMs = Date.now();
   const root = { common_name: 'Root', key_type: 'ec', ttl: '87000h' };
   await pki.data('POST pki/root/generate/internal', root);
   await pki.ask('POST sys/mounts/below', { type: 'pki' });
 });
 afterAll(async () => {
-  connections.cut();
-  server.close();
+  command[Symbol.dispose]();
   await pki[Symbol.asyncDispose]();
 });
 
-async function vault(line: string) {
-  const seen = { out: '', err: '' };
-  const io: Partial<CliIo> = {
-    out: (text) => void (seen.out += text),
-    err: (text) => void (seen.err += text),
-    env: { VAULT_ADDR: address, VAULT_TOKEN: pki.vault.rootToken },
-    homeDir: '/nowhere',
-    isTerminal: false,
-    readStdin: () => Promise.resolve(''),
-    signal: new AbortController().signal,
-  };
-  const status = await runVault(line.split(' '), io as CliIo);
-  return { status, ...seen };
-}
+const vault = (line: string) => command.run(line);
 
 it('"vault pki issue" makes an authority below another, and the other words tell so', async () => {
   const made = await vault(

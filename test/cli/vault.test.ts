@@ -2,14 +2,11 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Http1Connections } from '../../src/api/port/http1-connections.ts';
 import { userpass } from '../../src/auth/index.ts';
-import type { CliIo } from '../../src/cli/index.ts';
-import { runVault } from '../../src/cli/vault/run-vault.ts';
 import { kv1Engine } from '../../src/engines/index.ts';
-import { systemClock } from '../../src/lib/index.ts';
 import { type HttpVault, startHttpVault } from '../api/http/http-vault.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { type VaultCommand, vaultCommandFor } from './vault-command.ts';
 
 interface Run {
   readonly status: number;
@@ -20,53 +17,25 @@ interface Run {
 }
 
 let http: HttpVault;
-let address = '';
+let command: VaultCommand;
 /** Only logins write to it. */
 let homeDir = '/nowhere';
-const server = createServer((socket) => connections.take(socket));
-let connections: Http1Connections;
 
 beforeAll(async () => {
   http = await startHttpVault([userpass(), kv1Engine()]);
-  connections = new Http1Connections({
-    clock: systemClock,
-    http: http.face,
-    bodyBytesMax: 1024 * 1024,
-    requestMsMax: 30_000,
-    onGreeting: () => {},
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as { readonly port: number };
-  address = `http://127.0.0.1:${port}`;
+  command = await vaultCommandFor(http);
 });
 afterAll(async () => {
-  connections.cut();
-  server.close();
+  command[Symbol.dispose]();
   await http[Symbol.asyncDispose]();
 });
 
 /** Runs a command line as in a script. A "|" separates the command from its standard input. */
 async function vault(line: string, env: Readonly<Record<string, string>> = {}): Promise<Run> {
   const [words = '', stdin = ''] = line.split(' | ');
-  const seen = { out: '', err: '' };
-  const io: Partial<CliIo> = {
-    out(text) {
-      seen.out += text;
-    },
-    err(text) {
-      seen.err += text;
-    },
-    env: { VAULT_ADDR: address, VAULT_TOKEN: http.vault.rootToken, ...env },
-    homeDir,
-    isTerminal: false,
-    readStdin: () => Promise.resolve(stdin),
-    askHidden: () => Promise.resolve(undefined),
-    askHiddenText: () => Promise.resolve(undefined),
-    signal: new AbortController().signal,
-  };
-  const status = await runVault(words.split(' '), io as CliIo);
+  const seen = await command.run(words, { env, homeDir, readStdin: async () => stdin });
   const isJson = /-format[= ]json/.test(words) && seen.out !== '';
-  return { status, ...seen, json: isJson ? JSON.parse(seen.out) : undefined };
+  return { ...seen, json: isJson ? JSON.parse(seen.out) : undefined };
 }
 
 describe('scripts that call vault', () => {

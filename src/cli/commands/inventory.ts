@@ -39,7 +39,7 @@ export const inventoryCommand: CommandTable = {
 async function inventory(cli: Cli, path = ''): Promise<void> {
   const { options } = cli;
   if (options.flag('ending')) {
-    const others = ['unowned', 'olderThan', 'unreadFor', 'endsWithin', 'limit', 'all'];
+    const others = ['unowned', 'older-than', 'unread-for', 'ends-within', 'limit', 'all'];
     if (others.some((name) => options.has(name)))
       throw usageError('Use --ending alone, or with a path');
     return await ending(cli, path);

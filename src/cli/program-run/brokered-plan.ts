@@ -19,30 +19,30 @@ export interface BrokeredPlan extends ProgramPlan {
 }
 
 /** The flags that give a program secrets, which contradict `--broker`. */
-const ofSecrets = {
-  from: '--from',
-  variable: '--variable',
-  prefix: '--prefix',
-  upperCase: '--upper-case',
-  watch: '--watch',
-  mask: '--mask',
-  onlySecrets: '--only-secrets',
-  keepEnv: '--keep-env',
-  offline: '--offline',
-  offlineKey: '--offline-key',
-};
-const ofBroker = {
-  brokerAddress: '--broker-address',
-  only: '--only',
-  allowHost: '--allow-host',
-  allowOthers: '--allow-others',
-  allowRead: '--allow-read',
-  allowWrite: '--allow-write',
-  passEnv: '--pass-env',
-};
+const ofSecrets = [
+  'from',
+  'variable',
+  'prefix',
+  'upper-case',
+  'watch',
+  'mask',
+  'only-secrets',
+  'keep-env',
+  'offline',
+  'offline-key',
+];
+const ofBroker = [
+  'broker-address',
+  'only',
+  'allow-host',
+  'allow-others',
+  'allow-read',
+  'allow-write',
+  'pass-env',
+];
 
 /** Flags that a shared broker ignores. */
-const ofOwnBroker = { only: '--only', allowHost: '--allow-host', allowOthers: '--allow-others' };
+const ofOwnBroker = ['only', 'allow-host', 'allow-others'];
 
 /**
  * Reads the settings of `run --broker`.
@@ -98,6 +98,7 @@ export function requireNoBroker(options: Options): void {
   if (flag !== undefined) throw usageError(`Cannot use ${flag} without --broker`);
 }
 
-function firstOf(options: Options, flags: Readonly<Record<string, string>>): string | undefined {
-  return Object.entries(flags).find(([name]) => options.has(name))?.[1];
+function firstOf(options: Options, flags: readonly string[]): string | undefined {
+  const found = flags.find((name) => options.has(name));
+  return found && `--${found}`;
 }
