@@ -32,15 +32,15 @@ export async function loginWithBrowser(
     });
   }
   try {
-    const { port: taken } = server.address() as AddressInfo;
+    const { port: boundPort } = server.address() as AddressInfo;
     const clientNonce = randomBytes(32).toString('base64url');
-    const begun = {
+    const authRequest = {
       role: fields['role'] ?? '',
-      redirect_uri: `http://localhost:${taken}/oidc/callback`,
+      redirect_uri: `http://localhost:${boundPort}/oidc/callback`,
       client_nonce: clientNonce,
     };
     const at = `auth/${path}/oidc`;
-    const body = stringifyExactly(begun);
+    const body = stringifyExactly(authRequest);
     const { data } = await send({ method: 'PUT', path: `${at}/auth_url`, body });
     const url = new URL(String(data?.['auth_url']));
     io.err(`Open this address in a browser, and log in there:\n\n    ${url.href}\n\n`);

@@ -47,10 +47,10 @@ export class Cli implements Invocation, AsyncDisposable {
 
   /** @throws StrongroomError `cli.usage` if the environment names an unknown format. */
   static async open({ io, options }: Invocation, hasCsv: boolean): Promise<Cli> {
-    const wanted = io.env['STRONGROOM_FORMAT'] ?? '';
-    if (wanted !== '' && !formats.some((one) => one === wanted)) {
+    const requested = io.env['STRONGROOM_FORMAT'] ?? '';
+    if (requested !== '' && !formats.some((one) => one === requested)) {
       throw usageError(
-        `Cannot use STRONGROOM_FORMAT ${JSON.stringify(wanted)}: write ${formats.join(', ')}`,
+        `Cannot use STRONGROOM_FORMAT ${JSON.stringify(requested)}: write ${formats.join(', ')}`,
       );
     }
     const format = formatOf(io, options);
@@ -135,6 +135,6 @@ export class Cli implements Invocation, AsyncDisposable {
 }
 
 export function formatOf(io: CliIo, options: Options): Format {
-  const wanted = options.text('format') ?? io.env['STRONGROOM_FORMAT'];
-  return everyFormat.find((one) => one === wanted) ?? 'table';
+  const requested = options.text('format') ?? io.env['STRONGROOM_FORMAT'];
+  return everyFormat.find((one) => one === requested) ?? 'table';
 }

@@ -14,7 +14,7 @@ import type { CliIo, PathRequest, Target } from './io.ts';
 import { waitingLogin, withSecondFactor } from './second-factor.ts';
 
 /** The input of an auth method: public fields, and one secret. */
-interface Wanted {
+interface LoginFields {
   readonly fields: readonly string[];
   readonly secret?: string;
   /** The field that is part of the path, and not of the body. */
@@ -26,7 +26,7 @@ interface Wanted {
 /** The file with a pod's service account token. */
 export const POD_TOKEN = `${POD_ACCOUNT}/token`;
 
-const table: Readonly<Record<string, Wanted>> = {
+const table: Readonly<Record<string, LoginFields>> = {
   userpass: { fields: ['username'], secret: 'password', inPath: 'username' },
   ldap: { fields: ['username'], secret: 'password', inPath: 'username' },
   approle: { fields: ['role_id'], secret: 'secret_id' },
@@ -64,11 +64,11 @@ export async function loginWith(
   target: Target,
   { method, path, given }: Login,
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
-  const wanted = table[method];
+  const accepted = table[method];
   const send = async (request: PathRequest) =>
     parseExactly(await io.request(target, request)) as http.Envelope;
   let response: http.Envelope;
-  if (wanted === undefined) {
+  if (accepted === undefined) {
     const body = stringifyExactly(await readKeyValues(given, io));
     const login = send({ method: 'PUT', path: `auth/${path}/login`, body });
     response = await login.catch((error: unknown) => {
@@ -76,15 +76,15 @@ export async function loginWith(
     });
   } else if (method === 'oidc') {
     const { loginWithBrowser } = await import('./browser-login.ts');
-    response = await loginWithBrowser(io, path, fieldsOf(wanted, given), send);
+    response = await loginWithBrowser(io, path, fieldsOf(accepted, given), send);
   } else {
-    response = await loginByTable(io, path, { wanted, given, method }, send);
+    response = await loginByTable(io, path, { accepted, given, method }, send);
   }
-  const letIn = await withSecondFactor(io, response, (body) =>
+  const completed = await withSecondFactor(io, response, (body) =>
     send({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
   );
-  if (letIn === undefined) throw noCode(response);
-  const { client_token: token, ...answer } = letIn.auth ?? {};
+  if (completed === undefined) throw noCode(response);
+  const { client_token: token, ...answer } = completed.auth ?? {};
   if (typeof token === 'string' && token !== '') return { token, answer };
   throw new StrongroomError('node.internal', 'The cluster returned no token');
 }
@@ -92,12 +92,12 @@ export async function loginWith(
 async function loginByTable(
   io: CliIo,
   path: string,
-  { wanted, given, method }: { readonly wanted: Wanted } & Pick<Login, 'given' | 'method'>,
+  { accepted, given, method }: { readonly accepted: LoginFields } & Pick<Login, 'given' | 'method'>,
   send: (request: PathRequest) => Promise<http.Envelope>,
 ): Promise<http.Envelope> {
-  const { audience, ...typed } = fieldsOf(wanted, given);
+  const { audience, ...typed } = fieldsOf(accepted, given);
   const fields = await cloudIdentity(io, method, typed);
-  const { secret, secretFile, inPath } = wanted;
+  const { secret, secretFile, inPath } = accepted;
   const from = fields[secret ?? ''] ?? (secretFile === undefined ? undefined : `@${secretFile}`);
   const ofJob =
     secret === 'jwt' && from === undefined ? await identityOfJob(io, audience) : undefined;
@@ -142,7 +142,7 @@ function noCode(response: http.Envelope): StrongroomError {
 
 /** Parses the typed login fields. @throws StrongroomError `cli.usage`, without repeating a value. */
 function fieldsOf(
-  { fields, secret }: Wanted,
+  { fields, secret }: LoginFields,
   given: readonly string[],
 ): Readonly<Record<string, string>> {
   const names = [...fields, ...(secret === undefined ? [] : [secret])];

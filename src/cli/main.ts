@@ -12,7 +12,7 @@ await runProcess();
  */
 async function loadProgram(): Promise<typeof import('./run.ts')> {
   const withChaos = new URL('../../dist-chaos/run.js', import.meta.url);
-  const isWanted = process.argv.includes('chaos') && import.meta.url.endsWith('.js');
-  if (isWanted && existsSync(withChaos)) return await import(withChaos.href);
+  const needsChaos = process.argv.includes('chaos') && import.meta.url.endsWith('.js');
+  if (needsChaos && existsSync(withChaos)) return await import(withChaos.href);
   return await import('./run.ts');
 }

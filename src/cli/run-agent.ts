@@ -30,15 +30,15 @@ export async function runAgentCommand(
     '../delivery/index.ts'
   );
   const { config, faults } = readAgentConfig(configs, agentFlagsOf(options), io.env);
-  const isSound = faults.every(({ isHarmless }) => isHarmless);
-  const plan = isSound ? planOf(config, io.env) : { steps: [], faults: [] };
+  const isValid = faults.every(({ isHarmless }) => isHarmless);
+  const plan = isValid ? planOf(config, io.env) : { steps: [], faults: [] };
   const all = [...faults, ...plan.faults];
-  const harm = all.filter(({ isHarmless }) => !isHarmless);
+  const errors = all.filter(({ isHarmless }) => !isHarmless);
   for (const fault of all) if (fault.isHarmless) io.err(`Warning: ${sentence(fault)}\n`);
-  if (harm.length > 0)
+  if (errors.length > 0)
     throw new StrongroomError(
       'config.invalid',
-      `Cannot start the agent: ${harm.map(sentence).join('\n       ')}`,
+      `Cannot start the agent: ${errors.map(sentence).join('\n       ')}`,
       { details: { next: 'docs/agent.md lists the settings; --check looks without starting' } },
     );
   if (options.flag('check')) {

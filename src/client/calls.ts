@@ -20,7 +20,13 @@ import {
   methods,
   WireFormatError,
 } from '../wire/index.ts';
-import { abortFailure, lateFailure, mayBeMade, tooLateToRepeat, unreachable } from './failures.ts';
+import {
+  abortFailure,
+  lateFailure,
+  mayBeApplied,
+  tooLateToRepeat,
+  unreachable,
+} from './failures.ts';
 import type { Node } from './node.ts';
 import { Nodes } from './nodes.ts';
 import { type CallOptions, type ClientSettings, clientBounds } from './options.ts';
@@ -247,7 +253,7 @@ export class Calls {
         return response;
       } catch (error) {
         if (!(error instanceof StrongroomError) || !mayRetry(error, attempts)) throw error;
-        if (mayBeMade(error) && attempts.repeat !== 'always') {
+        if (mayBeApplied(error) && attempts.repeat !== 'always') {
           sentFirstMs ??= startedMs;
           knownUntilMs = sentFirstMs + clientBounds.repeatMs;
         }
@@ -257,7 +263,7 @@ export class Calls {
         if (!isLate && error.code !== 'client.unreachable') answered = { error, at: count };
         const nodes = this.nodes.inOrder(attempts.isStaleFine).length;
         // A node that has just reported a problem of the cluster explains more than one that is down.
-        if (answered !== undefined && !mayBeMade(error) && count - answered.at < nodes) {
+        if (answered !== undefined && !mayBeApplied(error) && count - answered.at < nodes) {
           last = answered.error;
         }
         if (count + 1 === attemptsMax) break;
@@ -367,7 +373,7 @@ function mayRetry(error: StrongroomError, { repeat, options }: Attempts): boolea
   if (options.signal?.aborted === true || error.traits.retry === 'never') return false;
   // A final failure is not retried, because no node remembers the outcome of the write any more.
   if (String(error.details['isFinal']) === 'true') return false;
-  return repeat !== 'never' || !mayBeMade(error);
+  return repeat !== 'never' || !mayBeApplied(error);
 }
 
 /** Decodes a response. @throws StrongroomError `node.internal` if the node speaks another protocol. */

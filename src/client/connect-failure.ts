@@ -16,7 +16,7 @@ export async function whyNotConnected(
   channel: Client,
   plainTarget?: string,
 ): Promise<ConnectFailure> {
-  const found = await shownByCall(channel);
+  const found = await failureOfProbe(channel);
   if (found.why !== UNKNOWN || plainTarget === undefined || !(await speaksTls(plainTarget)))
     return found;
   return { why: 'it speaks TLS, and was spoken to in plain text', isLasting: true };
@@ -37,7 +37,7 @@ function speaksTls(target: string): Promise<boolean> {
   });
 }
 
-function shownByCall(channel: Client): Promise<ConnectFailure> {
+function failureOfProbe(channel: Client): Promise<ConnectFailure> {
   return new Promise((resolve) => {
     const answered = (error: ServiceError | null) => {
       resolve(connectFailureIn(error?.details ?? '') ?? { why: UNKNOWN, isLasting: false });

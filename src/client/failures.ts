@@ -70,7 +70,7 @@ export function lateFailure(operation: string, before?: StrongroomError): Strong
 }
 
 /** Whether the request may have been carried out although it failed. */
-export function mayBeMade(error: StrongroomError): boolean {
+export function mayBeApplied(error: StrongroomError): boolean {
   if (error.code === 'client.unreachable') return error.details['isSent'] !== false;
   return hasCode(
     error,

@@ -62,7 +62,7 @@ export async function* watch(
   /**
    * The reported events of an incomplete revision. After a broken connection, that revision is sent again as a whole.
    */
-  const begun = new Set<string>();
+  const started = new Set<string>();
   let failures = 0;
   let isInterrupted = false;
   let hasReceived = false;
@@ -74,9 +74,9 @@ export async function* watch(
         isInterrupted = false;
         hasReceived = true;
         failures = 0;
-        const events = batch.events.filter((event) => !begun.has(nameOf(event)));
-        if (batch.revision > afterRevision) begun.clear();
-        for (const event of events) if (event.revision > batch.revision) begun.add(nameOf(event));
+        const events = batch.events.filter((event) => !started.has(nameOf(event)));
+        if (batch.revision > afterRevision) started.clear();
+        for (const event of events) if (event.revision > batch.revision) started.add(nameOf(event));
         afterRevision = Math.max(afterRevision, batch.revision);
         caller.saw(batch.revision);
         yield { ...batch, events };
@@ -269,8 +269,9 @@ async function channelInTime(caller: Calls, options: CallOptions): Promise<Clien
       return (await reachableNode(caller, options, false)).channel;
     } catch (error) {
       const waitedMs = clock.monotonicMs() - sinceMs;
-      const isPassing = hasCode(error, 'client.unreachable') && error.details['isLasting'] !== true;
-      if (!isPassing || waitedMs >= (options.timeoutMs ?? timeoutMs)) throw error;
+      const isTemporary =
+        hasCode(error, 'client.unreachable') && error.details['isLasting'] !== true;
+      if (!isTemporary || waitedMs >= (options.timeoutMs ?? timeoutMs)) throw error;
       onWaiting(error, waitedMs);
     }
     await sleep(clock, spreadBackoffMs(clientBounds.backoff, failures, random), options.signal);

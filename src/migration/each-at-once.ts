@@ -7,19 +7,19 @@ export async function eachAtOnce<T>(
   atOnceMax: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
-  const begun = new Set<Promise<void>>();
+  const running = new Set<Promise<void>>();
   const failures: unknown[] = [];
   try {
     for await (const item of items) {
       const one: Promise<void> = work(item)
         .catch((error: unknown) => void failures.push(error))
-        .finally(() => begun.delete(one));
-      begun.add(one);
-      if (begun.size >= atOnceMax) await Promise.race(begun);
+        .finally(() => running.delete(one));
+      running.add(one);
+      if (running.size >= atOnceMax) await Promise.race(running);
       if (failures.length > 0) break;
     }
   } finally {
-    await Promise.all(begun);
+    await Promise.all(running);
   }
   if (failures.length > 0) throw failures[0];
 }

@@ -150,7 +150,7 @@ async function importNamespace(run: Run, top: SourceVault, below: string): Promi
     if (step === 'verify') proofs.push(await verifyItems(move, set, digests));
     else await copyItems(move, set);
   };
-  const sets = allSettings(move, (path) => isWanted(options.only ?? [], path));
+  const sets = allSettings(move, (path) => isSelected(options.only ?? [], path));
   let next = await sets.next();
   for (; next.done !== true; next = await sets.next()) await work(next.value);
   for (const { at, isVersioned } of next.value) {
@@ -185,7 +185,7 @@ function namespaceItem(
 }
 
 /** Whether the path is selected, or is above or below a selected one. */
-function isWanted(only: readonly string[], path: string): boolean {
+function isSelected(only: readonly string[], path: string): boolean {
   if (only.length === 0) return true;
   const begins = (one: string, other: string) => `${other}/`.startsWith(`${one}/`);
   return only.map(trimmed).some((one) => begins(one, path) || begins(path, one));

@@ -122,7 +122,7 @@ export class VaultHttp implements Disposable {
       const isLast = failures > retriesMax;
       try {
         const answer = await this.#sendToAny(request);
-        if (isLast || !isPassing(answer.status)) return answer;
+        if (isLast || !isTemporary(answer.status)) return answer;
       } catch (error) {
         request.signal?.throwIfAborted();
         if (isLast || !mayRetry(request, error)) throw error;
@@ -259,7 +259,7 @@ function jsonIn(bytes: Buffer): unknown {
 }
 
 /** Whether the problem may be temporary: the server is starting, has no leader, or is overloaded. */
-function isPassing(status: number): boolean {
+function isTemporary(status: number): boolean {
   return status === 412 || status === 429 || (status >= 500 && status !== 501);
 }
 

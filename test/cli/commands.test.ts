@@ -374,8 +374,8 @@ describe('operator', () => {
   });
 
   it('waits longer for shares and root token than an HSM takes for a key, unless told how long', async () => {
-    const told = { rootToken: secretText, shares: ['s1'], clusterId: 'c' };
-    const answers = { 'seal.init': told, 'seal.addSlot': told, 'seal.rotateKek': told };
+    const secrets = { rootToken: secretText, shares: ['s1'], clusterId: 'c' };
+    const answers = { 'seal.init': secrets, 'seal.addSlot': secrets, 'seal.rotateKek': secrets };
     for (const args of [['init'], ['slot', 'add', 'a', '--kind=shamir'], ['rotate', 'kek', 'a']]) {
       const [ms = 0] = (await run(['operator', ...args], answers)).timeoutsMs;
       expect(ms).toBeGreaterThan(defaultDeadlines.generateMs);
@@ -402,10 +402,10 @@ describe('operator', () => {
       'seal.rotateKek': { epoch: 1, rootId: 'aa', kekFingerprint: 'bb', shares: ['s1', 's2'] },
     };
     const asked = ['operator', 'rotate', 'kek', 'paper', '--key-shares=2', '--key-threshold=2'];
-    const shown = await run(asked, answers);
-    expect(shown.calls).toEqual([['seal.rotateKek', { slot: 'paper', shares: 2, threshold: 2 }]]);
-    expect(shown.out).toMatch(/share_1 +s1\nshare_2 +s2/);
-    expect(shown.err).toContain('not shown again');
+    const printed = await run(asked, answers);
+    expect(printed.calls).toEqual([['seal.rotateKek', { slot: 'paper', shares: 2, threshold: 2 }]]);
+    expect(printed.out).toMatch(/share_1 +s1\nshare_2 +s2/);
+    expect(printed.err).toContain('not shown again');
     const file = join(temporaryFolder(), 'shares.json');
     const stored = await run([...asked, '--out', file], answers);
     expect(stored.out).toBe('');
@@ -665,8 +665,8 @@ describe('what hands know from vault', () => {
     const answers = { 'token.lookupSelf': { accessor: 'a', policies: ['x'], token: 'srt.abc' } };
     const { target, out } = await run(['token', 'lookup', '-field=policies'], answers, { env });
     expect([target?.token, out]).toEqual(['srt.abc', '["x"]']);
-    const shown = await run(['token', 'lookup', '-field=token'], answers, { env });
-    expect([shown.status, shown.out]).toEqual([1, '']);
+    const printed = await run(['token', 'lookup', '-field=token'], answers, { env });
+    expect([printed.status, printed.out]).toEqual([1, '']);
     const torn = await run(['status'], {}, { env: { STRONGROOM_TOKEN: 'srt.a b' } });
     expect(torn.err).toContain('copy it again');
     expect(torn.err).not.toContain('srt.a b');

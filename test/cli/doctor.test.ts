@@ -40,14 +40,14 @@ const sound: Answers = {
   'leak.list': {},
 };
 
-interface Shown {
+interface Report {
   readonly status: number;
   /** Problems by the ids of their checks. */
   readonly troubles: Readonly<Record<string, string>>;
   readonly results: Readonly<Record<string, string>>;
 }
 
-async function doctor(answers: Answers = {}, ...flags: string[]): Promise<Shown> {
+async function doctor(answers: Answers = {}, ...flags: string[]): Promise<Report> {
   const { out, status } = await run(['doctor', '--format', 'json', ...flags], {
     ...sound,
     ...answers,

@@ -104,8 +104,8 @@ export async function run(
     request: async (target, { method, path, query, body, wrapTtlMs }) => {
       seen.target = target;
       wrapTtlsMs.push(wrapTtlMs);
-      const asked = body === undefined ? { ...query } : (JSON.parse(body) as Payload);
-      return JSON.stringify(await call(`${method} ${path}`, asked));
+      const payload = body === undefined ? { ...query } : (JSON.parse(body) as Payload);
+      return JSON.stringify(await call(`${method} ${path}`, payload));
     },
     signal: world.signal ?? new AbortController().signal,
     nowMs: () => 0,

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { requestPath } from '../../src/cli/http-request.ts';
 
 it('a write that may have been made is sent to no other node, and a read is', async () => {
-  const asked: string[] = [];
+  const received: string[] = [];
   const node = async (name: string, status: number, headers: Record<string, string>) => {
     const server = createServer(({ method, headers: sent }, response) => {
-      asked.push(`${method} ${name} by ${String(sent['x-strongroom-consumer'])}`);
+      received.push(`${method} ${name} by ${String(sent['x-strongroom-consumer'])}`);
       response.writeHead(status, headers).end('{}');
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -35,7 +35,11 @@ it('a write that may have been made is sent to no other node, and a read is', as
     requestPath(target, { method: 'PUT', path: 'a', body: '{}' }, signal),
   ).rejects.toMatchObject({ code: 'raft.outcome-unknown', details: { refusal: '1-abcdefgh' } });
   expect(await requestPath(target, { method: 'GET', path: 'a' }, signal)).toBe('{}');
-  expect(asked).toEqual(['PUT unsure by billing', 'GET unsure by billing', 'GET other by billing']);
+  expect(received).toEqual([
+    'PUT unsure by billing',
+    'GET unsure by billing',
+    'GET other by billing',
+  ]);
   unsure.close();
   other.close();
 });

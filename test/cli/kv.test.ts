@@ -321,10 +321,10 @@ describe('numbers that JavaScript would alter', () => {
     expect(await get('-field=id')).toBe('12345678901234567890');
     expect(await get('-field=list')).toBe('[1.10 7]');
     expect(await get('-format=yaml')).toContain('  id: 12345678901234567890\n');
-    const shown = await get('-format=json');
-    expect(shown).toContain('"id": 12345678901234567890,');
-    expect(shown).toContain('"n": 1e400,');
-    expect(shown).toContain('"text": "9.10"');
+    const printed = await get('-format=json');
+    expect(printed).toContain('"id": 12345678901234567890,');
+    expect(printed).toContain('"n": 1e400,');
+    expect(printed).toContain('"text": "9.10"');
     expect(await get('-field=id', '-format=json')).toBe('12345678901234567890\n');
   });
 
@@ -417,8 +417,8 @@ describe('values that look like nothing', () => {
   it('are told apart in a table', async () => {
     const { out } = await run(['kv', 'get', 'secret/x'], answers);
     const [, table = ''] = out.split(' Data ');
-    const shown = [...table.matchAll(/^[a-h] +(.*)$/gm)].map(([, text]) => text);
-    expect(shown).toEqual(['null', '""', 'n/a', '"null"', '"\\"\\""', '[]', '[""]', 'text']);
+    const printed = [...table.matchAll(/^[a-h] +(.*)$/gm)].map(([, text]) => text);
+    expect(printed).toEqual(['null', '""', 'n/a', '"null"', '"\\"\\""', '[]', '[""]', 'text']);
   });
 
   it('are never taken for the secret by a script: null is a failure, empty is empty', async () => {

@@ -34,8 +34,8 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     v.vault.start();
     duties = setInterval(() => {
       v.clock.advance(20);
-      const told = v.deliveries.take(100);
-      if (told.length > 0) void v.deliveries.store(told, new AbortController().signal);
+      const deliveries = v.deliveries.take(100);
+      if (deliveries.length > 0) void v.deliveries.store(deliveries, new AbortController().signal);
     }, 20);
     await v.call('namespace.mount', { path: mount, type: 'database' });
     await v.call('database.putConnection', { ...connection(), name: 'main' });
@@ -123,11 +123,11 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
   });
 
   it('the name of a login is enough to end it, whether it is for a while or for good', async () => {
-    const given = await v.call('database.login', { mount, name: 'reader' });
-    expect(await codeOf(db.queryAs(given, 'SELECT 1'))).toBe('ok');
-    const { out } = await strongroom(`leaked ${given.username}`);
+    const issued = await v.call('database.login', { mount, name: 'reader' });
+    expect(await codeOf(db.queryAs(issued, 'SELECT 1'))).toBe('ok');
+    const { out } = await strongroom(`leaked ${issued.username}`);
     expect(out).toMatch(/^Revoked the login after/);
-    expect(await codeOf(db.queryAs(given, 'SELECT 1'))).toBe('28P01');
+    expect(await codeOf(db.queryAs(issued, 'SELECT 1'))).toBe('28P01');
     const before = await read('billing');
     expect((await strongroom('leaked app --wait 0s')).err).toMatch(/^Changed the password/);
     expect(await codeOf(db.queryAs(before, 'SELECT 1'))).toBe('28P01');
@@ -142,9 +142,9 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     const make = [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`];
     const role = { mount, name: 'r', dbName: 'main', creationStatements: { items: make } };
     await v.call('database.putRole', role, inside);
-    const given = await v.call('database.login', { mount, name: 'r' }, inside);
-    expect((await strongroom(`leaked ${given.username}`)).out).toMatch(/^Revoked the login/);
-    expect(await codeOf(db.queryAs(given, 'SELECT 1'))).toBe('28P01');
+    const issued = await v.call('database.login', { mount, name: 'r' }, inside);
+    expect((await strongroom(`leaked ${issued.username}`)).out).toMatch(/^Revoked the login/);
+    expect(await codeOf(db.queryAs(issued, 'SELECT 1'))).toBe('28P01');
     await db.query("CREATE ROLE inner_app LOGIN PASSWORD 'first'");
     const account = { dbName: 'main', username: 'inner_app', rotationPeriodMs: 86_400_000 };
     await v.call('database.putStaticRole', { mount, name: 'inner', ...account }, inside);
@@ -190,9 +190,9 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     const { token } = await v.call('userpass.login', user, { token: undefined });
     const by = { token: token };
     const login = await v.call('database.login', { mount, name: 'reader' }, by);
-    const shown = await strongroom('leaver anna');
-    expect(shown.out).toMatch(/leases +1\n/);
-    expect(shown.out).toContain('Nothing was changed: add --yes');
+    const preview = await strongroom('leaver anna');
+    expect(preview.out).toMatch(/leases +1\n/);
+    expect(preview.out).toContain('Nothing was changed: add --yes');
     expect(await codeOf(db.queryAs(login, 'SELECT 1'))).toBe('ok');
     expect((await strongroom('leaver anna --yes')).out).toMatch(
       /was shut out after \S+\. Everything had ended after/,

@@ -90,7 +90,7 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
       return json.data.method_id as string;
     }),
   );
-  const shown = await http.ask('POST /v1/identity/mfa/method/totp/admin-generate', {
+  const generated = await http.ask('POST /v1/identity/mfa/method/totp/admin-generate', {
     method_id: second,
     entity_id,
   });
@@ -98,18 +98,18 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
     mfa_method_ids: [first, second],
     identity_entity_ids: [entity_id],
   });
-  const asked: string[] = [];
+  const questions: string[] = [];
   const heard: string[] = [];
-  const codes = ['000000', codeAt(keyIn(shown.json.data.url), http.vault.clock.nowMs)];
+  const codes = ['000000', codeAt(keyIn(generated.json.data.url), http.vault.clock.nowMs)];
   const eva = (question: string) => {
-    asked.push(question);
+    questions.push(question);
     if (question.startsWith('Password')) return 'right';
     // She has no key for the first method.
     return question.includes('telephone') ? '' : codes.shift();
   };
   const { token } = await logIn(eva, (text) => heard.push(text));
   expect(http.vault.vault.knows(token)).toBe(true);
-  expect(asked).toEqual([
+  expect(questions).toEqual([
     'Password: ',
     'Code of telephone (empty: by another method): ',
     'Code of watch: ',

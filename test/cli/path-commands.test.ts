@@ -10,10 +10,10 @@ const answer = { data: { user: 'app', ttl: 90, id: 'x' }, auth: null, warnings: 
 describe('commands that name a path', () => {
   it('read it, with parameters, as a table or one field of it', async () => {
     const answers = { 'GET secret/data/a b': answer };
-    const shown = await run(['read', '/v1/secret/data/a b', 'version=2'], answers);
-    expect(shown.calls).toEqual([['GET secret/data/a b', { version: '2' }]]);
-    expect(shown.out).toMatch(/user +app/);
-    expect(shown.err).toContain('Warning: old');
+    const printed = await run(['read', '/v1/secret/data/a b', 'version=2'], answers);
+    expect(printed.calls).toEqual([['GET secret/data/a b', { version: '2' }]]);
+    expect(printed.out).toMatch(/user +app/);
+    expect(printed.err).toContain('Warning: old');
     expect((await run(['read', '-f', 'ttl', 'secret/data/a b'], answers)).out).toBe('90');
     expect((await run(['read', '-f', 'pin', 'secret/data/a b'], answers)).err).toContain(
       'the answer has user, ttl, id',
@@ -30,8 +30,14 @@ describe('commands that name a path', () => {
   });
 
   it('say that it is done where only warnings come back', async () => {
-    const told = { request_id: 'a', lease_id: '', data: null, auth: null, warnings: ['weak'] };
-    const { out, err } = await run(['write', 'a/b', 'c=d'], { 'PUT a/b': told });
+    const warningOnly = {
+      request_id: 'a',
+      lease_id: '',
+      data: null,
+      auth: null,
+      warnings: ['weak'],
+    };
+    const { out, err } = await run(['write', 'a/b', 'c=d'], { 'PUT a/b': warningOnly });
     expect([out, err]).toEqual(['Done.\n', expect.stringContaining('Warning: weak')]);
   });
 

@@ -36,16 +36,16 @@ describe('a command in a process of its own', () => {
 
   it('ends when it has its answer, though nobody answers for the name of a node', async () => {
     const folder = temporaryFolder();
-    const asked = join(folder, 'asked');
+    const lookupFile = join(folder, 'asked');
     // Simulates a name server that is down: it never answers, and records the requested name.
-    const script = `#!/bin/sh\necho "$$ $2" >> ${asked}\nexec sleep 600\n`;
+    const script = `#!/bin/sh\necho "$$ $2" >> ${lookupFile}\nexec sleep 600\n`;
     writeFileSync(join(folder, 'getent'), script, { mode: 0o755 });
     const { status } = await strongroom(['status', '-timeout=1s'], {
       PATH: `${folder}:${process.env['PATH']}`,
       STRONGROOM_ADDR: 'vault-1.example.test:8200',
     });
     expect(status).toBe(4);
-    const [pid, host] = readFileSync(asked, 'utf8').trim().split(' ');
+    const [pid, host] = readFileSync(lookupFile, 'utf8').trim().split(' ');
     expect(host).toBe('vault-1.example.test');
     await expect.poll(() => commandOf(pid)).toBe('');
   });

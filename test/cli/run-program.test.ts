@@ -46,15 +46,15 @@ function connection(): Readonly<Record<string, string>> {
 
 /** Runs the command in this process. Its program runs in another one. */
 async function strongroom(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const said = { err: '' };
+  const captured = { err: '' };
   const io = {
     ...processIo(new AbortController().signal),
     env: { ...connection(), STRONGROOM_TOKEN: vault.vault.rootToken, ...env },
     homeDir: '/nonexistent',
-    err: (shown: string) => void (said.err += shown),
+    err: (printed: string) => void (captured.err += printed),
   };
   const status = await runCli(['run', ...args], io);
-  return { status, err: said.err };
+  return { status, err: captured.err };
 }
 
 /** A file for a program's output. */
@@ -66,7 +66,7 @@ function paper() {
 describe('strongroom run', () => {
   it('gives a program its secrets, and nothing else changes for it', async () => {
     const { path, read } = paper();
-    const shown = await strongroom(
+    const printed = await strongroom(
       [
         '--from',
         'secret/shop/db',
@@ -79,7 +79,7 @@ describe('strongroom run', () => {
       ],
       { OWN: 'as before' },
     );
-    expect(shown).toEqual({ status: 9, err: '' });
+    expect(printed).toEqual({ status: 9, err: '' });
     const lines = read().split('\n');
     expect(lines).toEqual(
       expect.arrayContaining([
@@ -96,7 +96,7 @@ describe('strongroom run', () => {
     await vault.ask('POST sys/mounts/old', { type: 'kv', options: { version: '1' } });
     await vault.ask('POST old/shop/db', { user: 'older' });
     const { path, read } = paper();
-    const shown = await strongroom([
+    const printed = await strongroom([
       '--from',
       'old/shop/db',
       '--',
@@ -104,7 +104,7 @@ describe('strongroom run', () => {
       '-c',
       `echo $user >${path}`,
     ]);
-    expect(shown).toEqual({ status: 0, err: '' });
+    expect(printed).toEqual({ status: 0, err: '' });
     expect(read()).toBe('older\n');
   });
 
@@ -146,10 +146,14 @@ describe('strongroom run', () => {
     expect(token).toMatch(/^srt\./);
     expect(vault.vault.vault.knows(token)).toBe(false);
 
-    const stranger = await issuer.sign({ sub: 'job', aud: 'strongroom', repository: 'other/web' });
+    const foreignToken = await issuer.sign({
+      sub: 'job',
+      aud: 'strongroom',
+      repository: 'other/web',
+    });
     const refused = await strongroom([...login, '--', 'false'], {
       ...env,
-      VAULT_ID_TOKEN: stranger,
+      VAULT_ID_TOKEN: foreignToken,
     });
     expect(refused.status).toBe(2);
   });

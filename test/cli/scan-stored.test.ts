@@ -135,10 +135,10 @@ it('names each place where a value is stored, and each text that shows it', asyn
 });
 
 it('does not call a log clean when the key of scanners changed while it was read', async () => {
-  let asked = 0;
+  let requests = 0;
   const { status, err } = await run(
     ['scan', '-', '--stored'],
-    { 'leak.getKey': () => ({ key: new Uint8Array(32).fill(asked++) }), 'leak.recognise': {} },
+    { 'leak.getKey': () => ({ key: new Uint8Array(32).fill(requests++) }), 'leak.recognise': {} },
     { stdin: randomText() },
   );
   expect([status, err]).toEqual([1, expect.stringMatching(/Scan again/)]);

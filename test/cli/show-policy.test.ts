@@ -8,7 +8,7 @@ import '../../src/server/index.ts';
 const mounted = {
   'namespace.listMounts': { mounts: [{ path: 'secret' }, { path: 'team/kv' }] },
 };
-const shown = async (...args: readonly string[]) => {
+const policyFor = async (...args: readonly string[]) => {
   const { out, err, status, calls } = await run([...args, '--show-policy'], mounted);
   const changing = calls.filter(([operation]) => operation !== 'namespace.listMounts');
   expect({ err, status, changing }).toEqual({ err: '', status: 0, changing: [] });
@@ -17,7 +17,7 @@ const shown = async (...args: readonly string[]) => {
 
 describe('--show-policy', () => {
   it('prints a policy that holds, and does nothing', async () => {
-    const text = await shown('kv', 'put', 'secret/team/db', 'a=b');
+    const text = await policyFor('kv', 'put', 'secret/team/db', 'a=b');
     expect(text).toBe('path "secret/data/team/db" {\n  capabilities = ["create", "update"]\n}\n');
     expect(testPolicy(text, 'secret/data/team/db', 'create').allowed).toBe(true);
   });
@@ -45,7 +45,7 @@ describe('--show-policy', () => {
     ['auth enable --path ci approle', 'sys/auth/ci', ['update', 'sudo']],
     ['auth disable ci/', 'sys/auth/ci', ['delete', 'sudo']],
   ])('knows what %s needs', async (command, path, capabilities) => {
-    const text = await shown(...command.split(' '), '--format=json');
+    const text = await policyFor(...command.split(' '), '--format=json');
     expect(JSON.parse(text)).toMatchObject({ path: { [path]: { capabilities } } });
   });
 
@@ -54,13 +54,13 @@ describe('--show-policy', () => {
     ['audit heads new-heads.json', ['sys/cluster/status', 'sys/audit/heads']],
     ['who-can read secret/app', ['sys/who-can']],
   ])('tells all that %s asks for, one after the other', async (command, paths) => {
-    const text = await shown(...command.split(' '), '--format=json');
+    const text = await policyFor(...command.split(' '), '--format=json');
     expect(Object.keys(JSON.parse(text).path)).toEqual(paths);
   });
 
   it('tells what a move or a copy takes at both ends, and for all that lies in a folder', async () => {
     const rights = async (command: string) => {
-      const text = await shown(...command.split(' '), '--format=json');
+      const text = await policyFor(...command.split(' '), '--format=json');
       const { path } = JSON.parse(text) as { path: Record<string, { capabilities: string[] }> };
       return Object.entries(path).map(([at, { capabilities }]) => `${at} ${capabilities.join()}`);
     };
@@ -99,9 +99,9 @@ describe('--show-policy', () => {
   });
 
   it('says when anybody may, and when a command works on this machine alone', async () => {
-    expect(await shown('operator', 'init')).toContain('No rule is needed');
+    expect(await policyFor('operator', 'init')).toContain('No rule is needed');
     // The command needs no rule to report whether the vault is sealed.
-    expect(await shown('status')).toContain('path "sys/seal-status"');
+    expect(await policyFor('status')).toContain('path "sys/seal-status"');
     const local = await run(['up', '--show-policy']);
     expect([local.status, local.err]).toEqual([
       1,

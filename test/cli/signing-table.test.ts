@@ -32,24 +32,24 @@ const role = { name: 'witness', people: 1, quorum: 1, task: 'reads along' } as c
 
 let bob: Player;
 let folder: string;
-let shown: string;
+let screenText: string;
 /** The next lines to type. Functions are called when it is their turn. */
 let typed: (() => Promise<readonly string[]> | readonly string[])[];
 
 /** A terminal in which the lines of `typed` are typed one by one, or pasted together. */
 function table() {
   const ask: CliIo['ask'] = async (question, more = () => undefined) => {
-    shown += question;
+    screenText += question;
     const lines = (await typed.shift()?.()) ?? [];
     for (const line of lines) {
       const next = more(line);
       if (next === undefined) return line;
-      shown += next;
+      screenText += next;
     }
-    throw new Error(`Nobody types what is asked for: ${shown.slice(-200)}`);
+    throw new Error(`Nobody types what is asked for: ${screenText.slice(-200)}`);
   };
   const err = (text: string) => {
-    shown += text;
+    screenText += text;
   };
   const io = { ask, err, isTerminal: false, columns: () => 100 } as unknown as CliIo;
   return terminalTable(io, folder, false);
@@ -67,7 +67,7 @@ beforeEach(async () => {
   if (player === undefined) throw new Error('There is no Bob');
   bob = player;
   folder = temporaryFolder();
-  shown = '';
+  screenText = '';
 });
 
 it('takes a typed answer line by line, and one line again after a slip', async () => {
@@ -80,7 +80,7 @@ it('takes a typed answer line by line, and one line again after a slip', async (
   ];
   const { attendee } = await table().seat(role, 1);
   expect(await attendee.sign(matter)).toMatchObject({ key: bob.locked.key, elsewhere: true });
-  expect(shown).toContain('Line 2 has a typo');
+  expect(screenText).toContain('Line 2 has a typo');
   expect(existsSync(join(folder, QUESTION_FILE))).toBe(false);
 });
 
@@ -115,21 +115,21 @@ async function typeAtOwnMachine(): Promise<readonly string[]> {
   const question = readFileSync(join(folder, QUESTION_FILE), 'utf8').split('\n');
   const command = `"${process.execPath}" "${resolve('dist/cli/main.js')}" ceremony sign --identity bob.json`;
   const own = spawn('script', ['-qec', command, '/dev/null'], { cwd: folder });
-  let told = '';
+  let output = '';
   const answers = [
     ['Line 1 > ', `${question.filter((line) => /^[0-9a-z]/.test(line)).join('\r')}\r`],
     ['to sign this: ', `${await bob.passphrase()}\r`],
   ] as const;
-  let given = 0;
+  let replies = 0;
   own.stdout.on('data', (chunk) => {
-    told += String(chunk);
-    const next = answers[given];
-    if (next === undefined || !told.includes(next[0])) return;
-    given += 1;
+    output += String(chunk);
+    const next = answers[replies];
+    if (next === undefined || !output.includes(next[0])) return;
+    replies += 1;
     own.stdin.write(next[1]);
   });
   await once(own, 'close');
-  const [, answer = ''] = told.split('at the table:');
+  const [, answer = ''] = output.split('at the table:');
   return answer.split(/\r?\n/).filter((line) => /^ {4}[0-9a-z]/.test(line));
 }
 
@@ -146,6 +146,6 @@ it('says what is wrong with a file, and lets somebody leave', async () => {
   ];
   const { attendee } = await table().seat(role, 1);
   expect(await attendee.sign(matter)).toBeUndefined();
-  expect(shown).toContain('nothing.txt');
-  expect(shown.replace(/\s+/g, ' ')).toContain('it was cut off before line 3');
+  expect(screenText).toContain('nothing.txt');
+  expect(screenText.replace(/\s+/g, ' ')).toContain('it was cut off before line 3');
 });

@@ -53,7 +53,7 @@ function spy() {
 
 const vault = (line: string) => command.run(line);
 
-const shown = (certificate: string) =>
+const described = (certificate: string) =>
   execFileSync('ssh-keygen', ['-L', '-f', '-'], { input: certificate, encoding: 'utf8' });
 
 it('"ssh sign" writes the certificate where ssh looks for it', async () => {
@@ -67,7 +67,7 @@ it('"ssh sign" writes the certificate where ssh looks for it', async () => {
   expect(out).toContain(
     `Wrote ${folder}/id-cert.pub: it is for alice, bob, and ends at 2026-01-01`,
   );
-  expect(shown(readFileSync(join(folder, 'id-cert.pub'), 'utf8'))).toMatch(/alice\s+bob/);
+  expect(described(readFileSync(join(folder, 'id-cert.pub'), 'utf8'))).toMatch(/alice\s+bob/);
   await expect(signed('--for', 'root')).resolves.toMatchObject({ status: 2 });
 });
 
@@ -92,9 +92,9 @@ it('"vault ssh -mode=ca" logs in with a certificate, and ends as ssh does', asyn
     '2222',
     '-v',
   ]);
-  expect(shown(certificate())).toMatch(/Principals:\s+bob\s+Critical[^]*permit-pty/);
+  expect(described(certificate())).toMatch(/Principals:\s+bob\s+Critical[^]*permit-pty/);
   const printed = await vault(`ssh ${flags} -no-exec -field=signed_key alice@db`);
-  expect(shown(printed.out)).toMatch(/Principals:\s+alice\s/);
+  expect(described(printed.out)).toMatch(/Principals:\s+alice\s/);
 });
 
 it('"vault ssh -mode=otp" gets a password for the address of the host', async () => {

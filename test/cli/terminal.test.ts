@@ -89,14 +89,14 @@ it.skipIf(!hasScript)(
 it.skipIf(!hasScript).each(['\r', '\n', '\r\n'])(
   'passphrases that are pasted together answer one question each, with the line end %j',
   async (end) => {
-    const asking = `
+    const script = `
       import { processIo } from './src/cli/process-io.ts';
       const { askHidden } = processIo(new AbortController().signal);
       const answers = [];
       for (const question of ['First: ', 'Second: ', 'Third: ']) answers.push(await askHidden(question));
       console.log(JSON.stringify(answers));
     `;
-    const seen = await onTerminal(asking, [['First: ', `one${end}two${end}three${end}`]]);
+    const seen = await onTerminal(script, [['First: ', `one${end}two${end}three${end}`]]);
     expect(seen).toContain('["one","two","three"]');
   },
 );

@@ -26,8 +26,10 @@ function answerAll(request: IncomingMessage, response: ServerResponse): void {
   request.on('data', (part: Buffer) => body.push(part));
   request.on('end', () => {
     const { method = '', url = '', headers } = request;
-    const { connection: _, ...told } = headers;
-    asked.push(`${method} ${url} ${JSON.stringify(told)} ${Buffer.concat(body).toString()}`);
+    const { connection: _, ...sentHeaders } = headers;
+    requests.push(
+      `${method} ${url} ${JSON.stringify(sentHeaders)} ${Buffer.concat(body).toString()}`,
+    );
     const [, mount] = /^\/v1\/sys\/internal\/ui\/mounts\/([^/]+)/.exec(url) ?? [];
     const isWrapped = (headers['x-vault-wrap-ttl'] ?? '') !== '';
     // A log continues as long as somebody reads it.
@@ -68,7 +70,7 @@ const listAt = (url: string) =>
     : {};
 
 let address = '';
-let asked: string[] = [];
+let requests: string[] = [];
 const homeDir = mkdtempSync(join(tmpdir(), 'strongroom-flags-'));
 const file = join(homeDir, 'any.txt');
 
@@ -94,15 +96,15 @@ interface Run {
   readonly status: number;
   readonly out: string;
   readonly err: string;
-  readonly asked: readonly string[];
+  readonly requests: readonly string[];
   /** The stored token, which the next command would use. */
-  readonly kept: string | undefined;
+  readonly storedToken: string | undefined;
 }
 
 async function vault(...args: readonly string[]): Promise<Run> {
   const seen = { out: '', err: '' };
   const stopping = new AbortController();
-  asked = [];
+  requests = [];
   const io: Partial<CliIo> = {
     out: (text) => {
       seen.out += text;
@@ -120,9 +122,9 @@ async function vault(...args: readonly string[]): Promise<Run> {
   };
   const status = await runVault(args, io as CliIo);
   const tokenFile = join(homeDir, '.vault-token');
-  const kept = existsSync(tokenFile) ? readFileSync(tokenFile, 'utf8') : undefined;
+  const storedToken = existsSync(tokenFile) ? readFileSync(tokenFile, 'utf8') : undefined;
   rmSync(tokenFile, { force: true });
-  return { status, ...seen, asked, kept };
+  return { status, ...seen, requests, storedToken };
 }
 
 const words = [...vaultCommands].filter(
@@ -178,7 +180,7 @@ async function isDropped(name: string, flag: string, beside: readonly string[] =
     const call = [...name.split(' '), ...(NEEDED[name] ?? []), ...beside];
     const without = await vault(...call, ...args);
     const withIt = await vault(...call, flag, ...args);
-    const isRefused = withIt.status === 1 && withIt.asked.length === 0;
+    const isRefused = withIt.status === 1 && withIt.requests.length === 0;
     if (beside.length > 0 && isRefused) return false;
     if (JSON.stringify(without) !== JSON.stringify(withIt)) return false;
   }
@@ -218,7 +220,7 @@ describe.each(words)('vault %s', (name, word) => {
     const refused = Object.keys(word.flags).filter((flag) => !own.some(([one]) => one === flag));
     for (const flag of [...refused, 'no-such-flag']) {
       const run = await vault(...name.split(' '), `-${flag}=1`, ...(argumentsOf(name)[0] ?? []));
-      expect(run).toMatchObject({ status: 1, err: expect.stringContaining(flag), asked: [] });
+      expect(run).toMatchObject({ status: 1, err: expect.stringContaining(flag), requests: [] });
     }
   });
 });
@@ -236,7 +238,7 @@ describe('what all words of vault take', () => {
       expect(curl).toMatchObject({ status: 0, out: expect.stringMatching(/^curl .*\/v1\/.*\n$/) });
       const policy = await vault(...call, '-output-policy', ...args);
       expect(policy).toMatchObject({ status: 0, out: expect.stringMatching(/^path "/) });
-      const made = [...curl.asked, ...policy.asked].filter((one) => !one.startsWith('GET '));
+      const made = [...curl.requests, ...policy.requests].filter((one) => !one.startsWith('GET '));
       expect(made).toEqual([]);
       // Only the first policy has to load the code of a server, which takes a while.
     },
@@ -248,32 +250,32 @@ describe('what all words of vault take', () => {
     async (name, call) => {
       const run = await vault(...call, '-wrap-ttl=60', ...(argumentsOf(name)[0] ?? []));
       // A user's own login is unwrapped at once.
-      const shown = name === 'login' ? 'You are now authenticated' : 'opens-it-once';
-      expect(run).toMatchObject({ status: 0, out: expect.stringContaining(shown) });
+      const expected = name === 'login' ? 'You are now authenticated' : 'opens-it-once';
+      expect(run).toMatchObject({ status: 0, out: expect.stringContaining(expected) });
     },
   );
 
   it('is sent along, or looked at', async () => {
-    const elsewhere = [
+    const testedBelow = [
       'tls-server-name',
       'tls-skip-verify',
       'disable-redirects',
       'non-interactive',
     ];
     for (const [flag, meaning] of Object.entries(connection)) {
-      if (elsewhere.includes(flag)) continue;
+      if (testedBelow.includes(flag)) continue;
       expect([flag, await isDropped('read', typed(flag, meaning))]).toEqual([flag, false]);
     }
   });
 
   it('says whether the server is followed to where it sends on to', async () => {
-    expect((await vault('read', 'moved')).asked.join()).toContain('/v1/there');
+    expect((await vault('read', 'moved')).requests.join()).toContain('/v1/there');
     const stayed = await vault('read', '-disable-redirects', 'moved');
     expect(stayed).toMatchObject({ status: 2, err: expect.stringContaining('/v1/there') });
   });
 
   it('says whether anybody is asked', async () => {
-    expect((await vault('login')).kept).toBe('typed');
+    expect((await vault('login')).storedToken).toBe('typed');
     expect((await vault('login', '-non-interactive')).status).toBe(1);
   });
 
@@ -324,7 +326,7 @@ it('sends the whole snapshot to the node that leads, when another one was asked'
   const run = await vault('operator', 'raft', 'snapshot', 'restore', at, file);
   follower.close();
   expect(run).toMatchObject({ status: 0, err: '' });
-  expect(run.asked).toEqual([expect.stringContaining('path "a" {}')]);
+  expect(run.requests).toEqual([expect.stringContaining('path "a" {}')]);
 });
 
 it('ends a log quietly with Ctrl-C', async () => {

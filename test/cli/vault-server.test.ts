@@ -13,7 +13,7 @@ const INMEM = 'storage "inmem" {}\n';
 /** Reads files like `vault server`, and checks the result like a node. */
 function translate(texts: string | readonly string[], env: Readonly<Record<string, string>> = {}) {
   const blocks = [texts].flat().map((text) => parseSettings(text, 'vault.hcl'));
-  const around = { env, passingFolder: () => '/passing/data' };
+  const around = { env, temporaryFolder: () => '/passing/data' };
   const { config, notes } = nodeConfigOf(new Settings(blocks), around);
   return { config: parseNodeConfig(JSON.stringify(config), 'vault.hcl'), notes };
 }
@@ -83,8 +83,8 @@ describe('a configuration that was written for Vault', () => {
     expect(listener('')).toBe('vault-compat');
     expect(listener('disable_unauthed_rekey_endpoints = true')).toBeUndefined();
     expect(listener('address = "10.0.0.5:8200"')).toBeUndefined();
-    const said = 'address = "10.0.0.5:8200" disable_unauthed_rekey_endpoints = false';
-    expect(listener(said)).toBe('vault-compat');
+    const settings = 'address = "10.0.0.5:8200" disable_unauthed_rekey_endpoints = false';
+    expect(listener(settings)).toBe('vault-compat');
   });
 
   it('has the proxies believed that it names, as strictly as there', () => {

@@ -27,8 +27,8 @@ describe('operator snapshot save', () => {
       const { out, err, status } = await save('-', { env });
       expect([status, out, err]).toEqual([0, '\u0001\u0002\u0003', 'Saved 3 bytes\n']);
     }
-    const shown = await save('-', { isTerminal: true });
-    expect([shown.status, shown.out]).toEqual([1, '']);
+    const onTerminal = await save('-', { isTerminal: true });
+    expect([onTerminal.status, onTerminal.out]).toEqual([1, '']);
     expect(readdirSync('.')).not.toContain('-');
   });
 

@@ -221,14 +221,14 @@ test('a node that is down is passed over at once', async () => {
 test('a cluster between leaders is asked again until it has one', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
-  let asked = 0;
+  let requests = 0;
   const put = api.vault.handlers.get('kv.put');
   api.vault.handlers.set('kv.put', async (request) => {
-    if (++asked < 4) throw new StrongroomError('raft.no-leader', 'An election is under way');
+    if (++requests < 4) throw new StrongroomError('raft.no-leader', 'An election is under way');
     return (await put?.(request)) ?? { payload: {} };
   });
   expect(await client.call('kv.put', secret)).toMatchObject({ revision: 1 });
-  expect(asked).toBe(4);
+  expect(requests).toBe(4);
 });
 
 test('a node that is cut off is left for one that knows the leader', async () => {
@@ -261,13 +261,13 @@ test('a node that lost its way to the leader is not asked for the next write', a
   await using other = await ApiFixture.start({}, { vault });
   await using client = await clientOf([cutOff, other]);
   await client.call('kv.put', secret);
-  let asked = 0;
+  let requests = 0;
   cutOff.vault.handlers.set('kv.put', () => {
-    asked += 1;
+    requests += 1;
     return Promise.reject(new StrongroomError('replication.outcome-unknown', 'The way was lost'));
   });
   for (let i = 0; i < 5; i++) await client.call('kv.put', secret);
-  expect(asked).toBe(1);
+  expect(requests).toBe(1);
   expect(vault.revision).toBe(5);
 });
 
@@ -279,11 +279,11 @@ test('after an election the new leader is looked for, however well a replica han
   await using replica = await ApiFixture.start({}, { vault });
   await using client = await clientOf([voter, replica]);
   let isElecting = true;
-  const nobodyKnew = deferred<void>();
-  let asked = 0;
+  const leaderUnknown = deferred<void>();
+  let requests = 0;
   for (const api of [voter, replica])
     api.vault.handlers.set('cluster.status', () => {
-      if (++asked === 2) nobodyKnew.resolve();
+      if (++requests === 2) leaderUnknown.resolve();
       const role = isElecting ? 'candidate' : 'leader';
       return Promise.resolve(members([voter, role, 'eu'], [replica, 'replica', 'us']));
     });
@@ -295,7 +295,7 @@ test('after an election the new leader is looked for, however well a replica han
   });
   await client.call('kv.put', secret);
   expect(vault.revision).toBe(1);
-  await nobodyKnew.promise;
+  await leaderUnknown.promise;
   isElecting = false;
   let isLed = false;
   void led.promise.then(() => {
@@ -444,44 +444,44 @@ test('a stale read does not wait until it is known who leads', async () => {
     Promise.resolve(members([near, 'replica', 'us'], [silent, 'unreachable', 'eu'])),
   );
   near.vault.handlers.set('kv.get', () => Promise.resolve({ payload: { revision: 1 } }));
-  const asked = deferred<void>();
+  const received = deferred<void>();
   const never = deferred<never>();
   silent.vault.handlers.set('cluster.status', () => {
-    asked.resolve();
+    received.resolve();
     return never.promise;
   });
   await using client = await clientOf([near, silent], { region: 'us', clock: withoutTimers });
   const read = client.call('kv.get', { path: 'x' }, { consistency: { kind: 'eventual' } });
   expect(await read).toMatchObject({ revision: 1 });
-  await asked.promise;
+  await received.promise;
   never.reject(new StrongroomError('node.stopping', 'The test is over'));
 });
 
 test('what another node may have done is not asked for again where that is not safe', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
-  let asked = 0;
+  let requests = 0;
   api.vault.handlers.set('cluster.stepDown', () => {
-    asked += 1;
+    requests += 1;
     return Promise.reject(new StrongroomError('replication.outcome-unknown', 'The way was lost'));
   });
   const stepping = client.call('cluster.stepDown', {});
   await expect(stepping).rejects.toMatchObject({ code: 'replication.outcome-unknown' });
-  expect(asked).toBe(1);
+  expect(requests).toBe(1);
 });
 
 test('who may not ask which nodes there are is told so once, not before each read', async () => {
   await using api = await ApiFixture.start();
-  let asked = 0;
+  let requests = 0;
   api.vault.handlers.set('cluster.status', async () => {
-    asked++;
+    requests++;
     throw new StrongroomError('auth.permission-denied', 'Permission denied');
   });
   api.vault.handlers.set('kv.get', async () => ({ payload: { revision: 1 } }));
   await using client = await clientOf([api], { region: 'eu' });
   const eventual = { consistency: { kind: 'eventual' } } as const;
   for (let i = 0; i < 5; i++) await client.call('kv.get', { path: 'x' }, eventual);
-  expect(asked).toBe(1);
+  expect(requests).toBe(1);
 });
 
 test('a call can be aimed at one node', async () => {
@@ -544,9 +544,9 @@ test('a request that its node finds too large fails alone: the others in flight 
   await using client = await clientOf([api]);
   const arrived = deferred<void>();
   const answer = deferred<void>();
-  let asked = 0;
+  let requests = 0;
   api.vault.handlers.set('kv.get', async () => {
-    asked++;
+    requests++;
     arrived.resolve();
     await answer.promise;
     return { payload: { revision: 1 } };
@@ -560,7 +560,7 @@ test('a request that its node finds too large fails alone: the others in flight 
   });
   answer.resolve();
   await expect(other).resolves.toMatchObject({ revision: 1 });
-  expect(asked).toBe(2);
+  expect(requests).toBe(2);
 });
 
 test('what no waiting mends is said at once, and what it may mend is told while it is waited for', async () => {
@@ -571,14 +571,14 @@ test('what no waiting mends is said at once, and what it may mend is told while 
     code: 'client.unreachable',
     details: { isLasting: true },
   });
-  const shown = deferred<string>();
+  const reported = deferred<string>();
   await using early = await connect({
     ...never,
     addresses: ['127.0.0.1:1'],
-    onWaiting: (because) => shown.resolve(because.message),
+    onWaiting: (because) => reported.resolve(because.message),
   });
   const call = early.call('kv.put', secret);
-  expect(await shown.promise).toContain('nothing listens there');
+  expect(await reported.promise).toContain('nothing listens there');
   await early.close();
   await expect(call).rejects.toMatchObject({ message: expect.stringContaining('was closed') });
 });
@@ -644,8 +644,8 @@ test('a node of a former version is not told how old a request is: it would refu
     responseSerialize: asIs,
     responseDeserialize: asIs,
   };
-  const former = new Server();
-  former.addService(
+  const oldServer = new Server();
+  oldServer.addService(
     { open: definition },
     {
       open: (call: ServerDuplexStream<Buffer, Buffer>) => {
@@ -662,7 +662,7 @@ test('a node of a former version is not told how old a request is: it would refu
   );
   const port = await new Promise<number>((resolve) => {
     const insecure = ServerCredentials.createInsecure();
-    former.bindAsync('127.0.0.1:0', insecure, (_error, bound) => resolve(bound));
+    oldServer.bindAsync('127.0.0.1:0', insecure, (_error, bound) => resolve(bound));
   });
   await using client = await connect({ addresses: [`http://127.0.0.1:${port}`], token: 't' });
   await expect(client.call('kv.put', secret)).rejects.toMatchObject({ code: 'kv.not-found' });
@@ -670,5 +670,5 @@ test('a node of a former version is not told how old a request is: it would refu
   for (const bytes of frames) {
     expect(decodeMessage(request, bytes).calls[0]).toMatchObject({ requestAgeMs: 0 });
   }
-  former.forceShutdown();
+  oldServer.forceShutdown();
 });

@@ -6,7 +6,7 @@ import type { messages } from '../../src/wire/index.ts';
 const member = (port: number, role: string, term: number) =>
   ({ apiAddress: `127.0.0.1:${port}`, region: 'local', role, term }) as messages.ClusterMember;
 
-const asked = (nodes: Nodes) => nodes.inOrder(false).map((node) => node.target);
+const order = (nodes: Nodes) => nodes.inOrder(false).map((node) => node.target);
 
 test('of two that call themselves leader the one of the newer term is asked first', () => {
   const addresses = ['127.0.0.1:1', '127.0.0.1:2', '127.0.0.1:3'];
@@ -14,9 +14,9 @@ test('of two that call themselves leader the one of the newer term is asked firs
   const cutOff = member(1, 'leader', 4);
   const elected = member(2, 'leader', 5);
   nodes.learn([elected, member(3, 'follower', 5), cutOff]);
-  expect(asked(nodes)[0]).toBe('127.0.0.1:2');
+  expect(order(nodes)[0]).toBe('127.0.0.1:2');
   nodes.learn([cutOff, member(3, 'follower', 5), elected]);
-  expect(asked(nodes)[0]).toBe('127.0.0.1:2');
+  expect(order(nodes)[0]).toBe('127.0.0.1:2');
   nodes.close();
 });
 
@@ -26,7 +26,7 @@ test('what needs the leader is asked of voters before replicas, also when a repl
   const replica = { ...member(1, 'replica', 0), kind: 'replica' } as messages.ClusterMember;
   nodes.learn([replica, member(2, 'candidate', 4), member(3, 'candidate', 4)]);
   nodes.worked(nodes.at('127.0.0.1:1'));
-  expect(asked(nodes).at(-1)).toBe('127.0.0.1:1');
+  expect(order(nodes).at(-1)).toBe('127.0.0.1:1');
   expect(nodes.inOrder(true)[0]?.target).toBe('127.0.0.1:1');
   nodes.close();
 });
@@ -37,11 +37,11 @@ test('a node that had no leader to turn to is asked first once it leads itself',
   const elected = [member(1, 'follower', 5), member(2, 'leader', 5)];
   nodes.failed(nodes.at('127.0.0.1:2'), { lacksLeader: true });
   nodes.learn(elected);
-  expect(asked(nodes)[0]).toBe('127.0.0.1:2');
+  expect(order(nodes)[0]).toBe('127.0.0.1:2');
   // A leader that doesn't answer this client isn't preferred.
   nodes.failed(nodes.at('127.0.0.1:2'));
   nodes.learn(elected);
-  expect(asked(nodes)[0]).toBe('127.0.0.1:1');
+  expect(order(nodes)[0]).toBe('127.0.0.1:1');
   nodes.close();
 });
 
@@ -54,7 +54,7 @@ test('a client that speaks TLS follows no address that it learned as plain text'
   ] as const) {
     const nodes = new Nodes([given], settingsFrom({ addresses: [given] }));
     nodes.learn([learned]);
-    expect(asked(nodes).includes('127.0.0.1:2')).toBe(isTaken);
+    expect(order(nodes).includes('127.0.0.1:2')).toBe(isTaken);
     nodes.close();
   }
 });

@@ -162,11 +162,11 @@ describe('a client', () => {
     await using client = await connect({ addresses: [still.address], token: 't', clock });
     const { signal, abort } = abortable();
     const watch = client.watch({ mount: 'm', path: '' }, { signal });
-    const shown = watch[Symbol.asyncIterator]().next();
+    const firstBatch = watch[Symbol.asyncIterator]().next();
     const saved = client.saveSnapshot({ signal })[Symbol.asyncIterator]().next();
     saved.catch(() => {});
     setImmediate(abort);
-    expect(await shown).toMatchObject({ done: true });
+    expect(await firstBatch).toMatchObject({ done: true });
     await expect(saved).rejects.toMatchObject({ code: 'request.cancelled' });
   });
 
@@ -195,9 +195,9 @@ describe('a client', () => {
     const { ca } = await sharedIdentity();
     await using client = await connect({ addresses: [api.address], ca, token: 't' });
     await client.call('kv.put', secret);
-    let asked = 0;
+    let requests = 0;
     api.vault.handlers.set('kv.get', () => {
-      if (++asked > 1) return new Promise(() => {});
+      if (++requests > 1) return new Promise(() => {});
       return Promise.reject(new StrongroomError('replication.behind', 'It has revision 7'));
     });
     const late = client.call('kv.get', { path: 'x' }, { timeoutMs: 500 });

@@ -23,8 +23,8 @@ test('a watch goes on at another node from where the first one stopped', async (
   await using client = await clientOf(first, second);
   for (const revision of [1, 2, 3]) vault.tell(batch(revision));
   const seen: number[] = [];
-  for await (const shown of client.watch({ mount: 'm', path: '', afterRevision: 1 })) {
-    seen.push(...shown.events.map((one) => one.revision));
+  for await (const received of client.watch({ mount: 'm', path: '', afterRevision: 1 })) {
+    seen.push(...received.events.map((one) => one.revision));
     if (seen.length === 2) {
       first.server.cut();
       vault.tell(batch(4));
@@ -42,8 +42,8 @@ test('a watch that is cut off in the midst of a revision tells the rest of it, a
   await using client = await clientOf(first, second);
   vault.tell({ events: changes.slice(0, 2), revision: 1 });
   const seen: string[] = [];
-  for await (const shown of client.watch({ mount: 'm', path: '' })) {
-    seen.push(...shown.events.map((one) => one.path));
+  for await (const received of client.watch({ mount: 'm', path: '' })) {
+    seen.push(...received.events.map((one) => one.path));
     if (seen.length === 3) break;
     vault.changes.length = 0;
     vault.tell({ events: changes, revision: 2 });
@@ -59,8 +59,8 @@ test('a watch ends with its signal, also while it waits', async () => {
   const controller = new AbortController();
   const seen: WatchBatch[] = [];
   const request = { mount: 'm', path: '', afterRevision: 0 };
-  for await (const shown of client.watch(request, { signal: controller.signal })) {
-    seen.push(shown);
+  for await (const received of client.watch(request, { signal: controller.signal })) {
+    seen.push(received);
     setImmediate(() => controller.abort());
   }
   expect(seen).toHaveLength(1);
@@ -72,8 +72,8 @@ test('a watch that cannot be made good again fails with the code of the node', a
   api.vault.watch = () => {
     throw new StrongroomError('auth.permission-denied', 'Not for you');
   };
-  const shown = client.watch({ mount: 'm', path: '' })[Symbol.asyncIterator]().next();
-  await expect(shown).rejects.toMatchObject({ code: 'auth.permission-denied' });
+  const first = client.watch({ mount: 'm', path: '' })[Symbol.asyncIterator]().next();
+  await expect(first).rejects.toMatchObject({ code: 'auth.permission-denied' });
 });
 
 test('a node is no worse for a watch there that was called off or refused', async () => {
@@ -104,9 +104,9 @@ test.each([
   api.vault.tell(batch(1));
   const interrupted = deferred<void>();
   const life = { onInterrupted: () => interrupted.resolve() };
-  const shown = client.watch({ mount: 'm', path: '' }, life)[Symbol.asyncIterator]();
-  await shown.next();
-  const next = shown.next();
+  const batches = client.watch({ mount: 'm', path: '' }, life)[Symbol.asyncIterator]();
+  await batches.next();
+  const next = batches.next();
   next.catch(() => {});
   if (isLost) {
     await api.server.stop(0);
@@ -126,8 +126,8 @@ test('a watch that no node ever answers ends with the reason, within its time', 
   const reasons: string[] = [];
   const onInterrupted = ({ code }: StrongroomError) => reasons.push(code);
   const request = { mount: 'm', path: '' };
-  const shown = client.watch(request, { timeoutMs: 300, onInterrupted })[Symbol.asyncIterator]();
-  await expect(shown.next()).rejects.toMatchObject({ code: 'client.unreachable' });
+  const batches = client.watch(request, { timeoutMs: 300, onInterrupted })[Symbol.asyncIterator]();
+  await expect(batches.next()).rejects.toMatchObject({ code: 'client.unreachable' });
   expect(reasons).toEqual(['client.unreachable']);
 });
 
@@ -144,9 +144,9 @@ test('a watch that has begun waits for a node longer than that, and says when it
     onResumed: () => life.push('resumed'),
   };
   const request = { mount: 'm', path: '', afterRevision: 1 };
-  const shown = client.watch(request, options)[Symbol.asyncIterator]();
-  expect((await shown.next()).value).toMatchObject({ revision: 2 });
-  const next = shown.next();
+  const batches = client.watch(request, options)[Symbol.asyncIterator]();
+  expect((await batches.next()).value).toMatchObject({ revision: 2 });
+  const next = batches.next();
   await first[Symbol.asyncDispose]();
   await vi.waitFor(() => expect(life).toEqual(['interrupted']));
   await using _again = await ApiFixture.start({}, { vault, address: first.address });

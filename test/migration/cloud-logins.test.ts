@@ -8,33 +8,33 @@ beforeAll(async () => {
 });
 afterAll(() => two[Symbol.asyncDispose]());
 
-const asked = async (side: 'there' | 'here', line: string, body?: unknown) => {
-  const { status, json: shown } = await two[side].ask(line, body);
-  if (status >= 400) throw new Error(`${line}: ${status} ${JSON.stringify(shown)}`);
-  return shown?.data;
+const send = async (side: 'there' | 'here', line: string, body?: unknown) => {
+  const { status, json: response } = await two[side].ask(line, body);
+  if (status >= 400) throw new Error(`${line}: ${status} ${JSON.stringify(response)}`);
+  return response?.data;
 };
 
 it('logins from clouds move with their roles, and what no server reveals is named', async () => {
   for (const type of ['aws', 'azure', 'gcp'])
-    await asked('there', `POST sys/auth/${type}`, { type });
+    await send('there', `POST sys/auth/${type}`, { type });
   const key = { access_key: 'AKIA', secret_key: 'canary', iam_server_id_header_value: 'vault' };
-  await asked('there', 'POST auth/aws/config/client', key);
-  await asked('there', 'POST auth/aws/config/identity', { iam_alias: 'unique_id' });
+  await send('there', 'POST auth/aws/config/client', key);
+  await send('there', 'POST auth/aws/config/identity', { iam_alias: 'unique_id' });
   const sts_role = 'arn:aws:iam::210987654321:role/reader';
-  await asked('there', 'POST auth/aws/config/sts/210987654321', { sts_role });
+  await send('there', 'POST auth/aws/config/sts/210987654321', { sts_role });
   const role = { bound_iam_principal_arn: ARN, resolve_aws_unique_ids: false };
-  await asked('there', 'POST auth/aws/role/web', { ...role, token_policies: 'web' });
+  await send('there', 'POST auth/aws/role/web', { ...role, token_policies: 'web' });
   const azure = {
     tenant_id: 'tenant',
     resource: 'api://vault',
     client_id: 'a',
     client_secret: 'b',
   };
-  await asked('there', 'POST auth/azure/config', azure);
-  await asked('there', 'POST auth/azure/role/web', { bound_resource_groups: ['shop'] });
-  await asked('there', 'POST auth/gcp/config', { iam_alias: 'unique_id' });
+  await send('there', 'POST auth/azure/config', azure);
+  await send('there', 'POST auth/azure/role/web', { bound_resource_groups: ['shop'] });
+  await send('there', 'POST auth/gcp/config', { iam_alias: 'unique_id' });
   const labels = { type: 'gce', bound_projects: ['shop'], bound_labels: { team: 'a' } };
-  await asked('there', 'POST auth/gcp/role/web', labels);
+  await send('there', 'POST auth/gcp/role/web', labels);
 
   const copied = await two.run('copy');
   expect(copied.faults).toBe(0);
@@ -45,9 +45,9 @@ it('logins from clouds move with their roles, and what no server reveals is name
       expect.stringContaining('auth/azure/config'),
     ]),
   );
-  expect((await asked('here', 'GET auth/aws/role/web')).bound_iam_principal_arn).toEqual([ARN]);
-  expect((await asked('here', 'GET auth/aws/config/sts/210987654321')).sts_role).toBe(sts_role);
-  expect((await asked('here', 'GET auth/azure/role/web')).bound_resource_groups).toEqual(['shop']);
-  expect((await asked('here', 'GET auth/gcp/role/web')).bound_labels).toEqual({ team: 'a' });
+  expect((await send('here', 'GET auth/aws/role/web')).bound_iam_principal_arn).toEqual([ARN]);
+  expect((await send('here', 'GET auth/aws/config/sts/210987654321')).sts_role).toBe(sts_role);
+  expect((await send('here', 'GET auth/azure/role/web')).bound_resource_groups).toEqual(['shop']);
+  expect((await send('here', 'GET auth/gcp/role/web')).bound_labels).toEqual({ team: 'a' });
   expect((await two.run('verify')).faults).toBe(0);
 });

@@ -3,7 +3,7 @@ import { historyOf, textOfHistory } from '../../src/migration/secrets/history.ts
 
 const TIME = '2026-12-21T18:00:00.123456789Z';
 const ms = Date.parse('2026-12-21T18:00:00.123Z');
-const shown = {
+const metadata = {
   created_time: TIME,
   updated_time: TIME,
   current_version: 11,
@@ -19,7 +19,7 @@ const shown = {
 };
 
 it('a history is read as Vault tells it, to the millisecond and by number', () => {
-  expect(historyOf(shown)).toMatchObject({
+  expect(historyOf(metadata)).toMatchObject({
     createdAtMs: ms,
     deleteVersionAfterMs: 300 * 3_600_000 + 1_800_500,
     customMetadata: {},
@@ -29,11 +29,11 @@ it('a history is read as Vault tells it, to the millisecond and by number', () =
       { version: 11, deletedAtMs: 0 },
     ],
   });
-  expect(historyOf({ ...shown, delete_version_after: '-1s' }).deleteVersionAfterMs).toBe(0);
+  expect(historyOf({ ...metadata, delete_version_after: '-1s' }).deleteVersionAfterMs).toBe(0);
 });
 
 it('the same history is the same text, whoever told it', () => {
-  const there = historyOf({ ...shown, custom_metadata: { b: '1', a: '2' } });
+  const there = historyOf({ ...metadata, custom_metadata: { b: '1', a: '2' } });
   const here = { ...there, customMetadata: { a: '2', b: '1' }, revision: 7 };
   expect(textOfHistory(here)).toBe(textOfHistory(there));
   expect(textOfHistory({ ...here, casRequired: true })).not.toBe(textOfHistory(there));

@@ -9,10 +9,10 @@ beforeAll(async () => {
 });
 afterAll(() => two[Symbol.asyncDispose]());
 
-const asked = async (side: 'there' | 'here', line: string, body?: unknown) => {
-  const { status, json: shown } = await two[side].ask(line, body);
-  if (status >= 400) throw new Error(`${line}: ${status} ${JSON.stringify(shown)}`);
-  return shown?.data;
+const send = async (side: 'there' | 'here', line: string, body?: unknown) => {
+  const { status, json: response } = await two[side].ask(line, body);
+  if (status >= 400) throw new Error(`${line}: ${status} ${JSON.stringify(response)}`);
+  return response?.data;
 };
 const put = (path: string, data: object, mount = 'secret') =>
   two.there.vault.call('kv.put', { mount, path, data: json(data) });
@@ -31,54 +31,54 @@ describe('a move from another vault', () => {
     await put('team/db/inner', { big: 'x' });
     await put('top', { a: 1 });
     await two.there.vault.call('kv.destroy', { mount: 'secret', path: 'team/db', versions: [1] });
-    await asked('there', 'POST sys/mounts/plain', { type: 'kv', options: { version: '1' } });
-    await asked('there', 'POST plain/a/b', { old: 'value' });
-    await asked('there', 'POST sys/auth/approle', { type: 'approle', description: 'machines' });
-    await asked('there', 'POST sys/auth/people', { type: 'userpass' });
-    await asked('there', 'POST auth/approle/role/web', { token_policies: ['web'], token_ttl: 600 });
-    await asked('there', 'POST auth/people/users/ana', {
+    await send('there', 'POST sys/mounts/plain', { type: 'kv', options: { version: '1' } });
+    await send('there', 'POST plain/a/b', { old: 'value' });
+    await send('there', 'POST sys/auth/approle', { type: 'approle', description: 'machines' });
+    await send('there', 'POST sys/auth/people', { type: 'userpass' });
+    await send('there', 'POST auth/approle/role/web', { token_policies: ['web'], token_ttl: 600 });
+    await send('there', 'POST auth/people/users/ana', {
       password: 'correct',
       token_policies: 'web',
     });
-    const methods = await asked('there', 'GET sys/auth');
+    const methods = await send('there', 'GET sys/auth');
     const accessor = methods['people/'].accessor;
-    await asked('there', 'POST identity/entity', {
+    await send('there', 'POST identity/entity', {
       name: 'ana',
       policies: ['web'],
       metadata: { a: 'b' },
     });
-    const { id } = await asked('there', 'GET identity/entity/name/ana');
-    await asked('there', 'POST identity/entity-alias', {
+    const { id } = await send('there', 'GET identity/entity/name/ana');
+    await send('there', 'POST identity/entity-alias', {
       name: 'ana',
       canonical_id: id,
       mount_accessor: accessor,
     });
-    await asked('there', 'POST identity/group', {
+    await send('there', 'POST identity/group', {
       name: 'staff',
       member_entity_ids: [id],
       policies: ['web'],
     });
     const policy = `path "secret/data/{{identity.entity.aliases.${accessor}.name}}" { capabilities = ["read"] }`;
-    await asked('there', 'POST sys/policies/acl/web', { policy });
-    await asked('there', 'POST sys/mounts/transit', { type: 'transit' });
+    await send('there', 'POST sys/policies/acl/web', { policy });
+    await send('there', 'POST sys/mounts/transit', { type: 'transit' });
     const open = { exportable: true, allow_plaintext_backup: true };
-    await asked('there', 'POST transit/keys/open', open);
-    await asked('there', 'POST transit/keys/closed', {});
+    await send('there', 'POST transit/keys/open', open);
+    await send('there', 'POST transit/keys/closed', {});
     const plaintext = Buffer.from('a message').toString('base64');
-    const { ciphertext } = await asked('there', 'POST transit/encrypt/open', { plaintext });
-    await asked('there', 'POST sys/namespaces/branch', { custom_metadata: { town: 'Ulm' } });
+    const { ciphertext } = await send('there', 'POST transit/encrypt/open', { plaintext });
+    await send('there', 'POST sys/namespaces/branch', { custom_metadata: { town: 'Ulm' } });
 
     const lockout = { lockout_threshold: '9', lockout_duration: '2h', lockout_disable: false };
-    await asked('there', 'POST sys/auth/people/tune', { user_lockout_config: lockout });
-    await asked('there', 'POST sys/mounts/pki', { type: 'pki' });
-    await asked('there', 'POST pki/config/cluster', { path: 'https://there.example/v1/pki' });
-    await asked('there', 'POST pki/config/acme', {
+    await send('there', 'POST sys/auth/people/tune', { user_lockout_config: lockout });
+    await send('there', 'POST sys/mounts/pki', { type: 'pki' });
+    await send('there', 'POST pki/config/cluster', { path: 'https://there.example/v1/pki' });
+    await send('there', 'POST pki/config/acme', {
       enabled: true,
       eab_policy: 'always-required',
     });
 
-    await asked('there', 'POST sys/mounts/ldap', { type: 'ldap' });
-    await asked('there', 'POST ldap/config', {
+    await send('there', 'POST sys/mounts/ldap', { type: 'ldap' });
+    await send('there', 'POST ldap/config', {
       url: 'ldaps://ldap.example',
       binddn: 'cn=vault',
       bindpass: 'secret',
@@ -101,25 +101,25 @@ describe('a move from another vault', () => {
     ]);
     expect(secrets(copied)).toMatchObject({ found: 3, brought: 3 });
     expect(await valueHere('team/db', 2)).toEqual({ n: 2 });
-    expect(await asked('here', 'GET plain/a/b')).toEqual({ old: 'value' });
-    expect(await asked('here', 'POST transit/decrypt/open', { ciphertext })).toMatchObject({
+    expect(await send('here', 'GET plain/a/b')).toEqual({ old: 'value' });
+    expect(await send('here', 'POST transit/decrypt/open', { ciphertext })).toMatchObject({
       plaintext,
     });
-    const { role_id: roleId } = await asked('there', 'GET auth/approle/role/web/role-id');
-    expect(await asked('here', 'GET auth/approle/role/web/role-id')).toEqual({ role_id: roleId });
-    const here = (await asked('here', 'GET sys/auth'))['people/'].accessor;
-    expect((await asked('here', 'GET sys/policies/acl/web')).policy).toBe(
+    const { role_id: roleId } = await send('there', 'GET auth/approle/role/web/role-id');
+    expect(await send('here', 'GET auth/approle/role/web/role-id')).toEqual({ role_id: roleId });
+    const here = (await send('here', 'GET sys/auth'))['people/'].accessor;
+    expect((await send('here', 'GET sys/policies/acl/web')).policy).toBe(
       policy.replace(accessor, here),
     );
-    expect(await asked('here', 'GET sys/auth/people/tune')).toMatchObject({
+    expect(await send('here', 'GET sys/auth/people/tune')).toMatchObject({
       user_lockout_threshold: 9,
       user_lockout_duration: 7200,
     });
-    expect((await asked('here', 'GET pki/config/acme')).eab_policy).toBe('always-required');
-    await asked('here', 'POST ldap/config', { bindpass: 'secret' });
-    expect(await asked('here', 'GET ldap/config')).toMatchObject({ userdn: 'ou=people' });
-    const staff = await asked('here', 'GET identity/group/name/staff');
-    const ana = await asked('here', 'GET identity/entity/name/ana');
+    expect((await send('here', 'GET pki/config/acme')).eab_policy).toBe('always-required');
+    await send('here', 'POST ldap/config', { bindpass: 'secret' });
+    expect(await send('here', 'GET ldap/config')).toMatchObject({ userdn: 'ou=people' });
+    const staff = await send('here', 'GET identity/group/name/staff');
+    const ana = await send('here', 'GET identity/entity/name/ana');
     expect(staff.member_entity_ids).toEqual([ana.id]);
     expect(ana.aliases).toMatchObject([{ name: 'ana', mount_accessor: here }]);
 
@@ -130,12 +130,12 @@ describe('a move from another vault', () => {
   });
 
   it('names second factors and OIDC clients that have to be made by hand, and proves nothing before', async () => {
-    const { method_id: method } = await asked('there', 'POST identity/mfa/method/totp', {
+    const { method_id: method } = await send('there', 'POST identity/mfa/method/totp', {
       issuer: 'there',
     });
     const enforcement = { mfa_method_ids: [method], auth_method_types: ['userpass'] };
-    await asked('there', 'POST identity/mfa/login-enforcement/people', enforcement);
-    await asked('there', 'POST identity/oidc/client/wiki', { redirect_uris: ['https://wiki'] });
+    await send('there', 'POST identity/mfa/login-enforcement/people', enforcement);
+    await send('there', 'POST identity/oidc/client/wiki', { redirect_uris: ['https://wiki'] });
     const left = ['identity/mfa/login-enforcement/people', 'identity/oidc/client/wiki'];
     const faults = async (step: 'plan' | 'copy' | 'verify') =>
       (await two.run(step)).remarks
@@ -143,10 +143,10 @@ describe('a move from another vault', () => {
         .map(({ path }) => path);
     for (const step of ['plan', 'copy', 'verify'] as const)
       expect(await faults(step)).toEqual(left);
-    const here = await asked('here', 'POST identity/mfa/method/totp', { issuer: 'here' });
+    const here = await send('here', 'POST identity/mfa/method/totp', { issuer: 'here' });
     const same = { ...enforcement, mfa_method_ids: [here.method_id] };
-    await asked('here', 'POST identity/mfa/login-enforcement/people', same);
-    await asked('here', 'POST identity/oidc/client/wiki', { redirect_uris: ['https://wiki'] });
+    await send('here', 'POST identity/mfa/login-enforcement/people', same);
+    await send('here', 'POST identity/oidc/client/wiki', { redirect_uris: ['https://wiki'] });
     expect(await faults('verify')).toEqual([]);
   });
 
@@ -159,8 +159,8 @@ describe('a move from another vault', () => {
       data: json({ here: 1 }),
     });
     await put('team/db/inner', { big: 'y' });
-    await asked('there', 'POST auth/approle/role/web', { token_ttl: 900 });
-    await asked('here', 'POST sys/policies/acl/web', {
+    await send('there', 'POST auth/approle/role/web', { token_ttl: 900 });
+    await send('here', 'POST sys/policies/acl/web', {
       policy: 'path "a" { capabilities = ["read"] }',
     });
     const again = await two.run('copy');
@@ -168,8 +168,8 @@ describe('a move from another vault', () => {
     expect(again.remarks).toContainEqual(expect.objectContaining({ path: 'secret/team/db/inner' }));
     expect(await valueHere('top')).toEqual({ a: 2 });
     expect(await valueHere('team/db/inner')).toEqual({ here: 1 });
-    expect(await asked('here', 'GET auth/approle/role/web')).toMatchObject({ token_ttl: 900 });
-    expect((await asked('here', 'GET sys/policies/acl/web')).policy).toContain('path "a"');
+    expect(await send('here', 'GET auth/approle/role/web')).toMatchObject({ token_ttl: 900 });
+    expect((await send('here', 'GET sys/policies/acl/web')).policy).toContain('path "a"');
     expect(again.remarks).toContainEqual(expect.objectContaining({ path: 'sys/policies/acl/web' }));
     expect((await two.run('verify')).remarks.map(({ path }) => path)).toContain(
       'secret/team/db/inner',

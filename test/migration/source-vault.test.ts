@@ -19,10 +19,10 @@ afterEach(async () => {
 
 /** A server of another make, with the given answers. */
 async function sourceThat(answers: (url: URL, request: IncomingMessage) => Answer) {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '', 'http://localhost');
-    asked.push(`${request.method} ${url.pathname}`);
+    requests.push(`${request.method} ${url.pathname}`);
     const [status, body] = answers(url, request);
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     response.writeHead(status, { 'content-type': 'application/json' }).end(text);
@@ -36,7 +36,7 @@ async function sourceThat(answers: (url: URL, request: IncomingMessage) => Answe
       window: new SourceWindow({ min: 4, max: 32 }, waitingClock),
       limit: new RequestPace({ perSecondMax: 100_000, savedMs: 0 }, waitingClock),
     }),
-    asked,
+    requests,
   };
 }
 const named = async (names: AsyncIterable<{ readonly name: string }>) => {
@@ -44,7 +44,7 @@ const named = async (names: AsyncIterable<{ readonly name: string }>) => {
   for await (const { name } of names) all.push(name);
   return all;
 };
-const isTokenAsked = ({ pathname }: URL) => pathname.endsWith('/lookup-self');
+const isTokenLookup = ({ pathname }: URL) => pathname.endsWith('/lookup-self');
 const number = (n: number) => String(n).padStart(5, '0');
 
 describe('lists of another vault', () => {
@@ -94,16 +94,16 @@ describe('a token for another vault', () => {
 
   it('that may not read one thing may go on with the others', async () => {
     const { source } = await sourceThat((url) =>
-      isTokenAsked(url) ? [200, { data: {} }] : [403, { errors: ['permission denied'] }],
+      isTokenLookup(url) ? [200, { data: {} }] : [403, { errors: ['permission denied'] }],
     );
     await expect(source.read('secret/data/a')).rejects.toMatchObject({ details: { status: 403 } });
   });
 
   it('only ever reads', async () => {
-    const { source, asked } = await sourceThat(() => [200, { data: { keys: ['a'] } }]);
+    const { source, requests } = await sourceThat(() => [200, { data: { keys: ['a'] } }]);
     await source.read('secret/data/a');
     await named(source.names('secret/metadata/'));
-    expect(asked.every((one) => one.startsWith('GET '))).toBe(true);
+    expect(requests.every((one) => one.startsWith('GET '))).toBe(true);
   });
 });
 

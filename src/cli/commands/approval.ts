@@ -60,7 +60,7 @@ export const approvalCommands: CommandTable = {
     about: 'show a request and who has approved it',
     args: ofRequest,
     operation: 'approval.get',
-    print: (cli, answer) => cli.printAnswer(answer, shownRequest(answer)),
+    print: (cli, answer) => cli.printAnswer(answer, requestFields(answer)),
   },
   'approval list': {
     about: 'list requests and what they are waiting for',
@@ -86,7 +86,7 @@ const printRequests = printItems<Pick<ResponseOf<'approval.list'>, 'requests'>, 
 );
 
 /** Formats a request for the person who has to approve or reject it. */
-function shownRequest(answer: ResponseOf<'approval.get'>): Payload {
+function requestFields(answer: ResponseOf<'approval.get'>): Payload {
   const { state, operation, capability, path, reason, details, asked, note } = answer;
   const needs = answer.factors.map(
     ({ approvals, groups, isMet }) =>

@@ -175,13 +175,13 @@ function headerOf(line: string): { readonly header: string; readonly format: str
  * Builds a service's rules from the flags, strictest first. If only some requests are denied or need approval, all
  * others are allowed.
  */
-function rulesOf(wanted: {
+function rulesOf(flags: {
   readonly deny: readonly string[];
   readonly approve: readonly string[];
   readonly allow: readonly string[];
   readonly groups: readonly string[];
 }): readonly Rule[] {
-  const { deny, approve, allow, groups } = wanted;
+  const { deny, approve, allow, groups } = flags;
   const rules: Rule[] = [
     ...deny.map((text) => ({ ...requestsOf(text), effect: 'deny' })),
     ...approve.map((text) => ({ ...requestsOf(text), effect: 'approve', groups })),

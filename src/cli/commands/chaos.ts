@@ -31,14 +31,14 @@ export const chaosCommands: CommandTable = {
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;
-      const wishes = {
+      const request = {
         scenario,
         ground: options.text('on') ?? '',
         seed: options.number('seed'),
         out: options.text('out'),
         live: liveOf(cli),
       };
-      return (await loadChaos()).run(wishes, consoleOf(cli));
+      return (await loadChaos()).run(request, consoleOf(cli));
     },
   },
   'chaos simulate': {
@@ -50,12 +50,12 @@ export const chaosCommands: CommandTable = {
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;
-      const wishes = {
+      const request = {
         scenario,
         seeds: options.number('seeds') ?? 1,
         from: options.number('from') ?? 1,
       };
-      return (await loadChaos()).simulate(wishes, consoleOf(cli));
+      return (await loadChaos()).simulate(request, consoleOf(cli));
     },
   },
   'chaos replay': {
@@ -75,8 +75,8 @@ export const chaosCommands: CommandTable = {
       '--html <file>': 'where the page is written; report.html in the folder when absent',
     },
     run: async (cli, folder: string) => {
-      const wishes = { folder, html: cli.options.text('html') };
-      return (await loadChaos()).report(wishes, consoleOf(cli));
+      const request = { folder, html: cli.options.text('html') };
+      return (await loadChaos()).report(request, consoleOf(cli));
     },
   },
   'chaos stop': {

@@ -39,7 +39,7 @@ export interface DevNode extends Disposable {
 }
 
 /** Prefix of the temporary folders of development servers. */
-const PASSING = 'strongroom-dev-';
+const FOLDER_PREFIX = 'strongroom-dev-';
 const LISTEN = '127.0.0.1:8200';
 /** The Raft tick of a development server. It is short, because a single node waits for no votes. */
 const TICK_MS = 5;
@@ -59,12 +59,12 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
   // tests.
   const isCompat = isOwnMachine(host) || setting(undefined, 'VAULT_COMPAT') !== undefined;
   const isSecure = flags.devTls === true;
-  const folder = mkdtempSync(join(tmpdir(), PASSING));
-  let takeBack = () => {};
+  const folder = mkdtempSync(join(tmpdir(), FOLDER_PREFIX));
+  let restoreToken = () => {};
   let greetingText = '';
   return {
     firstRootToken: rootToken,
-    foldersBegin: PASSING,
+    foldersBegin: FOLDER_PREFIX,
     config: {
       name: 'dev',
       dataDir: join(folder, 'data'),
@@ -108,11 +108,11 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
       };
       const client = await io.connect(target);
       try {
-        const made = await client.call('seal.init', { shares: 1, threshold: 1 });
-        const [share = ''] = made.shares;
-        const token = made.rootToken;
+        const initialized = await client.call('seal.init', { shares: 1, threshold: 1 });
+        const [share = ''] = initialized.shares;
+        const token = initialized.rootToken;
         if (flags.devKvV1 === true) await dropVersions(io, { ...target, token });
-        if (flags.devNoStoreToken !== true) takeBack = lendToken(io, token);
+        if (flags.devNoStoreToken !== true) restoreToken = lendToken(io, token);
         const caFile =
           target.caPem === undefined
             ? undefined
@@ -124,7 +124,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
     },
     greet: async () => io.out(greetingText),
     [Symbol.dispose]() {
-      takeBack();
+      restoreToken();
       rmSync(folder, { recursive: true, force: true });
     },
   };

@@ -8,7 +8,7 @@ import { durationText, timeText } from '../output/times.ts';
 
 const PAGE = 1000;
 const LISTED = 100;
-const USERS_SHOWN = 3;
+const USERS_PRINTED_MAX = 3;
 /** Maximum number of inventory items that the command holds in memory. */
 const ITEMS_MAX = 2_000_000;
 const SECOND_MS = 1_000;
@@ -111,8 +111,9 @@ function readText(one: messages.InventorySecret, ago: (ms: number) => string): s
   const read = reader === '' ? `${when} ago` : `${when} ago by ${reader}`;
   const { users } = one;
   if (users.length === 0) return read;
-  const more = users.length > USERS_SHOWN ? ` and ${users.length - USERS_SHOWN} more` : '';
-  return `${read}; used by ${safeForTerminal(users.slice(0, USERS_SHOWN).join(', '))}${more}`;
+  const more =
+    users.length > USERS_PRINTED_MAX ? ` and ${users.length - USERS_PRINTED_MAX} more` : '';
+  return `${read}; used by ${safeForTerminal(users.slice(0, USERS_PRINTED_MAX).join(', '))}${more}`;
 }
 
 function problemsText({ problems }: messages.InventorySecret): string {

@@ -32,7 +32,7 @@ export const kvRestoreCommand: CommandTable = {
 };
 
 /** A restored secret, with its value as text. */
-type Shown = Omit<messages.ClusterRestoredSecret, 'data'> & { readonly data?: string };
+type RestoredSecret = Omit<messages.ClusterRestoredSecret, 'data'> & { readonly data?: string };
 
 const words: Readonly<Record<string, string>> = {
   same: 'the same',
@@ -44,19 +44,19 @@ const words: Readonly<Record<string, string>> = {
 
 async function restore(cli: Cli, path: string): Promise<number> {
   const { io, options } = cli;
-  const isSure = options.flag('yes');
-  const looked = isSure ? [] : await pass(cli, path, false);
-  if (!isSure) {
-    const changes = looked.filter(
+  const isConfirmed = options.flag('yes');
+  const previewed = isConfirmed ? [] : await pass(cli, path, false);
+  if (!isConfirmed) {
+    const changes = previewed.filter(
       ({ state, reason }) => state !== 'same' && state !== 'gone' && reason === '',
     );
-    if (changes.length === 0) return print(cli, looked);
-    const preview = tableOf(looked);
+    if (changes.length === 0) return print(cli, previewed);
+    const preview = tableOf(previewed);
     const answer = io.isTerminal
       ? await io.ask(`${preview}Take ${changes.length} back, as new versions? (yes/no) `)
       : undefined;
     if (answer === undefined) {
-      print(cli, looked);
+      print(cli, previewed);
       io.err('Nothing was changed: to take them back, add --yes\n');
       return exitStatus.ok;
     }
@@ -66,7 +66,7 @@ async function restore(cli: Cli, path: string): Promise<number> {
 }
 
 /** Sends the snapshot to the cluster once, to preview the secrets in it or to restore them. */
-async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
+async function pass(cli: Cli, path: string, write: boolean): Promise<RestoredSecret[]> {
   const { io, options } = cli;
   const { namespace, ...target } = resolveTarget(io, options);
   // The right to restore belongs to the root namespace, wherever the secrets are.
@@ -100,32 +100,32 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   );
 }
 
-function legible(secret: messages.ClusterRestoredSecret): Shown {
+function legible(secret: messages.ClusterRestoredSecret): RestoredSecret {
   const { data, ...rest } = secret;
   return data === undefined ? rest : { ...rest, data: utf8Text(data) };
 }
 
-function print(cli: Cli, secrets: readonly Shown[]): number {
+function print(cli: Cli, secrets: readonly RestoredSecret[]): number {
   cli.print({ document: { secrets }, table: () => tableOf(secrets) });
   return secrets.some(({ reason }) => reason !== '') ? exitStatus.server : exitStatus.ok;
 }
 
-function tableOf(secrets: readonly Shown[]): string {
-  const isShown = secrets.some(({ data }) => data !== undefined);
+function tableOf(secrets: readonly RestoredSecret[]): string {
+  const hasValues = secrets.some(({ data }) => data !== undefined);
   return renderTable(
-    ['Path', 'Version', 'Written at', 'There now', 'Result', ...(isShown ? ['Value'] : [])],
+    ['Path', 'Version', 'Written at', 'There now', 'Result', ...(hasValues ? ['Value'] : [])],
     secrets.map((one) => [
       one.path,
       textOf(one.version),
       timeText(one.createdAtMs),
       words[one.state] ?? '',
       resultOf(one),
-      ...(isShown ? [textOf(one.data)] : []),
+      ...(hasValues ? [textOf(one.data)] : []),
     ]),
   );
 }
 
-function resultOf({ state, written, reason }: Shown): string {
+function resultOf({ state, written, reason }: RestoredSecret): string {
   if (reason !== '') return reason;
   if (state === 'gone') return 'not in the snapshot: deleted by then';
   return written > 0 ? `version ${written}` : '';

@@ -80,13 +80,13 @@ async function checked(
   const { io } = cli;
   if (more.length > 0) throw usageError('Cannot use more than one token');
   const token = await readSecretText(io, from, 'token');
-  await using client = await io.connect(asNobody(io, cli, token));
+  await using client = await io.connect(targetWithToken(io, cli, token));
   const { token: _, ...answer } = await client.call('token.lookupSelf', {}, { signal: io.signal });
   return { token, answer };
 }
 
 /** Returns the target of a login, ignoring the token file, which may be invalid and is about to be replaced. */
-function asNobody(io: CliIo, { options }: Cli, token: string): Target {
+function targetWithToken(io: CliIo, { options }: Cli, token: string): Target {
   return resolveTarget({ ...io, env: { ...io.env, STRONGROOM_TOKEN: token } }, options);
 }
 
@@ -99,5 +99,5 @@ function targetOf(cli: Cli): Target {
     cert === undefined || key === undefined
       ? {}
       : { client: { certificate: readTextFile(cert), privateKey: readTextFile(key) } };
-  return { ...asNobody(io, cli, 'none'), token: undefined, ...client };
+  return { ...targetWithToken(io, cli, 'none'), token: undefined, ...client };
 }

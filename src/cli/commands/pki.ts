@@ -15,7 +15,7 @@ import { vaultForm, vaultOnly } from '../vault/form.ts';
 
 const atMount = { '--mount <path>': flag.text('where the engine is mounted', { preset: 'pki' }) };
 const role = { '<role>': 'the role that allows it' };
-const wanted = {
+const certificateFlags = {
   ...atMount,
   '--ttl <duration>': flag.duration('lifetime, such as 30d'),
   '--out <file>': 'write it there with the certificates above it, and replace what is there',
@@ -38,7 +38,7 @@ export const pkiCommands: CommandTable = {
     about: 'get a new key with a certificate',
     args: { ...role, '<name>': 'whom it is for, such as www.example.com' },
     flags: {
-      ...wanted,
+      ...certificateFlags,
       '--alt <name>': flag.list('another host name, e-mail or IP address; repeat it for more'),
     },
     run: issue,
@@ -52,7 +52,7 @@ export const pkiCommands: CommandTable = {
   'pki sign': {
     about: 'get a certificate for your own key, from its signing request',
     args: { ...role, '<file>': 'the request (CSR) in PEM; "-" for standard input' },
-    flags: wanted,
+    flags: certificateFlags,
     run: sign,
   },
   'pki revoke': {

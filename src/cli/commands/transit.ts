@@ -24,7 +24,7 @@ const sealed = {
   ...by,
   '--associated-data <text>': 'what is authenticated with the message, and not encrypted',
 };
-const made = {
+const newKeyFlags = {
   ...mount,
   '--type <type>': 'such as aes256-gcm96 (the default), ed25519 or rsa-2048',
   '--derived': 'each context has a key of its own',
@@ -37,7 +37,7 @@ export const transitCommands: CommandTable = {
     about: 'make a key',
     args: key,
     flags: {
-      ...made,
+      ...newKeyFlags,
       '--convergent': 'with --derived: the same message becomes the same ciphertext',
       '--auto-rotate <duration>': flag.duration(
         'rotate the key automatically after this time, such as 30d',
@@ -45,7 +45,7 @@ export const transitCommands: CommandTable = {
     },
     operation: 'transit.createKey',
     request: (cli, name) => ({
-      ...keyMade(cli, name),
+      ...newKey(cli, name),
       convergentEncryption: cli.options.flag('convergent'),
       autoRotatePeriodMs: cli.options.number('auto-rotate') ?? 0,
     }),
@@ -54,7 +54,7 @@ export const transitCommands: CommandTable = {
   'transit import': {
     about: 'import a key',
     args: { ...key, '<material>': '@FILE or "-": the key in base 64, a private key as PKCS#8' },
-    flags: made,
+    flags: newKeyFlags,
     run: importKey,
     vault: vaultForm({
       about: 'import a key as MOUNT/keys/NAME',
@@ -139,7 +139,7 @@ function keyOf({ options }: Cli, name: string) {
   return { mount: options.text('mount'), name };
 }
 
-function keyMade(cli: Cli, name: string) {
+function newKey(cli: Cli, name: string) {
   const { options } = cli;
   return {
     ...keyOf(cli, name),
@@ -173,7 +173,7 @@ function printKey(cli: Cli, answer: ResponseOf<'transit.getKey'>): void {
     name: answer.name,
     type: answer.type,
     latest_version: answer.latestVersion,
-    made: timeText(answer.versions.at(-1)?.createdAtMs),
+    newKeyFlags: timeText(answer.versions.at(-1)?.createdAtMs),
     min_decryption_version: answer.minDecryptionVersion,
     derived: answer.derived,
     exportable: answer.exportable,
@@ -207,6 +207,6 @@ async function importKey(cli: Cli, name = '', from = ''): Promise<void> {
   const { publicKey } = await cli.makeKeys('transit.getWrappingKey', where);
   const ciphertext = wrappedKey(String(publicKey), bytes);
   bytes.fill(0);
-  const answer = await cli.call('transit.importKey', { ...keyMade(cli, name), ciphertext });
+  const answer = await cli.call('transit.importKey', { ...newKey(cli, name), ciphertext });
   cli.printDone('Imported', answer);
 }

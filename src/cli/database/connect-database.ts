@@ -3,7 +3,7 @@ import { hasCode } from '../../lib/index.ts';
 import type { CallOperation } from '../../wire/index.ts';
 import { usageError } from '../errors/usage.ts';
 
-interface Wanted {
+interface ConnectionSettings {
   readonly mount: string;
   readonly name: string;
   /** The account's password. If undefined, that of another connection to this server with the same account is used. */
@@ -22,7 +22,7 @@ interface Wanted {
  */
 export async function connectDatabase(
   call: CallOperation,
-  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: Wanted,
+  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: ConnectionSettings,
 ): Promise<{ readonly roles: readonly string[]; readonly warnings: readonly string[] }> {
   await mounted(call, mount);
   const roles = [`${name}-read`, `${name}-write`];

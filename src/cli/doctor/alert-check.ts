@@ -3,7 +3,7 @@ import type { Check } from './check.ts';
 
 const TIMEOUT_MS = 10_000;
 /** One alert from each file of Prometheus rules, to check that all files are loaded. */
-const WANTED = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
+const EXPECTED_ALERTS = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
 
 export const alertCheck: Check = {
   id: 'alerts',
@@ -15,7 +15,7 @@ export const alertCheck: Check = {
     const server = cli.options.text('prometheus');
     if (server === undefined) return 'skipped';
     const known = await rulesOf(server);
-    const missing = WANTED.filter((name) => !known.has(name));
+    const missing = EXPECTED_ALERTS.filter((name) => !known.has(name));
     if (missing.length === 0) return [];
     return [
       {

@@ -240,10 +240,10 @@ export const clusterChecks: readonly Check[] = [
           })),
       );
       if (alone.length === 0) return ill;
-      const whose = alone.length === nodes.length ? 'all nodes' : namesOf(alone);
+      const affected = alone.length === nodes.length ? 'all nodes' : namesOf(alone);
       return [
         {
-          found: `The records of ${whose} are only on the nodes themselves`,
+          found: `The records of ${affected} are only on the nodes themselves`,
           mend: 'name a log server under audit.targets in their configuration, and restart them',
         },
         ...ill,

@@ -70,8 +70,8 @@ function lineOf({ result, about, why, troubles }: Result): string {
 }
 
 function summary(results: readonly Result[]): string {
-  const count = (wanted: Result['result']) =>
-    results.filter(({ result }) => result === wanted).length;
+  const count = (selected: Result['result']) =>
+    results.filter(({ result }) => result === selected).length;
   const skipped =
     count('skipped') === 0 ? '' : ` ${count('skipped')} skipped: add --prometheus URL.`;
   return `${count('ok')} of ${results.length} are fine, ${count('trouble')} are not, ${count('unknown')} could not be checked.${skipped}`;

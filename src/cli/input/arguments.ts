@@ -36,8 +36,8 @@ export function normaliseFlags(args: readonly string[], program: Command): strin
 
 /** `-renewable=false` becomes `--no-renewable`, and `-orphan=false` is dropped. */
 function switched(name: string, isOn: boolean, switches: ReadonlySet<string>): string[] {
-  const wanted = isOn ? name : `no-${name}`;
-  return switches.has(wanted) ? [`--${wanted}`] : [];
+  const longName = isOn ? name : `no-${name}`;
+  return switches.has(longName) ? [`--${longName}`] : [];
 }
 
 function isBoolean(text: string | undefined): boolean {

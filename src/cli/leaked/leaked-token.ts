@@ -22,11 +22,11 @@ export async function revokeToken(cli: Cli, token: string): Promise<Remedy> {
   if (known === undefined) return { done: 'Revoked the token' };
   const { accessor } = known;
   await reportLeak(cli, { path: `auth/token/${accessor}`, sinceMs, ended: true });
-  const whose = `It was the token of ${safeForTerminal(known.displayName)}, made ${timeText(known.createdAtMs)}.`;
+  const owner = `It was the token of ${safeForTerminal(known.displayName)}, made ${timeText(known.createdAtMs)}.`;
   const found = await unlessRefused(() => cli.call('audit.search', { who: accessor }, {}));
   return {
     done: 'Revoked the token',
-    uses: [whose, ...usesIn(found?.records ?? [], accessor)].join('\n'),
+    uses: [owner, ...usesIn(found?.records ?? [], accessor)].join('\n'),
   };
 }
 

@@ -8,7 +8,8 @@ import { trustedBundle } from '../../sandbox/index.ts';
 const BODY_CHARS_MAX = 100_000;
 const BODY_BYTES_MAX = 4 * BODY_CHARS_MAX;
 /** The response headers that are useful to a model. */
-const SHOWN = /^(?:content-type|link|location|retry-after|x-ratelimit-.*|x-total-count|etag)$/;
+const USEFUL_HEADERS =
+  /^(?:content-type|link|location|retry-after|x-ratelimit-.*|x-total-count|etag)$/;
 
 export interface ServiceRequest {
   readonly url: URL;
@@ -43,7 +44,7 @@ export async function sendRequest(
       sent.end(body);
     });
     const { statusCode = 0, headers: answered } = answer;
-    const useful = Object.entries(answered).filter(([name]) => SHOWN.test(name));
+    const useful = Object.entries(answered).filter(([name]) => USEFUL_HEADERS.test(name));
     const head = [
       `HTTP ${statusCode}`,
       ...useful.map(([name, value]) => `${name}: ${String(value)}`),

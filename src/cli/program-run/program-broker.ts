@@ -18,12 +18,12 @@ export interface ProgramBroker extends AsyncDisposable {
 export interface BrokeredServices {
   readonly sandbox: Sandbox;
   readonly services: readonly BrokeredService[];
-  readonly say: (text: string) => void;
+  readonly notify: (text: string) => void;
 }
 
 /** Opens a broker in this process. */
 export async function openOwnBroker(
-  { sandbox, services, say }: BrokeredServices,
+  { sandbox, services, notify }: BrokeredServices,
   access: BrokerAccess,
   { otherHosts }: Pick<BrokeredPlan, 'otherHosts'>,
 ): Promise<ProgramBroker> {
@@ -42,7 +42,7 @@ export async function openOwnBroker(
       } catch (error) {
         // A failure here only produces a warning, because the program may not need this service.
         if (!(error instanceof StrongroomError)) throw error;
-        say(`${service.name} can't be used: ${error.message}`);
+        notify(`${service.name} can't be used: ${error.message}`);
       }
     }
     return {

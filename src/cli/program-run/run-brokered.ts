@@ -6,11 +6,11 @@ import { OwnAccess } from '../broker/own-access.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { type BrokeredPlan, brokeredPlan } from './brokered-plan.ts';
+import { notify } from './notify.ts';
 import { passedVariables } from './passed-variables.ts';
 import { openOwnBroker } from './program-broker.ts';
 import { ownLogin } from './program-login.ts';
 import { ProgramSession } from './program-session.ts';
-import { say } from './say.ts';
 import { openSharedBroker } from './shared-broker.ts';
 import { startFailure } from './start-failure.ts';
 
@@ -36,14 +36,14 @@ export async function runBrokered(cli: Cli, words: readonly string[]): Promise<n
   const services = await access.services();
   requireServices(services, plan);
 
-  const parts = { sandbox, services, say: (text: string) => say(io, text) };
+  const parts = { sandbox, services, notify: (text: string) => notify(io, text) };
   const token = () => session.token ?? '';
   await using broker = await (plan.sharedBroker === undefined
     ? openOwnBroker(parts, access, plan)
     : openSharedBroker(parts, { address: plan.sharedBroker, token }));
-  for (const note of sandbox.notes) say(io, note);
-  say(io, `${plan.command} can use ${services.map(({ name }) => name).join(', ')}`);
-  if (plan.sharedBroker === undefined) for (const note of await access.notes()) say(io, note);
+  for (const note of sandbox.notes) notify(io, note);
+  notify(io, `${plan.command} can use ${services.map(({ name }) => name).join(', ')}`);
+  if (plan.sharedBroker === undefined) for (const note of await access.notes()) notify(io, note);
   if (plan.passesToken) warnOfToken(cli, await access.readable());
   using program = sandbox.start({
     command: plan.command,
@@ -57,15 +57,21 @@ export async function runBrokered(cli: Cli, words: readonly string[]): Promise<n
     servers: broker.servers,
     sharesTerminal: hasTerminal(),
   });
-  using _passing = passSignals(program);
+  using _forwarding = passSignals(program);
   const failure = await startFailure(cli, program.started);
   if (failure !== undefined) return failure;
   void session.stayLoggedIn((error) =>
-    say(io, `Cannot log in again: ${error instanceof Error ? error.message : 'no reason given'}`),
+    notify(
+      io,
+      `Cannot log in again: ${error instanceof Error ? error.message : 'no reason given'}`,
+    ),
   );
   const ending = await program.ended;
   for (const path of sandbox.movedFiles())
-    say(io, `Warning: ${path} was moved. Move it back, or the next program may be able to read it`);
+    notify(
+      io,
+      `Warning: ${path} was moved. Move it back, or the next program may be able to read it`,
+    );
   endAlike(ending);
   return statusOf(ending);
 }
@@ -88,5 +94,8 @@ function requireServices(services: readonly BrokeredService[], { only = [] }: Br
 
 function warnOfToken({ io }: Cli, readable: readonly string[]): void {
   if (readable.length > 0)
-    say(io, `Warning: with your token, it can also read the credentials of ${readable.join(', ')}`);
+    notify(
+      io,
+      `Warning: with your token, it can also read the credentials of ${readable.join(', ')}`,
+    );
 }

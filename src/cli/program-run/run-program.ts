@@ -26,11 +26,11 @@ import type { Cli } from '../cli.ts';
 import type { CliIo } from '../io.ts';
 import { durationText } from '../output/times.ts';
 import { requireNoBroker } from './brokered-plan.ts';
+import { notify } from './notify.ts';
 import { ownLogin } from './program-login.ts';
 import { ProgramLogins } from './program-logins.ts';
 import { ProgramSession } from './program-session.ts';
 import { type RunPlan, runPlan } from './run-plan.ts';
-import { say } from './say.ts';
 import { startFailure } from './start-failure.ts';
 
 type Values = Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginExplicit);
   await using session = await ProgramSession.open(io, plan.target, logIn);
   await using logins = new ProgramLogins(session, (path) =>
-    say(
+    notify(
       io,
       `The login of ${path} ends soon, and can't be renewed any more: with --watch, ${plan.command} would be restarted with another`,
     ),
@@ -57,7 +57,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   const known = await firstSecrets(io, { session, logins }, plan, copies);
   const { values, refused } = variablesIn(plan, known);
   if (refused.length > 0) {
-    say(
+    notify(
       io,
       `Left out ${refused.join(', ')}: such variables change what programs do. Name them one by one if you mean them`,
     );
@@ -81,7 +81,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
       masked = Promise.all([masked, maskOutput(child, seen, { out, err })]).then(() => {});
     },
   });
-  using _passing = passSignals(program);
+  using _forwarding = passSignals(program);
   const failure = await startFailure(cli, program.start());
   if (failure !== undefined) return failure;
   /** The secrets that changed since the program was last started. */
@@ -97,10 +97,10 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
         restart.then(
           (isRunning) => {
             if (isFirst && isRunning)
-              say(io, `Restarted ${plan.command}: ${[...changed].join(', ')} changed`);
+              notify(io, `Restarted ${plan.command}: ${[...changed].join(', ')} changed`);
             changed.clear();
           },
-          (error: Error) => isFirst && say(io, error.message),
+          (error: Error) => isFirst && notify(io, error.message),
         );
       })
     : undefined;
@@ -196,7 +196,7 @@ async function firstSecrets(
       throw error;
     }
     if (old === undefined) throw error;
-    say(
+    notify(
       io,
       `The vault is away (${error.code}). Using its values from ${durationText(old.ageMs)} ago; they can be used for ${durationText(old.leftMs)} more`,
     );
@@ -211,7 +211,7 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
   const cache = io.env['XDG_CACHE_HOME'] || (io.homeDir && join(io.homeDir, '.cache'));
   if (key === undefined || !cache) {
     const why = key === undefined ? 'no folder in memory for their key' : 'no home folder';
-    say(io, `Copies for when the vault is away can't be kept: there is ${why}`);
+    notify(io, `Copies for when the vault is away can't be kept: there is ${why}`);
     return undefined;
   }
   const locations = locationsOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
@@ -225,17 +225,17 @@ function storeCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSec
     if (forbidden.length === 0) return;
     const logins = forbidden.filter((name) => read.get(name)?.isLogin);
     if (logins.length > 0)
-      return say(
+      return notify(
         io,
         `No copies are kept for when the vault is away: ${logins.join(', ')} ends by itself`,
       );
-    say(
+    notify(
       io,
       `No copies are kept for when the vault is away: ${forbidden.join(', ')} may have none on a disk. To allow it: "strongroom kv metadata patch --offline-ttl 8h MOUNT/PATH"`,
     );
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-    say(io, `Copies for when the vault is away can't be written: ${code}`);
+    notify(io, `Copies for when the vault is away can't be written: ${code}`);
   }
 }
 
@@ -264,7 +264,7 @@ function follow(
     },
   });
   const changes = sources.session.changes((error, mount) =>
-    say(
+    notify(
       io,
       `Changes in ${mount} can't be watched, and are looked for each minute: ${error.message}`,
     ),
@@ -286,6 +286,6 @@ function follow(
 function troubleOf(io: CliIo) {
   return (error: unknown) => {
     const why = error instanceof Error ? error.message : String(error);
-    say(io, `The program keeps its values: ${why}`);
+    notify(io, `The program keeps its values: ${why}`);
   };
 }

@@ -22,10 +22,10 @@ export function printFindings(
   tally: Tally,
   isIncomplete: boolean,
 ): void {
-  const isShown = cli.options.flag('show-secrets');
+  const showsSecrets = cli.options.flag('show-secrets');
   const printable = findings.map(({ secret, ...found }) => ({
     ...found,
-    secret: isShown ? secret : maskedSecret(secret),
+    secret: showsSecrets ? secret : maskedSecret(secret),
   }));
   cli.print({
     document: { findings: printable, ...(answers.length === 0 ? {} : { answers }), ...tally },

@@ -35,9 +35,9 @@ export async function scan(cli: Cli, paths: readonly string[]): Promise<number> 
   const { all, bytes } = await findAll(cli, paths, top, left.note);
   if (cli.io.signal.aborted) return exitStatus.interrupted;
   cli.warn({ warnings: left.warnings() });
-  const wanted = cli.options.text('write-baseline');
-  if (wanted !== undefined) {
-    await writeTo(cli.io, destinationOf(wanted), [utf8Bytes(baselineText(all))]);
+  const newBaseline = cli.options.text('write-baseline');
+  if (newBaseline !== undefined) {
+    await writeTo(cli.io, destinationOf(newBaseline), [utf8Bytes(baselineText(all))]);
     cli.io.err(`${countOf(all.length)} counted as known from now on.\n`);
     return exitStatus.ok;
   }

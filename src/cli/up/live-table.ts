@@ -6,13 +6,13 @@ const CALL_MS = 2_000;
 const GAP = '  ';
 
 /** A row of the table of nodes, with the process id that only this machine knows. */
-export interface ShownMember extends MemberState {
+export interface MemberRow extends MemberState {
   readonly pid: number | undefined;
 }
 
 interface Column {
   readonly title: string;
-  readonly cell: (one: ShownMember) => string;
+  readonly cell: (one: MemberRow) => string;
   /** The column's initial width, so that a growing number does not move the other columns. */
   readonly widthMin?: number;
 }
@@ -121,7 +121,7 @@ function printChanges(out: LiveOutput): Show {
  * @param widths the previous widths of the columns, because columns never become narrower.
  */
 export function renderMembers(
-  members: readonly ShownMember[],
+  members: readonly MemberRow[],
   available: number,
   widths: Map<string, number>,
 ): readonly string[] {

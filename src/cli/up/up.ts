@@ -50,8 +50,8 @@ export interface UpFlags {
 
 /** Starts the cluster, or its missing nodes, and shows it until the command is stopped. */
 export async function up(io: CliIo, flags: UpFlags): Promise<void> {
-  const say = (text: string) => io.err(`${text}\n`);
-  const options = localOptions(flags, say);
+  const notify = (text: string) => io.err(`${text}\n`);
+  const options = localOptions(flags, notify);
   if (flags.restore !== undefined && foundedCluster(options.data) !== undefined) {
     throw usageError(
       `Cannot restore into ${options.data}: a cluster is there already; name another folder with --data`,
@@ -60,18 +60,18 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   // The path by which this program was called.
   const script = process.argv[1] ?? '';
   const stop = stopSignal(io);
-  const parts = { program: nodeProgram(script), say, signal: stop };
+  const parts = { program: nodeProgram(script), say: notify, signal: stop };
   const started = await startCluster(options, parts);
   const { cluster, document, unsettled } = started;
-  const tried = await equip(io, started, flags, say);
+  const tried = await equip(io, started, flags, notify);
   const format = formatOf(io, new Options({ ...flags }));
   if (format !== 'table') {
     const render = await rendererOf(format);
     io.out(render({ document, table: () => '' }));
   }
-  say(`\n${stateInWords(started)}`);
-  say(nextSteps(started, missingCommandFolder(script, io.env['PATH'] ?? '')));
-  if (tried !== '') say(tried);
+  notify(`\n${stateInWords(started)}`);
+  notify(nextSteps(started, missingCommandFolder(script, io.env['PATH'] ?? '')));
+  if (tried !== '') notify(tried);
   if (flags.detach) {
     if (unsettled === '') return;
     throw new StrongroomError(
@@ -96,11 +96,11 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
     await showLiveTable(reader.read, out, processes, stop);
   }
   if (!stop.aborted) {
-    say('\nAll nodes were stopped elsewhere; the next start finds everything again');
+    notify('\nAll nodes were stopped elsewhere; the next start finds everything again');
     await stopLocalPostgres(options.data, 'fast', isAnyLeft);
     return;
   }
-  say('\nStopping the nodes; the next start finds everything again');
+  notify('\nStopping the nodes; the next start finds everything again');
   await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(options.data)]);
 }
 
@@ -136,15 +136,15 @@ async function equip(
   io: CliIo,
   { cluster, undo }: StartedCluster,
   flags: UpFlags,
-  say: (text: string) => void,
+  notify: (text: string) => void,
 ): Promise<string> {
   const { data } = cluster.options;
   try {
     if (flags.restore !== undefined) {
-      say(`Restoring ${flags.restore}`);
+      notify(`Restoring ${flags.restore}`);
       await openBackup(io, cluster, flags.restore, flags.sharesFrom ?? []);
     }
-    return await withPostgres(cluster, flags.with === 'postgres', say);
+    return await withPostgres(cluster, flags.with === 'postgres', notify);
   } catch (error) {
     await undo();
     if (flags.restore !== undefined) {
@@ -182,7 +182,7 @@ function foundedCluster(data: string): LocalCluster | undefined {
   return cluster !== undefined && isFounded(cluster) ? cluster : undefined;
 }
 
-function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions {
+function localOptions(flags: UpFlags, notify: (text: string) => void): LocalOptions {
   const data = resolve(homePath(flags.data));
   const requested = optionsOfFlags(flags);
   const before = readLocalCluster(data);
@@ -193,7 +193,7 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
           replicas: requested.replicas ?? ['eu-west', 'us-east'],
           basePort: requested.basePort ?? BASE_PORT,
           data,
-          seal: requested.seal ?? defaultSeal(say),
+          seal: requested.seal ?? defaultSeal(notify),
           insecurePlaintext: requested.insecurePlaintext ?? false,
           tickMs: requested.tickMs,
         }
@@ -220,11 +220,11 @@ function optionsOfFlags(flags: UpFlags): FlagOptions {
   };
 }
 
-function defaultSeal(say: (text: string) => void): LocalOptions['seal'] {
+function defaultSeal(notify: (text: string) => void): LocalOptions['seal'] {
   const missing = missingForToken();
   if (missing === undefined) return 'pkcs11';
-  say(`The development seal is used, which protects NOTHING: ${missing.why}.`);
-  say(`For a real seal, ${missing.remedy}, and begin with another folder (--data).`);
+  notify(`The development seal is used, which protects NOTHING: ${missing.why}.`);
+  notify(`For a real seal, ${missing.remedy}, and begin with another folder (--data).`);
   return 'dev';
 }
 

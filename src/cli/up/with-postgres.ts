@@ -18,11 +18,11 @@ const HOUR_MS = 3_600_000;
 export async function withPostgres(
   cluster: LocalCluster,
   isRequested: boolean,
-  say: (text: string) => void,
+  notify: (text: string) => void,
 ): Promise<string> {
   const { data } = cluster.options;
   if (!isRequested && readLocalPostgres(data) === undefined) return '';
-  const { postgres, first } = await startLocalPostgres(data, say);
+  const { postgres, first } = await startLocalPostgres(data, notify);
   const address = `127.0.0.1:${postgres.port}`;
   if (first !== undefined) {
     await using client = await clientOf(cluster);

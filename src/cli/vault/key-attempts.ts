@@ -32,24 +32,27 @@ export async function generateRoot(c: VaultCall<RootFlag>): Promise<void> {
   }
   const encoded = options.text('decode');
   if (encoded !== undefined) {
-    const token = uncovered(encoded, options.text('otp') ?? '');
+    const token = decodeToken(encoded, options.text('otp') ?? '');
     return await out.print({ token }, () => `${token}\n`);
   }
   if (options.flag('cancel')) {
     await api.send('DELETE', `${at}/attempt`, { nonce: options.text('nonce') });
     return out.done('Success! Root token generation canceled (if it was started)');
   }
-  const isBegun = options.flag('init');
-  if (isBegun || options.flag('status')) {
+  const isStart = options.flag('init');
+  if (isStart || options.flag('status')) {
     const holder = options.text('pgp-key');
     const pgp_key = holder === undefined ? undefined : pgpKeyIn(holder);
-    const request = isBegun ? { otp: options.text('otp'), pgp_key } : undefined;
-    return showRoot(c, await api.fetch(isBegun ? 'PUT' : 'GET', `${at}/attempt`, request));
+    const request = isStart ? { otp: options.text('otp'), pgp_key } : undefined;
+    return printRootAttempt(c, await api.fetch(isStart ? 'PUT' : 'GET', `${at}/attempt`, request));
   }
-  await showRoot(c, await api.fetch('PUT', `${at}/update`, await share(c, `${at}/attempt`)));
+  await printRootAttempt(
+    c,
+    await api.fetch('PUT', `${at}/update`, await share(c, `${at}/attempt`)),
+  );
 }
 
-async function showRoot(c: VaultCall, status: http.Ceremony): Promise<void> {
+async function printRootAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
   if (await c.out.field(status)) return;
   await c.out.print(status, () =>
     keyValues({
@@ -67,37 +70,37 @@ async function showRoot(c: VaultCall, status: http.Ceremony): Promise<void> {
 /** Runs `operator rekey`, which starts the creation of new key shares and submits old ones until there are enough. */
 export async function rekey(c: VaultCall<RekeyFlag>): Promise<void> {
   const { options, api, out } = c;
-  const isBeside = ['recovery', 'hsm'].includes(options.text('target') ?? '');
-  const at = isBeside ? 'sys/rekey-recovery-key' : 'sys/rekey';
-  const backup = isBeside ? 'sys/rekey/recovery-key-backup' : 'sys/rekey/backup';
+  const isRecovery = ['recovery', 'hsm'].includes(options.text('target') ?? '');
+  const at = isRecovery ? 'sys/rekey-recovery-key' : 'sys/rekey';
+  const backup = isRecovery ? 'sys/rekey/recovery-key-backup' : 'sys/rekey/backup';
   if (options.flag('backup-retrieve')) return await out.envelope(await api.fetch('GET', backup));
   if (options.flag('backup-delete')) {
     await api.send('DELETE', backup);
     return out.done('Success! Delete backup keys (if they existed)');
   }
   const nonce = options.text('nonce');
-  const isProof = options.flag('verify');
+  const isVerification = options.flag('verify');
   if (options.flag('cancel')) {
-    await api.send('DELETE', `${at}/${isProof ? 'verify' : 'init'}`, { nonce });
+    await api.send('DELETE', `${at}/${isVerification ? 'verify' : 'init'}`, { nonce });
     return out.done('Success! Canceled rekeying (if it was started)');
   }
   if (options.flag('init')) {
     const request = {
       secret_shares: options.number('key-shares') || 5,
       secret_threshold: options.number('key-threshold') || 3,
-      require_verification: isProof,
+      require_verification: isVerification,
       pgp_keys: pgpKeysIn(options.list('pgp-keys')),
       backup: options.value('backup'),
     };
-    return showRekey(c, await api.fetch('PUT', `${at}/init`, request));
+    return printRekeyAttempt(c, await api.fetch('PUT', `${at}/init`, request));
   }
-  const status = `${at}/${isProof ? 'verify' : 'init'}`;
-  if (options.flag('status')) return showRekey(c, await api.fetch('GET', status));
-  const path = `${at}/${isProof ? 'verify' : 'update'}`;
-  await showRekey(c, await api.fetch('PUT', path, await share(c, status)));
+  const status = `${at}/${isVerification ? 'verify' : 'init'}`;
+  if (options.flag('status')) return printRekeyAttempt(c, await api.fetch('GET', status));
+  const path = `${at}/${isVerification ? 'verify' : 'update'}`;
+  await printRekeyAttempt(c, await api.fetch('PUT', path, await share(c, status)));
 }
 
-async function showRekey(c: VaultCall, status: http.Ceremony): Promise<void> {
+async function printRekeyAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
   if (await c.out.field(status)) return;
   await c.out.print(status, () => {
     const keys = status.keys_base64 ?? [];
@@ -119,7 +122,7 @@ async function share(c: VaultCall<'nonce'>, status: string): Promise<object> {
   return { key: (await hiddenArgument(c, 'Unseal Key')).trim(), nonce };
 }
 
-function uncovered(encoded: string, otp: string): string {
+function decodeToken(encoded: string, otp: string): string {
   const bytes = Buffer.from(encoded, 'base64');
   if (otp === '' || bytes.length !== Buffer.byteLength(otp))
     throw usageError('Error xoring token: the OTP has another length');

@@ -136,9 +136,9 @@ async function makeBelow(
     },
   );
   const id = Object.keys(mapping).find((one) => mapping[one] !== '') ?? '';
-  const made = `${child}/issuer/${id}`;
-  if (name !== undefined) await c.api.send('PATCH', made, { issuer_name: name }, UNWRAPPED);
-  await c.out.envelope(await c.api.fetch('GET', made));
+  const issuerPath = `${child}/issuer/${id}`;
+  if (name !== undefined) await c.api.send('PATCH', issuerPath, { issuer_name: name }, UNWRAPPED);
+  await c.out.envelope(await c.api.fetch('GET', issuerPath));
 }
 
 /** Returns the subject, key type and lifetime of an older certificate, for its successor. */

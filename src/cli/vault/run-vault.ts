@@ -112,14 +112,14 @@ function checkModes({ modes, flags }: VaultCommand, options: Options): void {
     ),
   );
   const mode = own.find((name) => name in modes);
-  const counting = modes[mode ?? ''];
-  const lost = own.find((name) => name !== mode && counting?.includes(name) === false);
-  if (lost === undefined) return;
-  const others = Object.keys(modes).filter((name) => modes[name]?.includes(lost) === true);
+  const allowed = modes[mode ?? ''];
+  const ignored = own.find((name) => name !== mode && allowed?.includes(name) === false);
+  if (ignored === undefined) return;
+  const others = Object.keys(modes).filter((name) => modes[name]?.includes(ignored) === true);
   throw usageError(
     mode === undefined
-      ? `The flag -${lost} has no effect without -${others.join(' or -')}`
-      : `Cannot use -${mode} with -${lost}`,
+      ? `The flag -${ignored} has no effect without -${others.join(' or -')}`
+      : `Cannot use -${mode} with -${ignored}`,
   );
 }
 
@@ -139,8 +139,8 @@ async function ended({ io, out }: VaultCall, run: Promise<number | void>): Promi
 
 /** Returns an environment without a terminal or input, for `-non-interactive`. */
 function withoutUser(io: CliIo): CliIo {
-  const nobody = () => Promise.resolve(undefined);
-  return { ...io, readStdin: () => Promise.resolve(''), askHidden: nobody, ask: nobody };
+  const noAnswer = () => Promise.resolve(undefined);
+  return { ...io, readStdin: () => Promise.resolve(''), askHidden: noAnswer, ask: noAnswer };
 }
 
 /** Returns the message for an unknown command. */

@@ -29,10 +29,14 @@ interface Initialized {
 export async function status(c: VaultCall): Promise<number> {
   const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
   const leader = seal.sealed ? {} : await c.api.fetch<Leader>('GET', 'sys/leader');
-  return await showSeal(c, seal, leader);
+  return await printSeal(c, seal, leader);
 }
 
-async function showSeal(c: VaultCall, seal: http.SealStatus, leader: Leader = {}): Promise<number> {
+async function printSeal(
+  c: VaultCall,
+  seal: http.SealStatus,
+  leader: Leader = {},
+): Promise<number> {
   const { ha_enabled: isCluster, is_self: isActive, leader_address: address } = leader;
   const progress = seal.sealed
     ? { 'Unseal Progress': `${seal.progress}/${seal.t}`, 'Unseal Nonce': seal.nonce }
@@ -105,7 +109,7 @@ export async function init(c: VaultCall<InitFlag>): Promise<number | void> {
 export async function unseal(c: VaultCall<'reset'>): Promise<number> {
   const reset = c.options.flag('reset');
   const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
-  const status = await showSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
+  const status = await printSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
   // An accepted share is a success, even if the server is still sealed.
   return reset ? status : 0;
 }

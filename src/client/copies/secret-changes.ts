@@ -116,11 +116,11 @@ export class SecretChanges implements Disposable {
     this.#watches.set(key, watches);
     for (const watch of watches) if (watch.hasCapacityFor(path)) return watch;
     const onClosed = () => {
-      watches.delete(made);
+      watches.delete(created);
       if (watches.size === 0) this.#watches.delete(key);
     };
-    const made = new MountWatch(this.#client, { namespace, mount }, this.#settings, onClosed);
-    watches.add(made);
-    return made;
+    const created = new MountWatch(this.#client, { namespace, mount }, this.#settings, onClosed);
+    watches.add(created);
+    return created;
   }
 }

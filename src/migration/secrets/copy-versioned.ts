@@ -105,9 +105,9 @@ async function bring(
     values.clear();
     bytes = 0;
   };
-  const wanted = versions.filter((one) => isReadable(one, nowMs) && !hasValue(here, one, nowMs));
-  for (let from = 0; from < wanted.length; from += READS_AT_ONCE) {
-    const some = wanted.slice(from, from + READS_AT_ONCE);
+  const missing = versions.filter((one) => isReadable(one, nowMs) && !hasValue(here, one, nowMs));
+  for (let from = 0; from < missing.length; from += READS_AT_ONCE) {
+    const some = missing.slice(from, from + READS_AT_ONCE);
     const read = await Promise.all(
       some.map(({ version }) => valueThere(move.source, secret.mount, secret.path, version)),
     );

@@ -82,10 +82,10 @@ async function copyItem(
   }
   if (!move.isPlan) {
     await item.write(there, here === undefined);
-    const made = (await item.here()) ?? {};
+    const written = (await item.here()) ?? {};
     const isMade = here === undefined || note?.isMade === true;
-    await notes.write(path, there, sameFields(there, made), isMade);
-    reportDiffering(move, path, differingFields(there, made));
+    await notes.write(path, there, sameFields(there, written), isMade);
+    reportDiffering(move, path, differingFields(there, written));
   }
   return here === undefined ? 'new' : 'brought';
 }

@@ -5,13 +5,13 @@ import {
 } from '../../../src/cli/program-run/brokered-servers.ts';
 import { service } from '../../broker/harness/access.ts';
 
-const placesOf = (...services: readonly ReturnType<typeof service>[]) =>
+const serversOf = (...services: readonly ReturnType<typeof service>[]) =>
   brokeredServers(services).map(({ host, port }) => `${host}:${port}`);
 
 it('databases and servers of this machine are reached without a proxy, each address once', () => {
   const postgres = { kind: 'postgresql', database: 'orders' } as const;
   expect(
-    placesOf(
+    serversOf(
       service('api', ['api.shop.example', 'http://localhost:8080/a/']),
       service('other', ['http://127.0.0.1:8080/b/', 'https://localhost']),
       service('orders', ['db.shop.example'], postgres),
@@ -33,5 +33,5 @@ it('clients find a database by their usual variables if there is only one', () =
 
 it('a second service of the same database server is reached under its name', () => {
   const at = (name: string) => service(name, ['db.example:5432'], { kind: 'postgresql' });
-  expect(placesOf(at('read'), at('write'))).toEqual(['db.example:5432', 'write:5432']);
+  expect(serversOf(at('read'), at('write'))).toEqual(['db.example:5432', 'write:5432']);
 });

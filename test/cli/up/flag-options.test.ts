@@ -28,7 +28,7 @@ describe('flags of "up" on a cluster that exists', () => {
   });
 
   it('are refused all at once when they would change what is laid out', () => {
-    const asked = {
+    const requested = {
       seal: 'shamir',
       basePort: 9000,
       insecurePlaintext: true,
@@ -38,7 +38,7 @@ describe('flags of "up" on a cluster that exists', () => {
     } as const;
     const named = ['--seal', '--base-port', '--insecure-plaintext', '--tick-ms', '--voters'];
     for (const flag of [...named, '--replica (it has one in us-east)']) {
-      expect(() => mergeOptions(before, asked)).toThrow(
+      expect(() => mergeOptions(before, requested)).toThrow(
         expect.objectContaining({ code: 'cli.usage', message: expect.stringContaining(flag) }),
       );
     }

@@ -17,7 +17,7 @@ const member = {
 };
 
 /** Shows `answers`, one for each refresh, and ends after the last. */
-async function shown(
+async function rendered(
   out: { isTTY?: boolean; columns?: number },
   answers: readonly ('silent' | 'answer')[],
 ): Promise<string> {
@@ -40,14 +40,14 @@ async function shown(
 
 describe('the live table', () => {
   it('cuts lines to the width of the terminal, as a wrapped one would misplace the next drawing', async () => {
-    const text = await shown({ isTTY: true, columns: 30 }, ['answer']);
+    const text = await rendered({ isTTY: true, columns: 30 }, ['answer']);
     expect(text).toContain('voter-1');
     for (const line of text.split('\n')) expect(line.length).toBeLessThanOrEqual(30);
   });
 
   it('has the address with its port, and the pid to kill, in 80 columns', () => {
     const names = ['voter-1', 'us-east-1'];
-    const shown = names.map((name) => ({
+    const rendered = names.map((name) => ({
       ...member,
       name,
       role: name === 'us-east-1' ? 'replica' : 'leader',
@@ -59,7 +59,7 @@ describe('the live table', () => {
       [80, false],
       [120, true],
     ] as const) {
-      const [head = '', ...lines] = renderMembers(shown, room, new Map());
+      const [head = '', ...lines] = renderMembers(rendered, room, new Map());
       expect(head.includes('region')).toBe(hasRegion);
       for (const line of lines) {
         expect(line).toMatch(/ 127\.0\.0\.1:8200 +4194304$/);
@@ -80,7 +80,7 @@ describe('the live table', () => {
   });
 
   it('says that nobody answers, under what was last known', async () => {
-    const text = await shown({ isTTY: true, columns: 120 }, ['answer', 'silent']);
+    const text = await rendered({ isTTY: true, columns: 120 }, ['answer', 'silent']);
     const [, last = ''] = text.split('\u001b[0J');
     expect(last).toContain('voter-1');
     expect(last).toMatch(/No answer for \d+ s/);
@@ -96,7 +96,7 @@ describe('the live table', () => {
   });
 
   it('writes a line for each change where there is no terminal', async () => {
-    const text = await shown({}, ['answer', 'silent']);
+    const text = await rendered({}, ['answer', 'silent']);
     expect(text).toBe('voter-1=leader/unsealed\nno answer: an election, or too few nodes run\n');
   });
 });

@@ -18,21 +18,16 @@ test('a program with no more than the right to read a secret hears of its change
     onUnwatched: ({ message }) => refusals.push(message),
   });
   const { revision: afterRevision } = await owner.kv.put('app/db', { password: 'one' });
-  const shown: string[] = [];
+  const seen: string[] = [];
   const follow = (path: string) =>
-    changes.follow(
-      'secret',
-      path,
-      ({ kind, version }) => shown.push(`${path} ${kind} ${version}`),
-      {
-        afterRevision,
-      },
-    );
+    changes.follow('secret', path, ({ kind, version }) => seen.push(`${path} ${kind} ${version}`), {
+      afterRevision,
+    });
   const following = follow('app/db');
   follow('team/other');
   await owner.kv.put('team/other', { password: 'hidden' });
   await owner.kv.put('app/db', { password: 'two' });
-  await vi.waitFor(() => expect(shown).toEqual(['app/db changed 2']));
+  await vi.waitFor(() => expect(seen).toEqual(['app/db changed 2']));
   expect(following.confirmedAtMs).toBeGreaterThan(Date.now() - 5_000);
   expect(refusals).toEqual([]);
 });

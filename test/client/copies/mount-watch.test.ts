@@ -39,14 +39,14 @@ class Nodes implements ChangeSource {
     if (afterRevision > 0 && afterRevision < this.floor)
       throw new StrongroomError('store.compacted', 'That was too long ago');
     this.streams++;
-    let shown = afterRevision === 0 ? this.head : afterRevision;
+    let sentUpTo = afterRevision === 0 ? this.head : afterRevision;
     const ended = deferred<'ended'>();
     life.signal?.addEventListener('abort', () => ended.resolve('ended'), { once: true });
-    yield { events: [], revision: shown };
+    yield { events: [], revision: sentUpTo };
     while (life.signal?.aborted !== true) {
-      const events = this.events.filter(({ revision }) => revision > shown);
-      shown = this.head;
-      yield { events: events.filter(({ path }) => paths.includes(path)), revision: shown };
+      const events = this.events.filter(({ revision }) => revision > sentUpTo);
+      sentUpTo = this.head;
+      yield { events: events.filter(({ path }) => paths.includes(path)), revision: sentUpTo };
       const why = await Promise.race([ended.promise, this.#changed.promise]);
       if (why === 'cut')
         life.onInterrupted?.(new StrongroomError('client.unreachable', 'It was cut'));

@@ -94,28 +94,28 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     const both = await Promise.all([stored.get(), stored.get()]);
     expect(both[0]).toBe(both[1]);
     const seen = new Set<string>();
-    let former = both[0];
+    let previous = both[0];
     await pass(9 * TTL_MS, async () => {
       const login = await stored.get();
       // The previous login still works, so that its connections can be closed without errors.
-      expect(await Promise.all([login, former].map(isLetIn))).toEqual([true, true]);
-      former = login;
+      expect(await Promise.all([login, previous].map(isLetIn))).toEqual([true, true]);
+      previous = login;
       seen.add(login.username);
     });
     expect(seen.size).toBe(3);
     await stored.close();
-    await shutOut(former);
+    await shutOut(previous);
   });
 
   it('is told to those who follow it, and has no successor where nobody needs one', async () => {
     const followed = keep('database/creds/reader');
     let left = 0;
     const unused = keep('database/creds/reader', () => void left++);
-    const shown: string[] = [];
+    const seen: string[] = [];
     const logins = [await followed.get(), await unused.get()];
-    followed.listen(({ username }) => shown.push(username));
+    followed.listen(({ username }) => seen.push(username));
     await pass(4 * TTL_MS);
-    expect([shown.length, left]).toEqual([1, 1]);
+    expect([seen.length, left]).toEqual([1, 1]);
     expect([followed.isIdle, unused.isIdle]).toEqual([false, true]);
     for (const login of logins) await shutOut(login);
     expect(await isLetIn(await unused.get())).toBe(true);
@@ -155,10 +155,10 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     const stored = keep('database/static-creds/billing');
     const first = await stored.get();
     expect(await isLetIn(first)).toBe(true);
-    const shown = new Promise<Login>((resolve) => stored.listen(resolve));
+    const changed = new Promise<Login>((resolve) => stored.listen(resolve));
     await v.call('database.rotateRole', { mount, name: 'billing' });
     changes.get('billing')?.();
-    const second = await shown;
+    const second = await changed;
     expect(second.password).not.toBe(first.password);
     expect(await stored.get()).toBe(second);
     await stored.close();

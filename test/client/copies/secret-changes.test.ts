@@ -27,11 +27,11 @@ function clientOf(...fixtures: readonly ApiFixture[]) {
 
 /** Counts the new watches, and records their events. */
 class CountingVault extends FakeVault {
-  readonly asked: string[] = [];
+  readonly watches: string[] = [];
   refusal: StrongroomError | undefined;
 
   override watch(request: Parameters<FakeVault['watch']>[0]) {
-    this.asked.push(`${request.namespace}/${request.mount} ${request.afterRevision}`);
+    this.watches.push(`${request.namespace}/${request.mount} ${request.afterRevision}`);
     if (this.refusal !== undefined) throw this.refusal;
     return super.watch(request);
   }
@@ -39,10 +39,10 @@ class CountingVault extends FakeVault {
 
 /** Records changes, with the name of the listener. */
 function listeners() {
-  const told: string[] = [];
+  const events: string[] = [];
   const on = (name: string) => (change: SecretChange) =>
-    told.push(`${name} ${change.kind} ${change.version}`);
-  return { told, on };
+    events.push(`${name} ${change.kind} ${change.version}`);
+  return { events, on };
 }
 
 test('a thousand followers of a mount share one watch, and each hears of its own secret alone', async () => {
@@ -50,15 +50,15 @@ test('a thousand followers of a mount share one watch, and each hears of its own
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
   using changes = new SecretChanges(client, { spreadMs: 1 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   for (let at = 0; at < 1_000; at++)
     changes.follow('secret', `app/${at}`, on(`${at}`), { afterRevision: 1 });
   vault.tell(batch(event('app/7', 2), event('app/8', 3)));
   vault.tell(batch(event('app/7', 4, { kind: 'purge', version: 0 })));
-  await vi.waitFor(() => expect(told).toContain('7 gone 0'));
-  expect(told).toContain('8 changed 3');
-  expect(told.filter((line) => !/^[78] /.test(line))).toEqual([]);
-  expect(vault.asked).toEqual(['/secret 1']);
+  await vi.waitFor(() => expect(events).toContain('7 gone 0'));
+  expect(events).toContain('8 changed 3');
+  expect(events.filter((line) => !/^[78] /.test(line))).toEqual([]);
+  expect(vault.watches).toEqual(['/secret 1']);
 });
 
 test('who follows later is told what happened since his answer, and the others nothing twice', async () => {
@@ -66,17 +66,17 @@ test('who follows later is told what happened since his answer, and the others n
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
   using changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   changes.follow('secret', 'a', on('first'), { afterRevision: 1 });
   vault.tell(batch(event('a', 2)));
   vault.tell(batch(event('b', 3)));
-  await vi.waitFor(() => expect(told).toEqual(['first changed 2']));
+  await vi.waitFor(() => expect(events).toEqual(['first changed 2']));
   changes.follow('secret', 'b', on('second'), { afterRevision: 2 });
   changes.follow('secret', 'b', on('third'), { afterRevision: 3 });
-  await vi.waitFor(() => expect(told).toEqual(['first changed 2', 'second changed 3']));
+  await vi.waitFor(() => expect(events).toEqual(['first changed 2', 'second changed 3']));
   vault.tell(batch(event('b', 4)));
-  await vi.waitFor(() => expect(told).toHaveLength(4));
-  expect(told.slice(2).sort()).toEqual(['second changed 4', 'third changed 4']);
+  await vi.waitFor(() => expect(events).toHaveLength(4));
+  expect(events.slice(2).sort()).toEqual(['second changed 4', 'third changed 4']);
 });
 
 test('a late follower learns of a change that it missed, also if the old stream sends more meanwhile', async () => {
@@ -84,13 +84,13 @@ test('a late follower learns of a change that it missed, also if the old stream 
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
   using changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   changes.follow('secret', 'a', on('first'), { afterRevision: 1 });
   vault.tell(batch(event('a', 2)));
-  await vi.waitFor(() => expect(told).toEqual(['first changed 2']));
+  await vi.waitFor(() => expect(events).toEqual(['first changed 2']));
   changes.follow('secret', 'a', on('late'), { afterRevision: 1 });
   vault.tell({ events: [], revision: 3 });
-  await vi.waitFor(() => expect(told).toEqual(['first changed 2', 'late changed 2']));
+  await vi.waitFor(() => expect(events).toEqual(['first changed 2', 'late changed 2']));
 });
 
 test('who does not know how old his answer is compares once', async () => {
@@ -98,12 +98,12 @@ test('who does not know how old his answer is compares once', async () => {
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
   using changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   changes.follow('secret', 'a', on('a'));
   vault.tell({ events: [], revision: 5 });
-  await vi.waitFor(() => expect(told).toEqual(['a compare 0']));
+  await vi.waitFor(() => expect(events).toEqual(['a compare 0']));
   vault.tell(batch(event('a', 6)));
-  await vi.waitFor(() => expect(told).toEqual(['a compare 0', 'a changed 6']));
+  await vi.waitFor(() => expect(events).toEqual(['a compare 0', 'a changed 6']));
 });
 
 test('what changes while a node fails is told by the next one', async () => {
@@ -112,13 +112,13 @@ test('what changes while a node fails is told by the next one', async () => {
   await using second = await ApiFixture.start({}, { vault });
   await using client = await clientOf(first, second);
   using changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   changes.follow('secret', 'a', on('a'), { afterRevision: 1 });
   vault.tell(batch(event('a', 2)));
-  await vi.waitFor(() => expect(told).toHaveLength(1));
+  await vi.waitFor(() => expect(events).toHaveLength(1));
   first.server.cut();
   vault.tell(batch(event('a', 3)));
-  await vi.waitFor(() => expect(told).toEqual(['a changed 2', 'a changed 3']));
+  await vi.waitFor(() => expect(events).toEqual(['a changed 2', 'a changed 3']));
 });
 
 test('after changes were missed all compare once', async () => {
@@ -127,13 +127,13 @@ test('after changes were missed all compare once', async () => {
   await using client = await clientOf(api);
   vault.refusal = new StrongroomError('store.compacted', 'Too long ago');
   using changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   for (const path of ['a', 'b']) changes.follow('secret', path, on(path), { afterRevision: 1 });
-  await vi.waitFor(() => expect(vault.asked).toContain('/secret 0'));
-  expect(told).toEqual([]);
+  await vi.waitFor(() => expect(vault.watches).toContain('/secret 0'));
+  expect(events).toEqual([]);
   vault.refusal = undefined;
   vault.tell({ events: [], revision: 100 });
-  await vi.waitFor(() => expect(told.sort()).toEqual(['a compare 0', 'b compare 0']));
+  await vi.waitFor(() => expect(events.sort()).toEqual(['a compare 0', 'b compare 0']));
 });
 
 test('a token that may not watch compares at intervals, says so once, and watches as soon as it may', async () => {
@@ -147,14 +147,14 @@ test('a token that may not watch compares at intervals, says so once, and watche
     compareEveryMs: 20,
     onUnwatched: ({ code }, mount) => refusals.push(`${mount} ${code}`),
   });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   changes.follow('secret', 'a', on('a'), { afterRevision: 1 });
-  await vi.waitFor(() => expect(told).toEqual(['a compare 0', 'a compare 0']));
+  await vi.waitFor(() => expect(events).toEqual(['a compare 0', 'a compare 0']));
   expect(refusals).toEqual(['secret auth.permission-denied']);
   vault.refusal = undefined;
   vault.tell({ events: [], revision: 5 });
   vault.tell(batch(event('a', 6)));
-  await vi.waitFor(() => expect(told.at(-1)).toBe('a changed 6'));
+  await vi.waitFor(() => expect(events.at(-1)).toBe('a changed 6'));
 });
 
 test('a thousand programs that hear of one change are told at different moments, all within a quarter of a second', async () => {
@@ -170,11 +170,11 @@ test('a thousand programs that hear of one change are told at different moments,
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
   using changes = new SecretChanges(client, { clock, random: new SeededRandom(1) });
-  let shown = 0;
+  let notified = 0;
   for (let at = 0; at < 1_000; at++)
-    changes.follow('secret', 'a', () => shown++, { afterRevision: 1 });
+    changes.follow('secret', 'a', () => notified++, { afterRevision: 1 });
   vault.tell(batch(event('a', 2)));
-  await vi.waitFor(() => expect(shown).toBe(1_000));
+  await vi.waitFor(() => expect(notified).toBe(1_000));
   const spread = delays.slice(-1_000);
   expect(Math.max(...spread)).toBeLessThanOrEqual(250);
   const busiest = Math.max(
@@ -188,15 +188,15 @@ test('nobody is told any more once it is closed, and no watch stays', async () =
   await using api = await ApiFixture.start({}, { vault });
   const client = await clientOf(api);
   const changes = new SecretChanges(client, { spreadMs: 0 });
-  const { told, on } = listeners();
+  const { events, on } = listeners();
   const following = changes.follow('secret', 'a', on('a'), { afterRevision: 1 });
   changes.follow('secret', 'b', on('b'), { afterRevision: 1 });
   following.close();
   vault.tell(batch(event('a', 2), event('b', 3)));
-  await vi.waitFor(() => expect(told).toEqual(['b changed 3']));
+  await vi.waitFor(() => expect(events).toEqual(['b changed 3']));
   await client.close();
   expect(() => changes.follow('secret', 'a', on('a'))).not.toThrow();
   changes.close();
   expect(() => changes.follow('secret', 'a', on('a'))).toThrow('was closed');
-  expect(told).toEqual(['b changed 3']);
+  expect(events).toEqual(['b changed 3']);
 });

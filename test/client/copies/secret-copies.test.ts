@@ -88,9 +88,9 @@ describe('copies of secrets', () => {
     // All three must have arrived before the first is answered.
     const all = deferred<void>();
     const answer = vault.handlers.get('kv.get');
-    let asked = 0;
+    let requests = 0;
     vault.handlers.set('kv.get', async (request) => {
-      if (++asked === 3) all.resolve();
+      if (++requests === 3) all.resolve();
       await all.promise;
       return (await answer?.(request)) ?? { payload: {} };
     });
@@ -107,8 +107,8 @@ describe('copies of secrets', () => {
     const ttlMs = 3_600_000;
     const answer = vault.handlers.get('kv.get');
     vault.handlers.set('kv.get', async (request) => {
-      const shown = await answer?.(request);
-      return { payload: { ...shown?.payload, offlineTtlMs: ttlMs } };
+      const prepared = await answer?.(request);
+      return { payload: { ...prepared?.payload, offlineTtlMs: ttlMs } };
     });
     await using secrets = client.copies({ clock });
     await secrets.get('a');

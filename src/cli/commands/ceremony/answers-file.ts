@@ -17,11 +17,11 @@ import { readTextFile } from '../../input/secret-text.ts';
 /** Maximum output of a command that signs for a participant. Real answers are much shorter. */
 const ANSWER_BYTES_MAX = 64 * 1024;
 
-interface World {
+interface Environment {
   /** The folder of the answers file. Paths in the file are relative to it. */
   readonly cwd: string;
   readonly signal: AbortSignal;
-  readonly say: (text: string) => void;
+  readonly notify: (text: string) => void;
 }
 
 interface Written {
@@ -37,13 +37,13 @@ interface Written {
  */
 export function tableFromFile(
   file: string,
-  say: (text: string) => void,
+  notify: (text: string) => void,
   signal: AbortSignal,
 ): Table {
   const written = read(file);
-  const world = { cwd: resolve(dirname(file)), signal, say };
+  const environment = { cwd: resolve(dirname(file)), signal, notify };
   const players = (written.people ?? []).map((person, at) => {
-    const player = playerFrom(person, world);
+    const player = playerFrom(person, environment);
     if (player !== undefined) return player;
     throw unusable(
       file,
@@ -52,16 +52,16 @@ export function tableFromFile(
   });
   if (players.length === 0) throw unusable(file, 'it names no people');
   const excuse = typeof written.excuse === 'string' ? written.excuse : undefined;
-  return answeringTable(players, excuse, say);
+  return answeringTable(players, excuse, notify);
 }
 
 function playerFrom(
   { role, identity, passphraseFile, card, sign }: Payload,
-  world: World,
+  environment: Environment,
 ): Player | RemotePlayer | undefined {
   if (typeof role !== 'string') return undefined;
   const own = role as Player['role'];
-  const beside = (path: string) => resolve(world.cwd, path);
+  const beside = (path: string) => resolve(environment.cwd, path);
   if (typeof identity === 'string' && typeof passphraseFile === 'string') {
     const file = beside(identity);
     return {
@@ -77,7 +77,7 @@ function playerFrom(
   return {
     role: own,
     card: parseIdentityOrCard(readTextFile(file), file),
-    answer: (document) => answerOf(sign, document, world),
+    answer: (document) => answerOf(sign, document, environment),
   };
 }
 
@@ -88,12 +88,12 @@ function playerFrom(
 async function answerOf(
   [program = '', ...args]: readonly string[],
   document: string,
-  world: World,
+  environment: Environment,
 ): Promise<string> {
-  const { cwd, signal, say } = world;
+  const { cwd, signal, notify } = environment;
   const running = promisify(execFile)(program, args, { cwd, signal, maxBuffer: ANSWER_BYTES_MAX });
   const { stdin, stderr } = running.child;
-  stderr?.on('data', (chunk) => say(String(chunk)));
+  stderr?.on('data', (chunk) => notify(String(chunk)));
   // A broken pipe is ignored, because a command that doesn't read its input still answers or fails with its own status.
   stdin?.on('error', () => {});
   stdin?.end(document);

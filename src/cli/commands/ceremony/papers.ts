@@ -44,12 +44,12 @@ export async function identity(cli: Cli, name: string): Promise<void> {
     const again = await readSecretText(io, undefined, 'passphrase, once more');
     if (again !== passphrase) throw usageError('The two passphrases differ: begin again');
   }
-  const made = await makeIdentity(name, passphrase, new SystemRandom(), io.nowMs());
-  await writeNewSecret(io, out, identityText(made));
-  const aloud = spoken(made.key);
+  const created = await makeIdentity(name, passphrase, new SystemRandom(), io.nowMs());
+  await writeNewSecret(io, out, identityText(created));
+  const aloud = spoken(created.key);
   cli.print({
-    document: { name: made.name, key: made.key, box: made.box, aloud, file: out },
-    table: () => renderKeyValues({ written_to: out, key: grouped(made.key), aloud }),
+    document: { name: created.name, key: created.key, box: created.box, aloud, file: out },
+    table: () => renderKeyValues({ written_to: out, key: grouped(created.key), aloud }),
   });
 }
 

@@ -88,16 +88,16 @@ export class RemoteQuestions {
   async #ask(question: string): Promise<Uint8Array | string> {
     let reader = new CodeReader();
     let whole: Uint8Array | undefined;
-    let hasBegun = false;
+    let hasStarted = false;
     const more = (line: string): string | undefined => {
       const text = line.trim();
-      if (!hasBegun && isNoCode(text)) return undefined;
+      if (!hasStarted && isNoCode(text)) return undefined;
       if (text === '') {
         reader = new CodeReader();
-        hasBegun = false;
+        hasStarted = false;
         return '  Starting again. Line 1 > ';
       }
-      hasBegun = true;
+      hasStarted = true;
       const taken = reader.take(text);
       if (taken.kind === 'whole') whole = taken.bytes;
       return nextLine(taken);

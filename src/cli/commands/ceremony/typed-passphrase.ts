@@ -12,7 +12,7 @@ export async function unlockByPassphrase(
   io: CliIo,
   locked: LockedIdentity,
   why: string,
-  say: (text: string) => void,
+  notify: (text: string) => void,
 ): Promise<Identity> {
   for (let tried = 1; ; tried++) {
     const passphrase = await io.askHidden(`  ${locked.name}, your passphrase to ${why}: `);
@@ -22,7 +22,7 @@ export async function unlockByPassphrase(
     } catch (error) {
       const isWrong = hasCode(error, 'ceremony.identity-unusable');
       if (!isWrong || tried === PASSPHRASES_MAX) throw error;
-      say('That is not it. Nothing is lost, try again; Enter alone stops here.');
+      notify('That is not it. Nothing is lost, try again; Enter alone stops here.');
     }
   }
 }

@@ -77,8 +77,8 @@ async function submitShare(cli: Cli, out: string | undefined): Promise<void> {
   const { io, options } = cli;
   const share = await readSecretText(io, options.text('one-share'), 'share');
   const answer = await cli.call('recovery.giveShare', { share, ...lifeOf(cli) });
-  const { sharesGiven, sharesNeeded, ...made } = answer;
-  if (made.rootToken !== '') return await printOnce(cli, made, out);
+  const { sharesGiven, sharesNeeded, ...created } = answer;
+  if (created.rootToken !== '') return await printOnce(cli, created, out);
   cli.printDone(
     `${sharesGiven} of ${sharesNeeded} shares are given. The next holder runs the same command within 15 minutes; the last one gets the token.`,
     answer,

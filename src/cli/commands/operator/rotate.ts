@@ -176,30 +176,30 @@ async function collectShares(
   const { io, options } = cli;
   const byFiles = options.list('shares-from').length > 0;
   const { nonce, sharesNeeded } = await cli.call('seal.startRekey', request);
-  let isMade = false;
+  let isComplete = false;
   try {
     if (!byFiles) {
       io.err(`${sharesNeeded} of those who hold a share type it here, one after another.\n`);
     }
     for await (const share of sharesOf(cli)) {
       const answer = await cli.makeKeys('seal.rekey', { share, nonce }).catch((error: unknown) => {
-        const isSlip = hasCode(
+        const isTypo = hasCode(
           error,
           'seal.share-invalid',
           'seal.share-foreign',
           'seal.share-wrong',
         );
-        if (byFiles || !isSlip) throw error;
+        if (byFiles || !isTypo) throw error;
         io.err(`${error.message}. The other shares still count, so continue.\n`);
         return undefined;
       });
       if (answer?.complete !== true) continue;
-      isMade = true;
+      isComplete = true;
       return { slot: request.slot, shares: answer.newShares };
     }
     throw refusal;
   } finally {
-    if (!isMade) await cli.call('seal.cancelRekey', { nonce });
+    if (!isComplete) await cli.call('seal.cancelRekey', { nonce });
   }
 }
 

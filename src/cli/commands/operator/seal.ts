@@ -94,17 +94,17 @@ async function init(cli: Cli): Promise<number> {
 
 async function initStatus(cli: Cli): Promise<number> {
   const { initialized } = await cli.call('seal.status', {});
-  const isBegun = initialized === true;
-  cli.printDone(isBegun ? 'Initialized' : 'Not initialized', { initialized: isBegun });
-  return isBegun ? exitStatus.ok : exitStatus.server;
+  const isInitialized = initialized === true;
+  cli.printDone(isInitialized ? 'Initialized' : 'Not initialized', { initialized: isInitialized });
+  return isInitialized ? exitStatus.ok : exitStatus.server;
 }
 
-type ShownOnce = Partial<ResponseOf<'seal.init'>>;
+type OneTimeSecrets = Partial<ResponseOf<'seal.init'>>;
 
 /** Shows secrets that are returned only once, or writes them to a file. If that fails, they are shown. */
 export async function printOnce(
   cli: Cli,
-  answer: ShownOnce,
+  answer: OneTimeSecrets,
   out: string | undefined,
 ): Promise<void> {
   if (out !== undefined) {

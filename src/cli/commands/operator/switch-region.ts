@@ -21,8 +21,8 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
   requireFit(here);
   const { switchRegion } = await import('../../../client/index.ts');
   const { io } = cli;
-  const say = (name: string, does: string) => io.err(`${safeForTerminal(name)} ${does}\n`);
-  await switchRegion(await cli.client(), region, say, io.signal);
+  const report = (name: string, does: string) => io.err(`${safeForTerminal(name)} ${does}\n`);
+  await switchRegion(await cli.client(), region, report, io.signal);
   if (here.length < SAFE_VOTERS) {
     cli.io.err(
       `Warning: ${safeForTerminal(region)} has ${here.length} ${here.length === 1 ? 'voter' : 'voters'}: writes stop when one is lost. Have ${SAFE_VOTERS} nodes there\n`,

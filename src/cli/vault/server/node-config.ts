@@ -21,7 +21,7 @@ export interface Translated {
 export interface Surroundings {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Creates the temporary folder of a server that stores nothing permanently. */
-  readonly passingFolder: () => string;
+  readonly temporaryFolder: () => string;
 }
 
 const NAME = 'vault';
@@ -30,7 +30,7 @@ const FOREIGN = ['core', 'logical', 'vault.db', 'raft'];
 const OWN = 'ready.json';
 
 /** Settings that are ignored without a note, because nothing depends on them. */
-const TAKEN_FOR_GRANTED = ['disable_mlock', 'disable_cache', 'cache_size', 'disable_clustering'];
+const IGNORED_SILENTLY = ['disable_mlock', 'disable_cache', 'cache_size', 'disable_clustering'];
 
 /** Translates a configuration of Vault for one node. @throws StrongroomError `config.invalid` */
 export function nodeConfigOf(settings: Settings, around: Surroundings): Translated {
@@ -52,7 +52,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
   const file = settings.text('log_file');
   if (settings.flag('ui') === true)
     notes.push('There are no pages for browsers: "ui" has no effect');
-  for (const name of TAKEN_FOR_GRANTED) settings.text(name);
+  for (const name of IGNORED_SILENTLY) settings.text(name);
   const peer = advertised(setting('VAULT_CLUSTER_ADDR', 'cluster_addr'), listener.peerListen);
   const config: NodeConfigInput = {
     name: storage.name,
@@ -105,14 +105,14 @@ function isReachedByOthers(
   return (forwardedFor ?? proxyProtocol) !== undefined || !isOwnMachine(splitAddress(address).host);
 }
 
-function storageOf(settings: Settings, { env, passingFolder }: Surroundings) {
+function storageOf(settings: Settings, { env, temporaryFolder }: Surroundings) {
   if (settings.kinds('ha_storage', 'ha_backend').length > 0)
     throw refused('every node keeps the data itself, so there is no ha_storage: leave it out');
   const [first, ...others] = settings.kinds('storage', 'backend');
   if (first === undefined || others.length > 0)
     throw refused('the configuration needs one "storage"');
   const { kind, settings: own } = first;
-  if (kind === 'inmem') return { kind, name: NAME, folder: passingFolder() };
+  if (kind === 'inmem') return { kind, name: NAME, folder: temporaryFolder() };
   if (kind !== 'file' && kind !== 'raft')
     throw refused(
       `data is not kept in "${kind}": every node keeps it itself, as with storage "raft" { path = "/var/lib/strongroom" }`,

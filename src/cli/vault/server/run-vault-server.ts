@@ -17,7 +17,7 @@ import { nodeConfigOf, type Translated } from './node-config.ts';
 import { parseSettings, Settings } from './settings.ts';
 
 /** Prefix of the folders for `storage "inmem"`. */
-const PASSING = 'strongroom-inmem-';
+const FOLDER_PREFIX = 'strongroom-inmem-';
 /** Each of these flags starts a development server. */
 const DEVELOPMENT = ['dev', 'dev-tls', 'dev-kv-v1'] as const;
 
@@ -37,11 +37,11 @@ export async function runVaultServer({
   const isDev = DEVELOPMENT.some((flag) => options.flag(flag));
   if (!isDev && paths.length === 0)
     throw usageError('Must specify at least one config path using -config');
-  using passing = passingFolder();
+  using inMemoryData = temporaryFolder();
   const env = level === undefined ? io.env : { ...io.env, VAULT_LOG_LEVEL: level };
   const settings = () =>
     new Settings(paths.flatMap(filesAt).map((file) => parseSettings(readTextFile(file), file)));
-  const translate = () => nodeConfigOf(settings(), { env, passingFolder: passing.path });
+  const translate = () => nodeConfigOf(settings(), { env, temporaryFolder: inMemoryData.path });
   const warn = (notes: readonly string[]) => {
     for (const note of notes) io.err(`WARNING! ${note}.\n`);
   };
@@ -62,7 +62,7 @@ export async function runVaultServer({
     const read = () => parseNodeConfig(JSON.stringify(translate().config), paths.join(', '));
     return await runServer(read, io, {
       greet: async () => io.out(greeting(first)),
-      ...(first.storage === 'inmem' ? { foldersBegin: PASSING } : {}),
+      ...(first.storage === 'inmem' ? { foldersBegin: FOLDER_PREFIX } : {}),
     });
   } catch (error) {
     io.err(explainFailure(error, 'table'));
@@ -78,11 +78,11 @@ function filesAt(path: string): readonly string[] {
 }
 
 /** A temporary folder that is created on demand and removed with the server. */
-function passingFolder(): Disposable & { readonly path: () => string } {
+function temporaryFolder(): Disposable & { readonly path: () => string } {
   let folder: string | undefined;
   return {
     path() {
-      folder ??= mkdtempSync(join(tmpdir(), PASSING));
+      folder ??= mkdtempSync(join(tmpdir(), FOLDER_PREFIX));
       return join(folder, 'data');
     },
     [Symbol.dispose]() {
