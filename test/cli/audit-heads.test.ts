@@ -53,7 +53,7 @@ test('verify finds the node that lacks a head which the others have', async () =
   expect(err).not.toMatch(/Node n[13] /);
 });
 
-test('a head that is committed while the nodes are asked is no difference', async () => {
+test('a head that is committed while the nodes are queried does not count as a difference', async () => {
   let calls = 0;
   const answers = {
     'cluster.status': { clusterId, members },
@@ -63,7 +63,7 @@ test('a head that is committed while the nodes are asked is no difference', asyn
   expect(err).not.toContain('lacks');
 });
 
-test('heads that were written to a file vouch for a log without the cluster', async () => {
+test('heads that were saved to a file verify a log without the cluster', async () => {
   const file = join(temporaryFolder(), 'heads.json');
   const ofNode1 = cluster(() => ({ heads, keys }));
   const exported = await run(['audit', 'heads', file], ofNode1);
@@ -80,7 +80,7 @@ test('heads that were written to a file vouch for a log without the cluster', as
   expect((await run(args)).err).toContain('was not written by "strongroom audit heads"');
 });
 
-test('a node that does not answer is told, and the others are compared', async () => {
+test('a node that does not answer is reported, and the others are compared', async () => {
   const answers = cluster((node) => {
     if (node === 3) throw new StrongroomError('client.unreachable', 'Nobody answers');
     return { heads, keys };

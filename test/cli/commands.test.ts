@@ -46,7 +46,7 @@ describe('status', () => {
     expect(json.status).toBe(expected);
   });
 
-  it('tells of the backups to who may know', async () => {
+  it('shows the backups to callers who may read their state', async () => {
     const proved = { result: 'proved', node: 3, name: 'strongroom-a.snapshot', takenAtMs: 1 };
     const last = { result: 'failed', reason: 'there is no room left', node: 2, endedAtMs: 2 };
     const backups = { isConfigured: true, isOverdue: true, makingNode: 0, last, proved };
@@ -59,7 +59,7 @@ describe('status', () => {
     });
   });
 
-  it('of a node that nobody can reach is status 4', async () => {
+  it('of an unreachable node is exit status 4', async () => {
     const error = new StrongroomError('client.unreachable', 'Cannot reach any node');
     const { status: code, err } = await run(['status'], { 'seal.status': error });
     expect(code).toBe(4);
@@ -91,7 +91,7 @@ describe('status', () => {
   });
 });
 
-describe('whom and what a command talks to', () => {
+describe('the target of a command', () => {
   const answers = { 'token.lookupSelf': {} };
 
   it('comes from the environment', async () => {
@@ -117,7 +117,7 @@ describe('whom and what a command talks to', () => {
     });
   });
 
-  it('comes from flags before the environment, wherever they stand', async () => {
+  it('comes from flags before the environment, wherever they are on the command line', async () => {
     const env = { STRONGROOM_ADDR: 'b:2', STRONGROOM_NAMESPACE: 'x' };
     for (const args of [
       ['-a', 'a:1', '--namespace', 'y', 'token', 'lookup'],
@@ -128,7 +128,7 @@ describe('whom and what a command talks to', () => {
     }
   });
 
-  it('is this machine with TLS when nothing is said', async () => {
+  it('is this machine with TLS by default', async () => {
     const { target } = await run(['token', 'lookup'], answers);
     expect(target).toMatchObject({
       addresses: ['127.0.0.1:8200'],
@@ -137,7 +137,7 @@ describe('whom and what a command talks to', () => {
     });
   });
 
-  it('is never plain text unless that is asked for by name', async () => {
+  it('uses plain text only if that is requested explicitly', async () => {
     const refused = await run(['-a', 'http://a:1', 'token', 'lookup'], answers);
     expect(refused.status).toBe(1);
     expect(refused.err).toContain('--insecure-plaintext');
@@ -155,7 +155,7 @@ describe('whom and what a command talks to', () => {
   });
 });
 
-it('auth lockout sets what is named, and has names counted again that were not', async () => {
+it('auth lockout sets the typed limits, and turns locking on again', async () => {
   const answers = { 'namespace.tuneAuth': {} };
   const set = await run(
     ['auth', 'lockout', 'userpass/', '--failures', '3', '--for', '30m'],
@@ -168,7 +168,7 @@ it('auth lockout sets what is named, and has names counted again that were not',
 });
 
 describe('login', () => {
-  it('keeps a token that is good, for its owner only, and uses it later', async () => {
+  it('stores a valid token, readable only by its owner, and uses it later', async () => {
     const homeDir = temporaryFolder();
     const answers = { 'token.lookupSelf': { accessor: 'acc', token: secretText } };
     const login = await run(['login'], answers, { homeDir, typed: secretText });
@@ -192,7 +192,7 @@ describe('login', () => {
     });
   });
 
-  it('warns of a kept token that others may read, and fails on one that cannot be read', async () => {
+  it('warns of a stored token that others may read, and fails on one that cannot be read', async () => {
     const homeDir = temporaryFolder();
     const file = join(homeDir, '.strongroom-token');
     writeFileSync(file, secretText);
@@ -207,7 +207,7 @@ describe('login', () => {
     expect(unread.err).toContain('cli.file-unreadable');
   });
 
-  it('keeps nothing in whatever folder it runs, and says where it could not write', async () => {
+  it('stores nothing in the working folder, and names the file that it could not write', async () => {
     const answers = { 'token.lookupSelf': { accessor: 'acc' } };
     const homeless = await run(['login', '-'], answers, { homeDir: undefined, stdin: secretText });
     expect([homeless.status, homeless.calls]).toEqual([1, []]);
@@ -218,7 +218,7 @@ describe('login', () => {
     expect(err).toContain('Cannot write /nonexistent/home/.strongroom-token: there is no such');
   });
 
-  it('keeps nothing when the token is bad', async () => {
+  it('stores nothing if the token is invalid', async () => {
     const homeDir = temporaryFolder();
     const bad = new StrongroomError('auth.permission-denied', 'Permission denied');
     const { status } = await run(
@@ -248,7 +248,7 @@ describe('secrets in arguments', () => {
     expect(err + out).not.toContain(secretText);
   });
 
-  it('are asked for on a terminal, and from standard input otherwise', async () => {
+  it('are read from the terminal, or else from standard input', async () => {
     const answers = { 'seal.unseal': { initialized: true, sealed: true, state: 'sealed' } };
     const typed = await run(['operator', 'unseal'], answers, { typed: 'share-1' });
     expect(typed.calls[0]?.[1]).toMatchObject({ share: 'share-1' });
@@ -259,7 +259,7 @@ describe('secrets in arguments', () => {
 });
 
 describe('token', () => {
-  it('create shows the token once, with its facts', async () => {
+  it('create prints the token once, with its details', async () => {
     const { out, calls } = await run(
       [
         'token',
@@ -296,7 +296,7 @@ describe('token', () => {
     `);
   });
 
-  it('create gives only the token to scripts that ask for it', async () => {
+  it('create prints only the token with --field', async () => {
     const { out } = await run(['token', 'create', '-field=token'], { 'token.create': auth });
     expect(out).toBe(secretText);
   });
@@ -316,7 +316,7 @@ describe('token', () => {
     }
   });
 
-  it('revoke wants to know which', async () => {
+  it('revoke requires a token to be named', async () => {
     expect((await run(['token', 'revoke'])).status).toBe(1);
     const self = await run(['token', 'revoke', '--self'], { 'token.revokeSelf': {} });
     expect(self.calls).toEqual([['token.revokeSelf', {}]]);
@@ -326,7 +326,7 @@ describe('token', () => {
     expect(other.calls).toEqual([['token.revokeOrphan', { accessor: 'a' }]]);
   });
 
-  it('revoke leaves the children of your own token alive when told to', async () => {
+  it('revoke keeps the children of your own token with --orphan', async () => {
     const env = { STRONGROOM_TOKEN: secretText };
     const { calls } = await run(
       ['token', 'revoke', '--self', '--orphan'],
@@ -340,7 +340,7 @@ describe('token', () => {
 });
 
 describe('operator', () => {
-  it('init shows token and shares once, and says so', async () => {
+  it('init prints token and shares once, with a warning', async () => {
     const answer = { rootToken: secretText, shares: ['s1', 's2'], clusterId: 'c' };
     const { out, err, calls } = await run(
       ['operator', 'init', '-key-shares=2', '-key-threshold=2'],
@@ -364,7 +364,7 @@ describe('operator', () => {
     expect(again.calls).toEqual([]);
   });
 
-  it('init --out asks nothing when there is no such folder: the root token would end in a log', async () => {
+  it('init --out sends no request if the folder is missing, because the root token would end up in a log', async () => {
     const out = join(temporaryFolder(), 'missing', 'init.json');
     const answers = { 'seal.init': { rootToken: secretText, shares: [], clusterId: 'c' } };
     const result = await run(['operator', 'init', '--out', out], answers);
@@ -373,7 +373,7 @@ describe('operator', () => {
     expect(result.err).toContain('cli.file-unwritable');
   });
 
-  it('waits longer for shares and root token than an HSM takes for a key, unless told how long', async () => {
+  it('waits longer for shares and root token than an HSM takes for a key, unless a timeout is set', async () => {
     const secrets = { rootToken: secretText, shares: ['s1'], clusterId: 'c' };
     const answers = { 'seal.init': secrets, 'seal.addSlot': secrets, 'seal.rotateKek': secrets };
     for (const args of [['init'], ['slot', 'add', 'a', '--kind=shamir'], ['rotate', 'kek', 'a']]) {
@@ -384,7 +384,7 @@ describe('operator', () => {
     }
   });
 
-  it('rotate root --compromise tells which slots unseal no more', async () => {
+  it('rotate root --compromise lists the slots that no longer unseal', async () => {
     const keys = { epoch: 2, rootId: 'aa', kekFingerprint: '' };
     const answer = { revision: 7, ...keys, shares: [], dropped: ['paper'] };
     const answers = { 'seal.rotateRoot': answer };
@@ -397,7 +397,7 @@ describe('operator', () => {
     expect(JSON.parse(json.out)).toEqual(answer);
   });
 
-  it('rotate kek of a shamir slot shows the new shares once, or keeps them in a new file', async () => {
+  it('rotate kek of a shamir slot prints the new shares once, or writes them to a new file', async () => {
     const answers = {
       'seal.rotateKek': { epoch: 1, rootId: 'aa', kekFingerprint: 'bb', shares: ['s1', 's2'] },
     };
@@ -415,7 +415,7 @@ describe('operator', () => {
     expect(again.calls).toEqual([]);
   });
 
-  it('rotate kek asks those who hold shares, where a token is not enough', async () => {
+  it('rotate kek asks the share holders if a token is not enough', async () => {
     const folder = temporaryFolder();
     const files = ['a', 'b'].map((name) => join(folder, name));
     for (const file of files) writeFileSync(file, `share-in-${file.at(-1)}\n`);
@@ -439,7 +439,7 @@ describe('operator', () => {
     expect(broken.calls.at(-1)).toEqual(['seal.cancelRekey', { nonce: 'n' }]);
   });
 
-  it('members list shows the build of each node, by which an upgrade is followed', async () => {
+  it('members list shows the build of each node, so that an upgrade can be followed', async () => {
     const member = { node: 7, name: 'node-b', version: '0.1.0+5d41402abc4b' };
     const { out } = await run(['operator', 'members'], { 'cluster.status': { members: [member] } });
     expect(out).toContain('0.1.0+5d41402abc4b');
@@ -459,7 +459,7 @@ describe('operator', () => {
     expect(unknown.err).toContain('node-b');
   });
 
-  it('members join keeps the token where the configuration says, after looking at both', async () => {
+  it('members join checks token and configuration, and stores the token in the configured file', async () => {
     const folder = temporaryFolder();
     const config = join(folder, 'node.yaml');
     const base = {
@@ -496,13 +496,13 @@ describe('operator', () => {
     expect(readFileSync(join(folder, 'token'), 'utf8')).toBe('srj.abc\n');
   });
 
-  it('snapshot restore and namespace delete want --yes', async () => {
+  it('snapshot restore and namespace delete require --yes', async () => {
     expect((await run(['operator', 'snapshot', 'restore', 'x'])).err).toContain('--yes');
     expect((await run(['namespace', 'delete', 'x'])).err).toContain('--yes');
     expect((await run(['secrets', 'disable', 'x'])).err).toContain('--yes');
   });
 
-  it('snapshot inspect refuses a file that is none', async () => {
+  it('snapshot inspect refuses a file that is not a snapshot', async () => {
     const { status, err } = await run(
       ['operator', 'snapshot', 'inspect', '-'],
       {},
@@ -523,7 +523,7 @@ describe('policy', () => {
     writeFileSync(file, 'path "secret/data/*" {   capabilities = ["read"] }');
   });
 
-  it('test tells by its status what the policy says', async () => {
+  it('test reports the verdict of the policy in its exit status', async () => {
     const args = (capability: string) => [
       'policy',
       'test',
@@ -538,7 +538,7 @@ describe('policy', () => {
     expect((await run(args('fly'))).status).toBe(1);
   });
 
-  it('fmt --check changes nothing, fmt brings the file into form', async () => {
+  it('fmt --check changes nothing, and fmt formats the file', async () => {
     const before = readFileSync(file, 'utf8');
     expect((await run(['policy', 'fmt', '--check', file])).status).toBe(3);
     expect(readFileSync(file, 'utf8')).toBe(before);
@@ -556,8 +556,8 @@ describe('policy', () => {
   });
 });
 
-describe('the rest', () => {
-  it('watch prints a line an event, and JSON lines', async () => {
+describe('other commands', () => {
+  it('watch prints one line for each event, also as JSON', async () => {
     const events = [{ kind: 'put', path: 'team/\u001bdb', version: 2, revision: 9 }];
     expect((await run(['watch', 'secret/team'], {}, { events })).out).toBe(
       '9\tput\tteam/\\x1bdb\t2\n',
@@ -566,7 +566,7 @@ describe('the rest', () => {
     expect(JSON.parse(json.out)).toEqual(events[0]);
   });
 
-  it('watch tells beside its output that it waits for a node, and when it goes on', async () => {
+  it('watch reports on standard error that it waits for a node, and that it continues', async () => {
     const interrupted = new StrongroomError('client.unreachable', 'Nobody\u001b answers');
     const { out, err } = await run(['watch', 'secret/team'], {}, { events: [], interrupted });
     expect(out).toBe('');
@@ -575,7 +575,7 @@ describe('the rest', () => {
     );
   });
 
-  it('audit verify says by its status whether the log is whole', async () => {
+  it('audit verify reports in its exit status whether the log is intact', async () => {
     const file = join(temporaryFolder(), 'audit.log');
     writeFileSync(file, '{"sequence":1,"previous":"00"}\n');
     const { status, err } = await run(['audit', 'verify', file]);
@@ -583,7 +583,7 @@ describe('the rest', () => {
     expect(err).toContain('Line 1');
   });
 
-  it('audit verify does not call a log whole that nobody vouches for, though that was asked', async () => {
+  it('audit verify does not report a log as intact if the requested heads are missing', async () => {
     const file = join(temporaryFolder(), 'audit.log');
     writeFileSync(file, '');
     const { status, err } = await run(['audit', 'verify', file, '--node', '9'], {
@@ -594,7 +594,7 @@ describe('the rest', () => {
     expect(err).toContain('no head of node 9');
   });
 
-  it('version tells the version of the package', async () => {
+  it('version prints the version of the package', async () => {
     const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
     expect((await run(['version', '--format', 'json'])).out).toContain(`"version": "${version}"`);
     expect((await run(['--version'])).out).toContain(version);
@@ -617,7 +617,7 @@ describe('the rest', () => {
     expect(flag.err).toContain('--field');
   });
 
-  it('a command that was called off is status 130', async () => {
+  it('a cancelled command exits with status 130', async () => {
     const { status } = await run(
       ['kv', 'get', 'secret/x'],
       { 'kv.get': new Error('off') },
@@ -627,10 +627,10 @@ describe('the rest', () => {
   });
 });
 
-describe('what hands know from vault', () => {
+describe('habits of Vault users', () => {
   const status = { initialized: true, sealed: false, keyringEpoch: 4, rootId: 'r', members: [] };
 
-  it('lists members and rotates the keyring without a further word', async () => {
+  it('lists members and rotates the keyring without a subcommand', async () => {
     const answers = { 'cluster.status': status, 'seal.rotateKeyring': { revision: 1, epoch: 2 } };
     for (const args of [['members'], ['members', 'list'], ['raft', 'list-peers']]) {
       expect((await run(['operator', ...args], answers)).calls).toEqual([['cluster.status', {}]]);
@@ -641,7 +641,7 @@ describe('what hands know from vault', () => {
     expect(removed.calls).toEqual([['cluster.remove', { node: 3 }]]);
   });
 
-  it('calls a member ok only when it is unsealed, also if a node of the first release says so', async () => {
+  it('reports a member as ok only if it is unsealed, also for a node of the first release', async () => {
     const member = { node: 1, name: 'a', healthy: true, reason: '' };
     const listed = async (sealState: string) => {
       const answers = { 'cluster.status': { members: [{ ...member, sealState }] } };
@@ -651,7 +651,7 @@ describe('what hands know from vault', () => {
     expect(await listed('waiting')).toMatch(/ seal is waiting$/m);
   });
 
-  it('asks whether the vault has begun, and which epoch its keyring has', async () => {
+  it('shows whether the vault is initialised, and the epoch of its keyring', async () => {
     const asked = (initialized: boolean) =>
       run(['operator', 'init', '-status'], { 'seal.status': { ...status, initialized } });
     expect((await asked(true)).status).toBe(0);
@@ -659,7 +659,7 @@ describe('what hands know from vault', () => {
     expect((await run(['operator', 'key-status'], { 'seal.status': status })).out).toContain('4');
   });
 
-  it('prints the token in use, and takes one with a line break at its end', async () => {
+  it('prints the token in use, and accepts one with a final line break', async () => {
     const env = { STRONGROOM_TOKEN: 'srt.abc\n' };
     expect((await run(['print', 'token'], {}, { env })).out).toBe('srt.abc');
     const answers = { 'token.lookupSelf': { accessor: 'a', policies: ['x'], token: 'srt.abc' } };
@@ -672,7 +672,7 @@ describe('what hands know from vault', () => {
     expect(torn.err).not.toContain('srt.a b');
   });
 
-  it('revokes without children by mode, and makes service tokens', async () => {
+  it('revokes without children by --mode, and creates service tokens', async () => {
     const answers = { 'token.revokeOrphan': {}, 'token.create': auth };
     const revoked = await run(['token', 'revoke', '-mode=orphan', '-accessor=a'], answers);
     expect(revoked.calls).toEqual([['token.revokeOrphan', { accessor: 'a' }]]);
@@ -684,7 +684,7 @@ describe('what hands know from vault', () => {
     expect((await run(['token', 'create', '-type=other'], answers)).status).toBe(1);
   });
 
-  it('writes paths of namespaces and mounts with slashes around, and kv by its version', async () => {
+  it('accepts slashes around paths of namespaces and mounts, and selects kv by its version', async () => {
     const answers = { 'namespace.create': { path: 'a' }, 'namespace.mount': {} };
     const made = await run(['namespace', 'create', '/a/'], answers);
     expect(made.calls).toEqual([['namespace.create', { path: 'a' }]]);
@@ -719,7 +719,7 @@ describe('what hands know from vault', () => {
     expect(again.err).toContain('"strongroom auth list"');
   });
 
-  it('makes a join token for the region that is named, whichever flag names it', async () => {
+  it('creates a join token for the named region, whichever flag names it', async () => {
     const answers = { 'cluster.createJoinToken': { joinToken: 'srj.x', expiresAtMs: 1 } };
     for (const flag of ['--region', '--node-region']) {
       const args = ['operator', 'members', 'join-token', '--kind', 'replica', flag, 'eu'];
@@ -728,8 +728,8 @@ describe('what hands know from vault', () => {
   });
 });
 
-describe('commands that are given a file of this machine', () => {
-  it('recover the node that the configuration names, whichever the environment does', async () => {
+describe('commands that read a local file', () => {
+  it('recover the node in the configuration, and not the one in the environment', async () => {
     const folder = temporaryFolder();
     const dataDir = join(folder, 'data');
     mkdirSync(dataDir);
@@ -749,7 +749,7 @@ describe('commands that are given a file of this machine', () => {
     // A node's own code reads its configuration.
   });
 
-  it('say by the status that a transcript which cannot be read does not hold', async () => {
+  it('report an unreadable transcript as a failed check', async () => {
     const file = join(temporaryFolder(), 'transcript.jsonl');
     writeFileSync(file, 'altered\n');
     const { status, err } = await run(['ceremony', 'verify', file]);

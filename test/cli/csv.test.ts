@@ -9,7 +9,7 @@ function cellsOf(line: string): readonly string[] {
   );
 }
 
-it('a cell that looks like a formula stays text, and every text stays as it is', () => {
+it('a cell that looks like a formula stays text, and other texts are unchanged', () => {
   const odd = fc
     .array(
       fc.constantFrom('=', '+', '-', '@', '\t', '\r', '\n', ' ', '"', ',', "'", 'SUM(A1)', '%'),

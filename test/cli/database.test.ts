@@ -26,7 +26,7 @@ function strongroom(args: readonly string[], world: World = {}) {
   return run(['database', ...args], answers, world);
 }
 
-describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
+describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
   beforeAll(async () => {
     db = await startPostgres();
     await db.query('CREATE TABLE orders (customer text)');
@@ -38,7 +38,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
     await db?.[Symbol.asyncDispose]();
   });
 
-  it('take two commands; from then on only the vault knows the password of its own', async () => {
+  it('are set up with two commands, after which only the vault knows its own password', async () => {
     const address = `postgresql://${db.username}@127.0.0.1:${db.port}/postgres`;
     const connected = await strongroom(['connect', 'app', address], { typed: db.password });
     expect(connected).toMatchObject({ status: 0, err: '' });
@@ -62,7 +62,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
     expect(await db.queryAs(writer, "INSERT INTO orders VALUES ('Ana')")).toEqual([]);
   });
 
-  it('have rights in the database of the address alone, also for tables that are made later', async () => {
+  it('have rights only in the database of the address, also for tables that are created later', async () => {
     await db.query("CREATE ROLE keeper CREATEROLE LOGIN PASSWORD 'kept'");
     await db.query('CREATE DATABASE shop OWNER keeper');
     await db.query('CREATE TABLE salaries (amount int)');
@@ -95,7 +95,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
     }
   });
 
-  it.runIf(hasMariadb)('have rights in the database of the address alone at MariaDB', async () => {
+  it.runIf(hasMariadb)('have rights only in the database of the address with MariaDB', async () => {
     await using server = await startMariadb();
     for (const name of ['shop_eu', 'shopXeu']) {
       await server.query(`CREATE DATABASE ${name}`);
@@ -113,7 +113,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
     }
   });
 
-  it.runIf(hasRedis)('reach one database of Redis, and no connections of others', async () => {
+  it.runIf(hasRedis)('reach one database of Redis, and no connections of other users', async () => {
     await using server = await startRedis();
     const address = `redis://${server.username}@127.0.0.1:${server.port}`;
     await strongroom(['connect', 'cache', address], { typed: server.password });
@@ -147,7 +147,7 @@ it.each([
   ['mysql://ana@db.example', 'it names no database'],
   ['redis://ana@db.example/shop', 'databases of Redis are numbers'],
   ['postgresql://ana@db.example/app', 'there is no terminal: give "--password-from -"'],
-])('an address is refused before anybody is asked: %s', async (address, why) => {
+])('an invalid address is refused before any request: %s', async (address, why) => {
   const { status, err, calls } = await run(['database', 'connect', 'app', address]);
   expect({ status, calls }).toEqual({ status: 1, calls: [] });
   expect(err).toContain(why);

@@ -10,7 +10,7 @@ function profileOf(devListenAddress: string, env: Readonly<Record<string, string
 }
 
 test.each(['127.0.0.1:8200', 'localhost:8200', '[::1]:8200'])(
-  'a node for development at %s lets the tests of clients add audit files, also in their folder "tmp"',
+  'a development server at %s lets client tests add audit files, also in their folder "tmp"',
   (address) => {
     const profile = profileOf(address);
     expect(profile).toMatchObject({ name: 'vault-compat', reachableByOthers: false });
@@ -18,7 +18,7 @@ test.each(['127.0.0.1:8200', 'localhost:8200', '[::1]:8200'])(
   },
 );
 
-test('a node for development that others can reach does so only when it is told to', () => {
+test('a development server that others can reach allows that only if it is requested', () => {
   expect(profileOf('0.0.0.0:8200')).toBeUndefined();
   expect(profileOf('0.0.0.0:8200', { STRONGROOM_DEV_VAULT_COMPAT: '1' })).toMatchObject({
     name: 'vault-compat',

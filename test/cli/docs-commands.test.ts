@@ -46,12 +46,12 @@ describe('the documentation', () => {
     commandsOf(page).map((command) => [page, command] as const),
   );
 
-  it('has commands to look at', () => {
+  it('has commands to check', () => {
     expect(found.length).toBeGreaterThan(40);
   });
 
   it.each(found)(
-    '%s can be typed as it stands: strongroom %s',
+    '%s can be typed as written: strongroom %s',
     async (_page, command) => {
       const folder = temporaryFolder();
       const words = wordsOf(command).map((word) => (word === 'FILE' ? join(folder, word) : word));
@@ -68,7 +68,7 @@ describe('the documentation', () => {
     120_000,
   );
 
-  it('has left nothing of what it runs in the checkout', () => {
+  it('leaves no files in the checkout when its commands run', () => {
     expect(written()).toEqual(before);
   });
 });

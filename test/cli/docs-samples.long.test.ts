@@ -15,8 +15,8 @@ function pagesIn(folder: string): readonly string[] {
     .map((name) => join(folder, name));
 }
 
-describe('a reader who types the samples of', () => {
-  it.each(pages)('%s gets what it says', async (path, page) => {
+describe('the samples of', () => {
+  it.each(pages)('%s print what the page says', async (path, page) => {
     // The README kills a node.
     await using reader = await Reader.start(temporaryFolder(), path === 'README.md' ? 3 : 1);
     expect(await reader.follow(page)).toEqual([]);

@@ -67,7 +67,7 @@ async function doctor(answers: Answers = {}, ...flags: string[]): Promise<Report
   };
 }
 
-it('has nothing to say of a cluster at which nothing is amiss', async () => {
+it('reports nothing for a healthy cluster', async () => {
   expect(await doctor()).toMatchObject({ status: 0, troubles: {}, results: { alerts: 'skipped' } });
   expect((await run(['doctor'], sound)).out).toMatch(
     /^ok +Clients connect to every node over TLS\n/,
@@ -195,7 +195,7 @@ it('finds a clock that is behind, however long the answer takes', async () => {
   expect(troubles['clocks']).toMatch(/^The clock of node b is (?:1m|59s)/);
 });
 
-it('asks a Prometheus whether it has the alerts', async () => {
+it('checks whether Prometheus has the alerts', async () => {
   let names = ['StrongroomNoLeader'];
   const server = createServer((_, answer) => {
     answer.end(JSON.stringify({ data: { groups: [{ rules: names.map((name) => ({ name })) }] } }));
@@ -217,7 +217,7 @@ it('asks a Prometheus whether it has the alerts', async () => {
   expect((await doctor({}, '--prometheus', url)).results['alerts']).toBe('unknown');
 });
 
-it('tells of a node that is out of reach from here, and looks at the rest', async () => {
+it('reports a node that is unreachable from here, and checks the others', async () => {
   const away = (_: Payload, options?: object) => {
     if (options && 'address' in options && options.address === 'b:8200')
       throw new StrongroomError('client.unreachable', 'no way');
@@ -232,7 +232,7 @@ it('tells of a node that is out of reach from here, and looks at the rest', asyn
   expect((await run(['doctor'], { 'cluster.status': none })).status).toBe(4);
 });
 
-it('gives each trouble a command of its own, and none of one to the rest', async () => {
+it('suggests a separate command for each problem, and none of them for the others', async () => {
   const holders = Array.from({ length: 7 }, (_, at) => ({
     kind: 'token',
     isRoot: true,
@@ -244,20 +244,20 @@ it('gives each trouble a command of its own, and none of one to the rest', async
   expect(out).toMatch(/2 others, too\n +fix: fix these first, then run strongroom doctor again/);
 });
 
-it('names of secrets stay words in the commands that it gives', async () => {
+it('quotes the names of secrets in the commands that it suggests', async () => {
   const leaks = [{ path: 'secret/$(reboot) x', foundAtMs: 1 }];
   const { out } = await run(['doctor'], { ...sound, 'leak.list': { leaks } });
   expect(out).toContain("fix: strongroom leaked 'secret/$(reboot) x'\n");
 });
 
-it('asks in a namespace only what that can tell', async () => {
+it('runs only the checks that apply to a namespace when it is called in one', async () => {
   const { status, results } = await doctor({}, '--namespace', 'team');
   expect(status).toBe(0);
   expect(Object.keys(results)).toContain('leaks');
   expect(Object.keys(results)).not.toContain('voters');
 });
 
-it('asks on the first day only what is due by then', async () => {
+it('runs only the checks that are due on the first day', async () => {
   const { results } = await doctor({}, '--day', '0');
   expect(Object.keys(results)).toContain('tls');
   expect(Object.keys(results)).not.toContain('old-secrets');
@@ -292,7 +292,7 @@ describe('of a vault', () => {
     });
   });
 
-  it('says what it may not see, and does not call that fine', async () => {
+  it('reports what it may not read, and does not count that as passed', async () => {
     const { status, results } = await checked(
       await v.tokenWith('path "x" { capabilities = ["read"] }'),
     );
@@ -305,14 +305,14 @@ describe('of a vault', () => {
     expect(lists.troubles['unowned-secrets']).toMatch(/may not read the metadata of secret\//);
   });
 
-  it('sees with the policy that it asks for whose secrets are', async () => {
+  it('finds the owners of secrets with the policy that it prints', async () => {
     const { out } = await run(['doctor', '--show-policy']);
     const { results } = await checked(await v.tokenWith(out));
     expect(results).toMatchObject({ 'unowned-secrets': 'trouble', 'old-secrets': 'trouble' });
   });
 });
 
-it('asks for another administrator before a root token is revoked', async () => {
+it('advises adding another administrator before a root token is revoked', async () => {
   const root = { kind: 'token', isRoot: true, name: 'root', id: 'acc' };
   const { out } = await run(['doctor'], { ...sound, 'why.breadth': { holders: [root] } });
   expect(out).toMatch(/fix: first create another administrator .* token revoke --accessor acc/);

@@ -7,7 +7,7 @@ const rows = [
   ['live', 'kill', 'a cluster that somebody uses'],
 ];
 
-test('a table that is too wide for the terminal goes on in the next line, between words', () => {
+test('a table that is too wide for the terminal wraps between words', () => {
   expect(renderFittedTable(headers, rows, 60)).toBe(
     [
       'Name         Can do                What it is',
@@ -22,7 +22,7 @@ test('a table that is too wide for the terminal goes on in the next line, betwee
   );
 });
 
-test('a table is as wide as its cells where there is room, and no narrower than can be read', () => {
+test('a table is as wide as its cells if they fit, and never too narrow to read', () => {
   const whole = renderFittedTable(headers, rows, Number.POSITIVE_INFINITY);
   expect(whole.split('\n')).toHaveLength(5);
   expect(renderFittedTable(headers, rows, 200)).toBe(whole);

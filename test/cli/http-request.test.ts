@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { requestPath } from '../../src/cli/http-request.ts';
 
-it('a write that may have been made is sent to no other node, and a read is', async () => {
+it('a write that may have been applied is not sent to another node, but a read is', async () => {
   const received: string[] = [];
   const node = async (name: string, status: number, headers: Record<string, string>) => {
     const server = createServer(({ method, headers: sent }, response) => {

@@ -10,14 +10,14 @@ it.each([
   [['--from', 'old.example', '--plan'], env, /https:\/\/HOST:PORT/],
   [['--from-token', 'hvs.typed-here'], env, /as an argument/],
   [['--from-ca-cert', '/no/such.pem'], env, /\/no\/such\.pem/],
-])('an import with %j is refused before anything is asked', async (flags, variables, why) => {
+])('an import with %j is refused before any request', async (flags, variables, why) => {
   const { status, err, calls } = await run(['import', 'vault', ...flags], {}, { env: variables });
   expect([status, err]).toEqual([1, expect.stringMatching(why)]);
   expect(err).not.toContain('typed-here');
   expect(calls).toEqual([]);
 });
 
-it('an import from a vault that is away says so', async () => {
+it('an import from an unreachable vault reports that', async () => {
   const { status, err } = await run(['import', 'vault', '--plan'], {}, { env });
   expect([status, err]).toEqual([4, expect.stringContaining('Cannot reach 127.0.0.1:1')]);
 });

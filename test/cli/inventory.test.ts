@@ -18,7 +18,7 @@ const secret = {
 };
 const list = { 'inventory.list': { secrets: [secret], next: '' } };
 
-it('shows people what is amiss with each secret', async () => {
+it('shows the problems of each secret in a table', async () => {
   const { out, status } = await run(['inventory', 'secret/team'], list);
   expect(status).toBe(0);
   expect(out).toMatch(
@@ -26,7 +26,7 @@ it('shows people what is amiss with each secret', async () => {
   );
 });
 
-it('asks for what the flags say', async () => {
+it('sends the filters from the flags', async () => {
   const flags = '--unowned --older-than 90d --unread-for 30d --ends-within 7d --limit 5';
   const { calls } = await run(['inventory', ...flags.split(' ')], list);
   expect(calls).toEqual([
@@ -57,7 +57,7 @@ it('writes a spreadsheet in which text stays text', async () => {
   );
 });
 
-it('fetches all pages, in the order of their paths, when it is asked for all', async () => {
+it('fetches all pages in the order of their paths with --all', async () => {
   const pages = {
     'inventory.list': ({ after }: { readonly after?: unknown }) =>
       after === ''
@@ -72,13 +72,13 @@ it('fetches all pages, in the order of their paths, when it is asked for all', a
   ]);
 });
 
-it('refuses a spreadsheet of a command that has none before it does anything', async () => {
+it('refuses CSV for a command that has none, before it does anything', async () => {
   const { calls, err, status } = await run(['kv', 'put', 'secret/a', 'b=c', '--format', 'csv']);
   expect({ calls, status }).toEqual({ calls: [], status: 1 });
   expect(err).toContain('Cannot write this as csv');
 });
 
-it('lists what ends soon of all kinds', async () => {
+it('lists everything that expires soon', async () => {
   const endings = [
     { kind: 'token', path: 'auth/token/accessors', name: 'backup', owner: '', endsAtMs: DAY_MS },
     { kind: 'secret', path: 'secret/db', name: '', owner: 'Ann', endsAtMs: 3 * DAY_MS },

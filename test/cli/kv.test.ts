@@ -63,7 +63,7 @@ password    hunter2
     });
   });
 
-  it('prints YAML, and takes the format from the environment', async () => {
+  it('prints YAML, and reads the format from the environment', async () => {
     const answers = { 'kv.get': secret };
     const { out } = await run(['kv', 'get', 'secret/team/db'], answers, {
       env: { STRONGROOM_FORMAT: 'yaml' },
@@ -91,7 +91,7 @@ password    hunter2
     expect((await run(args, { 'kv.get': secret }, { isTerminal: true })).out).toBe('hunter2\n');
   });
 
-  it('has no field of a deleted version: status 2, and how to bring it back', async () => {
+  it('fails with status 2 for a field of a deleted version, and explains how to restore it', async () => {
     const { data: _data, ...deleted } = secret;
     const { status, err } = await run(['kv', 'get', '-field=user', 'secret/x'], {
       'kv.get': deleted,
@@ -100,7 +100,7 @@ password    hunter2
     expect(err).toContain('kv undelete');
   });
 
-  it('says when the field is not there, without showing the others', async () => {
+  it('reports a missing field without printing the others', async () => {
     const { status, err, out } = await run(['kv', 'get', '-f', 'pass', 'secret/x'], {
       'kv.get': secret,
     });
@@ -109,7 +109,7 @@ password    hunter2
     expect(err + out).not.toMatch(/hunter2/);
   });
 
-  it('takes a path as shells complete it, and wants one', async () => {
+  it('accepts a path as shells complete it, and requires one', async () => {
     const { calls } = await run(['kv', 'get', '/secret/team/db/'], { 'kv.get': secret });
     expect(calls[0]?.[1]).toMatchObject({ mount: 'secret', path: 'team/db' });
     for (const args of [['secret'], ['secret/'], ['-mount=secret', '/']]) {
@@ -119,7 +119,7 @@ password    hunter2
     }
   });
 
-  it('shows terminal escapes of a secret instead of sending them', async () => {
+  it('escapes terminal control sequences in a secret', async () => {
     const data = utf8Bytes(JSON.stringify({ a: '\u001b[2J\u0007' }));
     const { out } = await run(['kv', 'get', 'secret/x'], { 'kv.get': { ...secret, data } });
     expect(out).toContain('\\x1b[2J\\x07');
@@ -278,7 +278,7 @@ describe('the other kv commands', () => {
       'kv.putMetadata',
       { resetOfflineTtl: true },
     ],
-  ])('%j asks for %s', async (args, operation, payload) => {
+  ])('%j calls %s', async (args, operation, payload) => {
     const { calls, status } = await run(args, { [operation]: written });
     expect(status).toBe(0);
     expect(calls).toEqual([[operation, { mount: 'secret', path: 'x', ...payload }]]);
@@ -291,7 +291,7 @@ describe('the other kv commands', () => {
     expect(calls).toEqual([['kv.putConfig', { mount: 'secret', maxVersions: 5 }]]);
   });
 
-  it('a failure of the cluster is status 2, with its code and what to do next', async () => {
+  it('a failure of the cluster is status 2, with its code and the next step', async () => {
     const sealed = new StrongroomError('seal.sealed', 'Cannot serve: sealed');
     const table = await run(['kv', 'get', 'secret/x'], { 'kv.get': sealed });
     expect(table.status).toBe(2);
@@ -308,12 +308,12 @@ describe('numbers that JavaScript would alter', () => {
   const json = '{"id":12345678901234567890,"list":[1.10,"7"],"n":1e400,"text":"9.10"}';
   const answers = { 'kv.put': written, 'kv.get': { ...secret, data: utf8Bytes(json) } };
 
-  it('are written as they were given', async () => {
+  it('are written exactly as they were typed', async () => {
     const { calls } = await run(['kv', 'put', 'secret/x', '-'], answers, { stdin: json });
     expect(utf8Text(calls[0]?.[1]['data'] as Uint8Array)).toBe(json);
   });
 
-  it('are shown as they are, in every format', async () => {
+  it('are printed exactly, in every format', async () => {
     const get = async (...flags: string[]) =>
       (await run(['kv', 'get', 'secret/x', ...flags], answers)).out;
     expect(await get()).toMatch(/^id +12345678901234567890$/m);
@@ -328,7 +328,7 @@ describe('numbers that JavaScript would alter', () => {
     expect(await get('-field=id', '-format=json')).toBe('12345678901234567890\n');
   });
 
-  it('do not make JSON of what is none', async () => {
+  it('do not make invalid JSON acceptable', async () => {
     for (const stdin of ['{"a":01}', '{"a":1.}', '{"a":-}', '{"a":1e}', '{1:2}']) {
       const { status, err } = await run(['kv', 'put', 'secret/x', '-'], answers, { stdin });
       expect([status, err]).toEqual([1, expect.stringContaining('not valid JSON')]);
@@ -337,7 +337,7 @@ describe('numbers that JavaScript would alter', () => {
 });
 
 describe('kv patch -method=rw', () => {
-  it('writes what it read with the changes, if nothing came in between', async () => {
+  it('writes what it read with the changes, unless another write came in between', async () => {
     const answers = { 'kv.get': secret, 'kv.put': written };
     const args = ['kv', 'patch', '-method=rw', 'secret/x', 'user=b', '-remove-data=password'];
     const { calls, status } = await run(args, answers);
@@ -346,7 +346,7 @@ describe('kv patch -method=rw', () => {
     expect(dataOf(calls[1]?.[1])).toEqual({ user: 'b' });
   });
 
-  it('keeps what is null in the secret', async () => {
+  it('keeps null values of the secret', async () => {
     const data = utf8Bytes('{"user":"app","until":null}');
     const answers = { 'kv.get': { ...secret, data }, 'kv.put': written };
     const { calls } = await run(['kv', 'patch', '-method=rw', 'secret/x', 'user=b'], answers);
@@ -355,15 +355,15 @@ describe('kv patch -method=rw', () => {
 });
 
 describe('kv list -mount', () => {
-  it('lists all of it without a path', async () => {
+  it('lists the whole mount without a path', async () => {
     const { calls } = await run(['kv', 'list', '-mount=secret'], { 'kv.list': { names: [] } });
     expect(calls[0]?.[1]).toMatchObject({ mount: 'secret', path: '' });
     expect((await run(['kv', 'list'])).status).toBe(1);
   });
 });
 
-describe('a duration or date that is long', () => {
-  it('is shown to its end, and never breaks a command that was carried out', async () => {
+describe('a long duration or distant date', () => {
+  it('is printed in full, and never fails a command that has succeeded', async () => {
     const metadata = { deleteVersionAfterMs: 12_319_000, versions: [] };
     const { out } = await run(['kv', 'metadata', 'get', 'secret/x'], {
       'kv.getMetadata': metadata,
@@ -377,7 +377,7 @@ describe('a duration or date that is long', () => {
 describe('kv list', () => {
   const nothing = { 'kv.list': { names: [], revision: 3, more: false } };
 
-  it('of a folder with nothing in it is status 2, as of a secret that is not there', async () => {
+  it('of an empty folder is status 2, like a missing secret', async () => {
     const { status, out, err } = await run(['kv', 'list', 'secret/team'], nothing);
     expect({ status, out }).toEqual({ status: 2, out: '' });
     expect(err).toContain('No value found at secret/team/');
@@ -386,7 +386,7 @@ describe('kv list', () => {
     expect(JSON.parse(json.err)).toMatchObject({ error: { code: 'kv.not-found' } });
   });
 
-  it('takes a --limit of 0 for none, and not for one page', async () => {
+  it('treats --limit 0 as no limit, and not as one page', async () => {
     const { out } = await run(['kv', 'list', 'secret', '--limit', '0'], {
       'kv.list': ({ after }) => ({ names: [after === '' ? 'a' : 'b'], more: after === '' }),
     });
@@ -400,8 +400,8 @@ describe('kv list', () => {
   });
 });
 
-describe('what is no text', () => {
-  it('is refused where it would be altered without a word', async () => {
+describe('input that is not text', () => {
+  it('is refused where it would be altered silently', async () => {
     const file = join(temporaryFolder(), 'keystore');
     writeFileSync(file, Uint8Array.of(0x61, 0xff, 0x62));
     const { status, err, calls } = await run(['kv', 'put', 'secret/a', `store=@${file}`]);
@@ -410,18 +410,18 @@ describe('what is no text', () => {
   });
 });
 
-describe('values that look like nothing', () => {
+describe('null and empty values', () => {
   const values = { a: null, b: '', c: 'n/a', d: 'null', e: '""', f: [], g: [''], h: 'text' };
   const answers = { 'kv.get': { ...secret, data: utf8Bytes(JSON.stringify(values)) } };
 
-  it('are told apart in a table', async () => {
+  it('look different in a table', async () => {
     const { out } = await run(['kv', 'get', 'secret/x'], answers);
     const [, table = ''] = out.split(' Data ');
     const printed = [...table.matchAll(/^[a-h] +(.*)$/gm)].map(([, text]) => text);
     expect(printed).toEqual(['null', '""', 'n/a', '"null"', '"\\"\\""', '[]', '[""]', 'text']);
   });
 
-  it('are never taken for the secret by a script: null is a failure, empty is empty', async () => {
+  it('are never mistaken for the secret by a script: null is a failure, empty is empty', async () => {
     const field = (name: string, ...more: string[]) =>
       run(['kv', 'get', `-field=${name}`, 'secret/x', ...more], answers);
     expect(await field('a')).toMatchObject({ status: 1, out: '' });
@@ -431,7 +431,7 @@ describe('values that look like nothing', () => {
   });
 });
 
-describe('versions that are not there', () => {
+describe('missing versions', () => {
   it.each(['undelete', 'destroy', 'delete'])(
     'are a failure of kv %s, which names them',
     async (verb) => {
@@ -489,7 +489,7 @@ describe('kv at a mount without versions', () => {
     expect((await run(['kv', 'move', 'old/db', 'secret/db'], world)).out).toBe('Moved: 1\n');
   });
 
-  it('says what there is none of', async () => {
+  it('explains that the mount has no versions or metadata', async () => {
     for (const args of [
       ['kv', 'undelete', '--versions=1', 'old/db'],
       ['kv', 'put', '--cas=1', 'old/db', 'a=1'],
@@ -497,7 +497,7 @@ describe('kv at a mount without versions', () => {
       expect((await run(args, world)).err).toContain('keep neither versions nor metadata');
   });
 
-  it('that nobody may know of is refused as before', async () => {
+  it('keeps the original refusal if the caller may not see the mount', async () => {
     const denied = new StrongroomError('auth.permission-denied', 'Nothing of it');
     const { err } = await run(['kv', 'get', 'old/db'], { ...world, 'namespace.findMount': denied });
     expect(err).toContain('No policy allows this');
@@ -507,7 +507,7 @@ describe('kv at a mount without versions', () => {
 it.each([
   [['kv', 'get', 'secret/data/team/db'], 'as in "secret/team/db"'],
   [['kv', 'copy', 'secret/team', 'secret/other'], 'as in "secret/team/"'],
-])('a path that was meant otherwise is told: %j', async (args, help) => {
+])('a probably mistyped path gets a hint: %j', async (args, help) => {
   const missing = new StrongroomError('kv.not-found', 'Cannot find the secret');
   const { err } = await run(args, { 'kv.get': missing, 'kv.copy': missing });
   expect(err).toContain(help);

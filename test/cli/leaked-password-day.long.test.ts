@@ -11,7 +11,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const TOOLS = ['setpriv', 'date', 'id'];
 
 it.runIf(hasPostgres)(
-  'both people of the game day for a leaked password get through it as its page says',
+  'both people of the game day for a leaked password complete it as its page describes',
   async () => {
     const page = readFileSync('docs/game-days/leaked-password.md', 'utf8');
     const [prepare = '', tryLogin = '', answer = ''] = samplesOf(page).map(({ text }) => text);

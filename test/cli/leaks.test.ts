@@ -10,7 +10,7 @@ import { run } from './fake-io.ts';
 const mount = 'database';
 const ACCOUNT = { mount, name: 'app' };
 
-describe.skipIf(!hasPostgres)('on a bad day', () => {
+describe.skipIf(!hasPostgres)('after a leak', () => {
   let db: Postgres;
   let v: VaultFixture;
   /** Runs the background jobs of a node. */
@@ -122,7 +122,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
       .toMatch(/^database\/static-creds\/app,,,\S+Z,\S+Z,\S+Z,\S+Z,\S+Z,report,,,,\r$/m);
   });
 
-  it('the name of a login is enough to end it, whether it is for a while or for good', async () => {
+  it('the name of a login is enough to end it, whether it is temporary or permanent', async () => {
     const issued = await v.call('database.login', { mount, name: 'reader' });
     expect(await codeOf(db.queryAs(issued, 'SELECT 1'))).toBe('ok');
     const { out } = await strongroom(`leaked ${issued.username}`);
@@ -153,7 +153,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     expect(await codeOf(db.queryAs(before, 'SELECT 1'))).toBe('28P01');
   });
 
-  it('a role, a lease and a token are taken back too', async () => {
+  it('a role, a lease and a token are revoked, too', async () => {
     const login = () => v.call('database.login', { mount, name: 'reader' });
     const [first, second] = [await login(), await login()];
     expect((await strongroom(`leaked ${first.leaseId}`)).out).toMatch(/^Revoked the lease/);
@@ -165,7 +165,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     expect(await v.codeOf('token.lookupSelf', {}, { token: token })).not.toBe('ok');
   });
 
-  it('a secret that nothing here changes is given its new value in the same command', async () => {
+  it('a secret without a rotation gets its new value in the same command', async () => {
     await v.call('kv.put', {
       mount: 'secret',
       path: 'app/db',
@@ -182,7 +182,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     });
   });
 
-  it('who leaves loses all by one command, which first shows what that is', async () => {
+  it('one command removes all access of a person who leaves, after a preview', async () => {
     await v.call('policy.put', { name: 'staff', policy: 'path "*" { capabilities = ["read"] }' });
     await v.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
     const user = { mount: 'userpass', user: 'anna', password: 'right' };
@@ -201,7 +201,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     expect(await v.codeOf('token.lookupSelf', {}, by)).not.toBe('ok');
   });
 
-  it('what nobody knows is not taken for done', async () => {
+  it('an unknown name is not reported as done', async () => {
     const { status, err } = await strongroom('leaked nobody');
     expect(status).toBe(1);
     expect(err).toContain('there is no login, account or token of this name');
@@ -210,7 +210,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     expect(mistyped.err).toContain('Nothing was revoked');
   });
 
-  it('a leaked password ends though its role has two accounts that take turns', async () => {
+  it('a leaked password ends even if its role alternates between two accounts', async () => {
     for (const name of ['app_a', 'app_b']) await db.query(`CREATE ROLE ${name} LOGIN PASSWORD 'x'`);
     const turns = { mount, name: 'turns' };
     const names = { username: 'app_a', otherUsername: 'app_b' };
@@ -227,7 +227,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     expect(await codeOf(db.queryAs(after, 'SELECT 1'))).toBe('ok');
   });
 
-  it('the name of accounts at two servers is not taken for that of one', async () => {
+  it('an account name that exists at two servers is not treated as one account', async () => {
     await db.query("CREATE ROLE twin LOGIN PASSWORD 'first'");
     const role = { username: 'twin', rotationPeriodMs: 86_400_000 };
     for (const name of ['one', 'two']) {

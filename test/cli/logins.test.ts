@@ -46,7 +46,7 @@ function terminal(
 }
 const target = {} as Target;
 
-it('asks for what is secret, and logs in where the method is', async () => {
+it('asks for the secret field, and logs in at the path of the method', async () => {
   await http.ask('POST /v1/auth/userpass/users/ana', { password: 'right', token_policies: 'team' });
   const login = (typed: string | undefined, given: readonly string[]) =>
     loginWith(terminal(typed), target, { method: 'userpass', path: 'userpass', given });
@@ -60,7 +60,7 @@ it('asks for what is secret, and logs in where the method is', async () => {
   await expect(login(undefined, ['username=ana', 'password=right'])).rejects.toThrow('argument');
 });
 
-it('hands what a plug-in wants to it, and says what there is when nobody is let in', async () => {
+it('passes the fields of a plug-in on, and lists the known methods if the login fails', async () => {
   await http.ask('POST /v1/auth/riddle/riddle/sphinx', { answer: 'ink', policies: ['team'] });
   const login = (method: string, answer: string) =>
     loginWith(terminal(undefined), target, {
@@ -72,7 +72,7 @@ it('hands what a plug-in wants to it, and says what there is when nobody is let 
   await expect(login('riddel', 'ink')).rejects.toThrow('it is one of token, userpass, ldap');
 });
 
-it('asks for the code of a second factor, and again for one that was mistyped', async () => {
+it('asks for the code of a second factor, and again after a typo', async () => {
   await http.ask('POST /v1/auth/userpass/users/eva', { password: 'right' });
   const logIn = (typed: Parameters<typeof terminal>[0], told?: (text: string) => void) =>
     loginWith(terminal(typed, told), target, {
@@ -124,7 +124,7 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
   await expect(next).rejects.toThrow(`mfa_payload=${first}=CODE`);
 });
 
-it('has somebody log in with a browser, which comes back to this machine', async () => {
+it('logs in with a browser that returns to this machine', async () => {
   await http.ask('POST /v1/auth/oidc/config', {
     oidc_discovery_url: provider.issuer,
     oidc_discovery_ca_pem: provider.ca,

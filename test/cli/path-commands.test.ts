@@ -20,7 +20,7 @@ describe('commands that name a path', () => {
     );
   });
 
-  it('show the lease of what they were given, by which it is renewed and ended', async () => {
+  it('print the lease of the response, which is needed to renew and revoke it', async () => {
     const lease = { lease_id: 'database/creds/r/x', lease_duration: 3600, renewable: true };
     const answers = { 'GET database/creds/r': { ...lease, data: { username: 'u' } } };
     const { out } = await run(['read', 'database/creds/r'], answers);
@@ -29,7 +29,7 @@ describe('commands that name a path', () => {
     expect(field.out).toBe(lease.lease_id);
   });
 
-  it('say that it is done where only warnings come back', async () => {
+  it('report success if the response has only warnings', async () => {
     const warningOnly = {
       request_id: 'a',
       lease_id: '',
@@ -41,7 +41,7 @@ describe('commands that name a path', () => {
     expect([out, err]).toEqual(['Done.\n', expect.stringContaining('Warning: weak')]);
   });
 
-  it('write what they are given, from files and standard input too, and say so when nothing comes back', async () => {
+  it('write data from arguments, files and standard input, and report success for an empty response', async () => {
     const written = await run(
       ['write', 'sys/policies/acl/p', 'policy=-', 'n=1'],
       { 'PUT sys/policies/acl/p': {} },
@@ -52,7 +52,7 @@ describe('commands that name a path', () => {
     expect((await run(['delete', 'a/b'], { 'DELETE a/b': {} })).status).toBe(0);
   });
 
-  it('take a key that comes again for a list, also beside a whole document', async () => {
+  it('turn a repeated key into a list, also next to a whole document', async () => {
     const answers = { 'PUT auth/userpass/users/ana': {} };
     const written = await run(
       ['write', 'auth/userpass/users/ana', '-', 'policies=a', 'policies=b', 'ttl=1h'],
@@ -78,14 +78,14 @@ describe('commands that name a path', () => {
     expect(saved.err).toContain('begins with a byte order mark, which is left out');
   });
 
-  it('list names one a line', async () => {
+  it('list one name on each line', async () => {
     const { out } = await run(['list', 'secret/metadata/'], {
       'LIST secret/metadata': { data: { keys: ['a', 'b/'] } },
     });
     expect(out).toBe('Keys\n----\na\nb/\n');
   });
 
-  it('ask for what others have to approve, and open it', async () => {
+  it('request what others have to approve, and open it', async () => {
     const wrap_info = { token: 'srt.x', accessor: 'acc-1', ttl: 90 };
     const asked = await run(['approval', 'ask', 'secret/data/a', 'Störung'], {
       'GET secret/data/a': { data: null, wrap_info },
@@ -97,7 +97,7 @@ describe('commands that name a path', () => {
     expect(opened.out).toBe('app');
   });
 
-  it('show who has to approve a request what it is about, whatever its fields are called', async () => {
+  it('show approvers what a request is about, whatever its fields are called', async () => {
     const asked = { name: 'userpass-ben', atMs: 1_000 };
     const request = {
       state: 'waiting',
@@ -116,7 +116,7 @@ describe('commands that name a path', () => {
     expect(out.trim().split('\n')).toHaveLength(14);
   });
 
-  it('end as others do when the cluster refuses', async () => {
+  it('fail like other commands when the cluster refuses', async () => {
     const refused = new StrongroomError('auth.permission-denied', 'permission denied');
     expect(await run(['read', 'a'], { 'GET a': refused })).toMatchObject({
       status: 2,

@@ -74,7 +74,7 @@ it('"pki issue" writes a chain that clients accept while they trust only the pre
   expect(await openssl('verify -CAfile old -untrusted www www', { old, www })).toContain('www: OK');
 });
 
-it('"pki issue" prints PEM on standard output, and beside it the date and each warning once', async () => {
+it('"pki issue" prints PEM on standard output, and the date and each warning once on standard error', async () => {
   const issued = {
     privateKey: 'KEY',
     certificate: 'CERTIFICATE',
@@ -98,7 +98,7 @@ it('answers without a table of their own show dates', async () => {
   expect(out).toMatch(/^createdAt +2027-01-16T12:52:05.000Z$/m);
 });
 
-it('"pki" shows what ends soon and who has it, without what was renewed or revoked', async () => {
+it('"pki" lists expiring certificates with their holders, except renewed or revoked ones', async () => {
   const issue = (common_name: string, ttl: string) =>
     pki.data('POST pki/issue/web', { common_name, ttl });
   await issue('renewed.example.com', '48h');

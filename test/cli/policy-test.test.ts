@@ -59,7 +59,7 @@ describe('policy test', () => {
     expect(status).toBe(3);
   });
 
-  it('says of each that is otherwise where it stands, which rule decided and what would help', async () => {
+  it('prints the location, the deciding rule and a remedy for each failed expectation', async () => {
     const file = saved(`policies: { team: policies/team.hcl }
 expect:
   - { as: team, deny: read, on: secret/data/team/db, why: secrets of others }
@@ -75,7 +75,7 @@ expect:
     expect(out).toContain('0 as expected, 2 not');
   });
 
-  it('asks the policies of the cluster when they are to be tested', async () => {
+  it('checks the policies of the cluster with --live', async () => {
     const file = saved('expect: [{ as: team, deny: read, on: secret/data/team/db }]');
     const policy = 'path "secret/data/*" { capabilities = ["deny"] }';
     const { status, calls } = await run(['policy', 'test', '--live', file], {
@@ -89,7 +89,7 @@ expect:
     ]);
   });
 
-  it('does not take what nobody can ask for as a proof', async () => {
+  it('does not count an impossible request as a passed test', async () => {
     const forgotten = `policies: { app: 'path "secret/app/*" { capabilities = ["read"] }' }
 expect:
   - { as: app, allow: read, on: secret/app/db }
@@ -109,7 +109,7 @@ expect:
     expect([first.status, first.err, first.out]).toEqual([0, '', '1 as expected, 0 not\n']);
   });
 
-  it('knows the policies that every cluster begins with', async () => {
+  it('knows the built-in policies', async () => {
     const file = saved(`policies: { team: policies/team.hcl, mine: 'path "a" {}' }
 expect:
   - { as: [team, default], allow: [token.lookupSelf, read], on: auth/token/lookup-self }
@@ -135,7 +135,7 @@ expect: [{ as: default, deny: read, on: auth/token/lookup-self }]`);
     ],
     ['expect:\n  - { as: team, allow: read }', 'line 2: "on" is missing'],
     [team, 'it is a policy, and nothing says what is expected of it'],
-  ])('refuses %j, and says where', async (text, why) => {
+  ])('refuses %j, and names the location', async (text, why) => {
     const { status, err } = await run(['policy', 'test', saved(text)]);
     expect(err).toContain(why);
     expect(status).toBe(1);

@@ -26,7 +26,7 @@ async function strongroom(
 }
 
 describe('a command in a process of its own', () => {
-  it('says that no node can be reached, instead of ending while it waits', async () => {
+  it('reports that no node can be reached, instead of exiting while it waits', async () => {
     const STRONGROOM_ADDR = `127.0.0.1:${await freePort()}`;
     const { status, err } = await strongroom(['status', '-timeout=1s'], { STRONGROOM_ADDR });
     expect(err).toContain('nothing listens there');
@@ -34,7 +34,7 @@ describe('a command in a process of its own', () => {
     expect(status).toBe(4);
   });
 
-  it('ends when it has its answer, though nobody answers for the name of a node', async () => {
+  it("exits when it has its response, even if the lookup of a node's name hangs", async () => {
     const folder = temporaryFolder();
     const lookupFile = join(folder, 'asked');
     // Simulates a name server that is down: it never answers, and records the requested name.
@@ -50,11 +50,11 @@ describe('a command in a process of its own', () => {
     await expect.poll(() => commandOf(pid)).toBe('');
   });
 
-  it('has no failure when the reader of its answer went away', async () => {
+  it('does not fail when the reader of its output has exited', async () => {
     expect(await strongroom(['completion', 'bash'])).toEqual({ status: 0, err: '' });
   });
 
-  it.runIf(existsSync('/dev/full'))('fails when its answer finds no space', async () => {
+  it.runIf(existsSync('/dev/full'))('fails when the disk has no space for its output', async () => {
     const full = openSync('/dev/full', 'w');
     const { status, err } = await strongroom(['completion', 'bash'], {}, full);
     closeSync(full);
@@ -62,7 +62,7 @@ describe('a command in a process of its own', () => {
     expect(status).toBe(1);
   });
 
-  it('refuses standard input that is no text, and ends with Ctrl-C while it waits for it', async () => {
+  it('refuses standard input that is not text, and ends with Ctrl-C while it waits for input', async () => {
     const args = ['src/cli/main.ts', 'kv', 'put', 'secret/a', 'v=-'];
     const start = () => spawn(process.execPath, args, { stdio: ['pipe', 'ignore', 'pipe'] });
     const binary = start();

@@ -42,7 +42,7 @@ describe('docs/cli.md', () => {
     for (const flag of flags) expect(page).toContain(flag);
   });
 
-  it('names no command that is not there', () => {
+  it('names no command that does not exist', () => {
     const known = new Set(commands.map(({ path }) => path.replace(/^strongroom /, '')));
     const named = [...page.matchAll(/^\| `([a-z][a-z -]*?)(?: [A-Z[@].*?)?`/gm)].map(
       (match) => match[1] ?? '',
@@ -78,7 +78,7 @@ describe('the command line', () => {
     }
   });
 
-  it('shows every command below a heading, and those of every day first', async () => {
+  it('shows every command below a heading, and the everyday ones first', async () => {
     const { out } = await run(['--help']);
     expect(out).not.toContain('\nCommands:');
     expect(out).toMatch(/^Every day:\n {2}login /m);
@@ -90,7 +90,7 @@ describe('the command line', () => {
     for (const code of Object.keys(hints)) expect(errorTable).toHaveProperty([code]);
   });
 
-  it('takes long flags with one dash, and leaves values alone', () => {
+  it('accepts long flags with one dash, and leaves values unchanged', () => {
     const written = (line: string) => normaliseFlags(line.split(' '), program).join(' ');
     expect(written('kv get -format=json -field a - -a x -- -format')).toBe(
       'kv get --format=json --field a - -a x -- -format',
@@ -111,11 +111,11 @@ describe('the command line', () => {
     ['-cas-required false s/a', '--cas-required false s/a'],
     ['-cas-required=false s/a', '--cas-required=false s/a'],
     ['-description=true', '--description=true'],
-  ])('takes %s as vault does', (given, taken) => {
+  ])('accepts %s as vault does', (given, taken) => {
     expect(normaliseFlags(given.split(' '), program).join(' ')).toBe(taken);
   });
 
-  it('answers whoever asks for help or its version, however that is asked', async () => {
+  it('prints help and version for every usual spelling', async () => {
     for (const args of [['-v'], ['-version'], ['--version'], ['version']]) {
       expect(await run(args)).toMatchObject({
         status: 0,
@@ -127,13 +127,13 @@ describe('the command line', () => {
     expect((await run(['help'])).out).toContain('Usage: strongroom ');
   });
 
-  it('refuses a format of the environment that there is not', async () => {
+  it('refuses an unknown format in the environment', async () => {
     const env = { STRONGROOM_FORMAT: 'xml' };
     const { status, err } = await run(['version'], {}, { env });
     expect([status, err]).toEqual([1, expect.stringContaining('table, json, yaml')]);
   });
 
-  it('says what to do next when it is not understood, to programs too', async () => {
+  it('prints the next step for an invalid command line, also as JSON', async () => {
     const { status, err } = await run(['kv', 'put']);
     expect(status).toBe(1);
     expect(err).toContain(`"strongroom kv put": missing required argument 'path'`);
@@ -162,7 +162,7 @@ describe('durations', () => {
     );
   });
 
-  it('are seconds without a unit, and refused when they are none', () => {
+  it('are seconds without a unit, and refused if they are invalid', () => {
     expect(parseDuration('90')).toBe(90_000);
     expect(parseDuration('1m30s')).toBe(90_000);
     expect(parseDuration('250ms')).toBe(250);
@@ -173,7 +173,7 @@ describe('durations', () => {
     }
   });
 
-  it('of --timeout are no longer than a timer holds, which would end at once', async () => {
+  it('of --timeout are capped at the limit of a timer, which would otherwise fire at once', async () => {
     const { target } = await run(['status', '--timeout=30d'], { 'seal.status': {} });
     expect(target?.deadlineMs).toBe(2 ** 31 - 1);
   });
@@ -195,7 +195,7 @@ describe('completion', () => {
     expect(complete('strongroom', 'operator', 'raft', 'list')).toEqual(['list-peers']);
   });
 
-  it('speaks zsh and fish too', async () => {
+  it('supports zsh and fish, too', async () => {
     expect((await run(['completion', 'zsh'])).out).toContain('bashcompinit');
     const fish = await run(['completion', 'fish']);
     expect(fish.out).toContain("-n '__fish_use_subcommand' -a kv");

@@ -19,17 +19,14 @@ const pages: Readonly<Record<string, object>> = {
 it.each([
   ['emergency list', 'emergency.list', 'id'],
   ['approval list', 'approval.list', 'accessor'],
-])(
-  '"%s" begins with what waits for somebody, on whatever page it is',
-  async (command, name, id) => {
-    const answers = { [name]: (asked: object) => ({ ...pages[String(Object(asked).after)] }) };
-    const { out } = await run([...command.split(' '), '--format=json'], answers);
-    const ids = JSON.parse(out).requests.map((one: Readonly<Record<string, string>>) => one[id]);
-    expect(ids).toEqual(['d', 'b', 'a', 'c']);
-  },
-);
+])('"%s" lists open requests first, whatever page they are on', async (command, name, id) => {
+  const answers = { [name]: (asked: object) => ({ ...pages[String(Object(asked).after)] }) };
+  const { out } = await run([...command.split(' '), '--format=json'], answers);
+  const ids = JSON.parse(out).requests.map((one: Readonly<Record<string, string>>) => one[id]);
+  expect(ids).toEqual(['d', 'b', 'a', 'c']);
+});
 
-it('whoever approves learns whether others have to agree as well', async () => {
+it('an approver learns whether more approvals are needed', async () => {
   const approve = ['emergency', 'approve', 'db', 'x'];
   const asked = requestOf('x', 'waiting', 1);
   const { out } = await run(approve, { 'emergency.approve': asked });
@@ -39,7 +36,7 @@ it('whoever approves learns whether others have to agree as well', async () => {
   expect(last.out).toBe('Approved x; it can now be used\n');
 });
 
-it('the rights for an emergency can go straight into the environment', async () => {
+it('an emergency token can be printed alone, for an environment variable', async () => {
   const use = ['emergency', 'use', 'x', '-', '--field', 'token'];
   const answers = { 'emergency.login': { token: 'srt.help', policies: ['db'] } };
   expect((await run(use, answers, { stdin: 'key' })).out).toBe('srt.help');

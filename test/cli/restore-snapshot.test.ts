@@ -23,13 +23,13 @@ function answering(...refusals: readonly StrongroomError[]) {
 
 const { signal } = new AbortController();
 
-test('a snapshot follows the leader, whole each time, when another node leads meanwhile', async () => {
+test('a snapshot is sent again in full to the new leader if the leader changes', async () => {
   const moved = answering(new StrongroomError('raft.not-leader', 'Node 2 leads'));
   expect(await restoreSnapshot(moved, file, signal, {})).toBe(7);
   expect(moved.got).toEqual([3, 3]);
 });
 
-test('a snapshot is not sent again when nobody knows whether it was taken', async () => {
+test('a snapshot is not sent again if the outcome of the restore is unknown', async () => {
   const unknown = answering(new StrongroomError('raft.outcome-unknown', 'The leader is gone'));
   await expect(restoreSnapshot(unknown, file, signal, {})).rejects.toThrow('The leader is gone');
   expect(unknown.got).toEqual([3]);

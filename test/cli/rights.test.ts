@@ -12,7 +12,7 @@ const rule = { path: 'secret/data/app/*', capabilities: ['read'] };
 const app = { kind: 'policy', name: 'app', policies: ['app'], grants: [rule] };
 const bob = { kind: 'role', name: 'bob', id: 'auth/people', policies: ['app'] };
 
-it('a thousand tokens that can do the same are one row of "policy breadth"', async () => {
+it('a thousand tokens with the same rights are one row of "policy breadth"', async () => {
   const { out, calls } = await run(['policy', 'breadth'], {
     'why.breadth': { holders: [app, bob, ...tokens] },
   });
@@ -23,7 +23,7 @@ it('a thousand tokens that can do the same are one row of "policy breadth"', asy
   expect(out).toMatch(/token +app, default +1000 +token-ci \(990 times\), .* and 6 more/);
 });
 
-it('"policy breadth NAME" tells path by path what one of them can', async () => {
+it('"policy breadth NAME" lists the rights of one of them path by path', async () => {
   const ana = { kind: 'entity', name: 'ana', id: '1', policies: ['app'], grants: [rule] };
   const { out, calls } = await run(['policy', 'breadth', 'ana'], {
     'why.breadth': { holders: [ana] },
@@ -34,7 +34,7 @@ it('"policy breadth NAME" tells path by path what one of them can', async () => 
   expect(nobody.err).toContain('no policy, person, group, role or token has this name');
 });
 
-it('"who-can" has the same rows, and programs are told of each', async () => {
+it('"who-can" has the same rows, and lists each token for programs', async () => {
   const answers = {
     'why.whoCan': { holders: [app, bob, ...tokens], path: 'secret/data/app/db' },
   };
@@ -46,7 +46,7 @@ it('"who-can" has the same rows, and programs are told of each', async () => {
   expect(JSON.parse(json).holders).toHaveLength(1_002);
 });
 
-it('who is not found for a group is named', async () => {
+it('a member that is not found for a group is named', async () => {
   const missing = new StrongroomError('kv.not-found', 'Cannot find it: it does not exist here');
   const { err } = await run(['group', 'write', 'dba', '--member', 'bob'], {
     'identity.getEntity': missing,

@@ -34,7 +34,7 @@ it('rotations of all folders are listed, with their next time and the last resul
   expect((await rotation('list secret/none')).out).toBe('None.\n');
 });
 
-it('what cannot be done is told in a sentence', async () => {
+it('an impossible rotation is explained in a sentence', async () => {
   expect(await rotation('run secret/team/left')).toMatchObject({
     err: expect.stringContaining('the secret has none'),
   });

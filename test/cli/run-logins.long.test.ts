@@ -81,7 +81,7 @@ const linesOf = (path: string) =>
   existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
 
 describe.runIf(hasRedis)('a program with a login of a database', () => {
-  it('keeps it for as long as it runs, and no longer', async () => {
+  it('keeps it exactly as long as it runs', async () => {
     const folder = temporaryFolder();
     const [paper, end] = [join(folder, 'paper'), join(folder, 'end')];
     const script = `echo "$username $password" > ${paper}; until [ -e ${end} ]; do sleep 0.05; done`;
@@ -97,7 +97,7 @@ describe.runIf(hasRedis)('a program with a login of a database', () => {
     await expect.poll(() => isLetIn(login)).toBe(false);
   });
 
-  it('is restarted with another before the first one ends', async () => {
+  it('is restarted with a new login before the first one expires', async () => {
     const paper = join(temporaryFolder(), 'paper');
     const script = `echo "$username $password" >> ${paper}; [ $(wc -l < ${paper}) = 2 ] || exec sleep 600`;
     const running = strongroom([

@@ -64,7 +64,7 @@ function paper() {
 }
 
 describe('strongroom run', () => {
-  it('gives a program its secrets, and nothing else changes for it', async () => {
+  it('gives a program its secrets, and changes nothing else in its environment', async () => {
     const { path, read } = paper();
     const printed = await strongroom(
       [
@@ -108,7 +108,7 @@ describe('strongroom run', () => {
     expect(read()).toBe('older\n');
   });
 
-  it('does what the file of the project says', async () => {
+  it('follows the settings file of the project', async () => {
     const { path, read } = paper();
     const file = join(temporaryFolder(), 'run.yaml');
     writeFileSync(
@@ -119,7 +119,7 @@ describe('strongroom run', () => {
     expect(read()).toBe('app\n');
   });
 
-  it('starts nothing without all secrets, and says what is missing', async () => {
+  it('starts nothing unless all secrets exist, and names the missing ones', async () => {
     const missing = await strongroom(['--from', 'secret/shop/none,secret/shop/db', '--', 'false']);
     expect(missing.status).toBe(2);
     expect(missing.err).toContain('Cannot read secret/shop/none: ');
@@ -130,7 +130,7 @@ describe('strongroom run', () => {
     expect(unknown.err).toContain('there is no such program');
   });
 
-  it('logs in as the job that it is in, for as long as the program runs', async () => {
+  it('logs in as the current CI job, for as long as the program runs', async () => {
     const job = await issuer.sign({ sub: 'job', aud: 'strongroom', repository: 'shop/web' });
     const { path, read } = paper();
     const script = `echo "$STRONGROOM_TOKEN $VAULT_ID_TOKEN $user" > ${path}`;
@@ -191,7 +191,7 @@ describe('strongroom run', () => {
     expect(err).toBe('strongroom: Restarted sh: v changed\n'.repeat(2));
   });
 
-  it('uses the last values while the vault is away, for as long as they may be used', async () => {
+  it('uses the last values while the vault is unreachable, for as long as that is allowed', async () => {
     const { path, read } = paper();
     const { XDG_RUNTIME_DIR = '' } = process.env;
     const home = { XDG_CACHE_HOME: temporaryFolder(), XDG_RUNTIME_DIR };

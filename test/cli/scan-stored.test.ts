@@ -27,7 +27,7 @@ function strongroom(args: readonly string[], stdin = '', token = v.rootToken) {
   return run(args, answers, { stdin });
 }
 
-it('says which stored secret a log shows, and whether it is in use, also where no rule finds it', async () => {
+it('names the stored secret that a log contains, and whether it is in use, even if no rule matches it', async () => {
   const [old, current] = [randomText(), randomText()];
   await put('team/db', { password: old });
   await put('team/db', { password: current });
@@ -40,7 +40,7 @@ it('says which stored secret a log shows, and whether it is in use, also where n
   expect(out).not.toContain(current);
 });
 
-it('shows the vault nothing but digests', async () => {
+it('sends only digests to the vault', async () => {
   const text = randomText();
   const { calls } = await strongroom(['scan', '-', '--stored'], `a ${text}\n`);
   const sent = calls.find(([name]) => name === 'leak.recognise')?.[1]['digests'] as Uint8Array;
@@ -59,7 +59,7 @@ it('a baseline never hides a secret that is in use', async () => {
   expect(await strongroom([...again, '--stored'])).toMatchObject({ status: 3 });
 });
 
-it('answers what it finds: revokes tokens, and says what a person has to do', async () => {
+it('with --answer revokes the tokens that it finds, and lists the manual steps', async () => {
   const token = (await v.call('token.create', { displayName: 'ci' })).token;
   const secret = randomText();
   await put('manual', { password: secret });
@@ -87,7 +87,7 @@ it('runs the rotation of a secret that has one, and names the programs that used
   expect(out).toMatch(/secret\/db: Changed the secret after .*\nIt was used by billing, shop\./);
 });
 
-it('whoever has only the value of a secret changes it by that', async () => {
+it('a secret can be changed by its value alone', async () => {
   const secret = randomText();
   await put('by-value', { password: secret });
   const next = randomText();
@@ -105,7 +105,7 @@ it('whoever has only the value of a secret changes it by that', async () => {
   expect(older.err).toMatch(/^Nothing had to change: version 2 is in use/);
 });
 
-it('names whose a leaked token was, and keeps that it leaked', async () => {
+it('names the owner of a leaked token, and records the leak', async () => {
   const made = await v.call('token.create', { displayName: 'deploy' });
   const { token, accessor } = made;
   const { out } = await strongroom(['leaked', '-'], token);
@@ -115,7 +115,7 @@ it('names whose a leaked token was, and keeps that it leaked', async () => {
   expect(listed).toMatch(new RegExp(`auth/token/${accessor} +person .* after `));
 });
 
-it('names each place where a value is stored, and each text that shows it', async () => {
+it('names each path where a value is stored, and each text that contains it', async () => {
   const secret = randomText();
   await put('twin/one', { password: secret });
   await put('twin/two', { password: secret });
@@ -134,7 +134,7 @@ it('names each place where a value is stored, and each text that shows it', asyn
   expect(err).toMatch(/secret\/twin\/(?:one|two) has the same value, and still has to change/);
 });
 
-it('does not call a log clean when the key of scanners changed while it was read', async () => {
+it("does not report a log as clean if the scanners' key changed while it was read", async () => {
   let requests = 0;
   const { status, err } = await run(
     ['scan', '-', '--stored'],
@@ -144,7 +144,7 @@ it('does not call a log clean when the key of scanners changed while it was read
   expect([status, err]).toEqual([1, expect.stringMatching(/Scan again/)]);
 });
 
-it('changes a secret without versions by hand, and knows then that it was replaced', async () => {
+it('changes a secret without versions by hand, and then reports it as replaced', async () => {
   await v.call('namespace.mount', { path: 'plain', type: 'kv1' });
   const secret = randomText();
   const data = json({ user: 'app', password: secret });
@@ -160,7 +160,7 @@ it('changes a secret without versions by hand, and knows then that it was replac
   expect((await strongroom(['leaked'])).out).toMatch(/plain\/db +scan .* after /);
 });
 
-it('never says that something is over when it only does not know it', async () => {
+it('never reports a secret as out of use if its state is unknown', async () => {
   const { token } = await v.call('token.create', {});
   expect((await strongroom(['leaked', token])).out).toMatch(/^Revoked the token/);
   expect((await strongroom(['leaked', '-'], token)).out).toMatch(/^The token had ended/);

@@ -52,7 +52,7 @@ function repository() {
   return { folder, git, write, commit, scan };
 }
 
-it('says what Git wants where it reads no repository, and scans nothing in its place', async () => {
+it("prints Git's message if Git refuses the repository, and scans nothing instead", async () => {
   const { write, scan } = repository();
   write('.env', `PASSWORD=${randomText()}`);
   // Simulates a container with another user than the one who has cloned the repository.
@@ -71,7 +71,7 @@ it('says what Git wants where it reads no repository, and scans nothing in its p
   );
 });
 
-it('finds secrets in files that Git does not ignore, and tells nobody the whole secret', async () => {
+it('finds secrets in files that Git does not ignore, and never prints a whole secret', async () => {
   const { write, scan, folder } = repository();
   const secret = randomText();
   write('.gitignore', 'local/\n');
@@ -87,7 +87,7 @@ it('finds secrets in files that Git does not ignore, and tells nobody the whole 
   expect((await run(['scan', folder])).out).toMatch(/wide\.env:1 .*\n\n2 secrets found/);
 });
 
-it('before a commit, looks only at what that adds', async () => {
+it('scans only the added lines before a commit', async () => {
   const { write, scan, git, commit } = repository();
   write('a.env', `OLD_PASSWORD=${randomText()}\n\n\nlast\n`);
   commit('first');
@@ -101,7 +101,7 @@ it('before a commit, looks only at what that adds', async () => {
   expect(await scan('--staged')).toMatchObject({ status: 3, places: ['a.env 5'] });
 });
 
-it('finds in a history what is gone, and who brought it, also by a merge and under odd names', async () => {
+it('finds removed secrets and their authors in a history, also in merges and under odd names', async () => {
   const { write, scan, git, commit } = repository();
   const [first, second, third] = [randomText(), randomText(), randomText()];
   write('od"d\tname', `--- x\n+++ y\nPASSWORD=${first}\n`);
@@ -125,7 +125,7 @@ it('finds in a history what is gone, and who brought it, also by a merge and und
   expect(await scan('--range', '--output=x')).toMatchObject({ status: 1 });
 });
 
-it('a baseline hides what is known, wherever it moves, but not a secret that was changed', async () => {
+it('a baseline hides known findings, wherever they move, but not a secret that was changed', async () => {
   const { write, scan, folder } = repository();
   const secret = randomText();
   write('a.env', `PASSWORD=${secret}\n`);
@@ -143,7 +143,7 @@ it('a baseline hides what is known, wherever it moves, but not a secret that was
   expect(await scan()).toMatchObject({ status: 1, err: expect.stringContaining('baseline') });
 });
 
-it('passes over what gitleaks was told to ignore, in files and in one commit, and says what it cannot read there', async () => {
+it('skips what gitleaks is set to ignore, in files and in one commit, and reports unreadable entries', async () => {
   const { write, scan, commit, git } = repository();
   write('a.env', `\n\nPASSWORD=${randomText()}\nTOKEN=${randomText()}\n`);
   write('b/c.env', `PASSWORD=${randomText()}\n`);
@@ -161,7 +161,7 @@ it('passes over what gitleaks was told to ignore, in files and in one commit, an
   expect(err).toContain('"a.env"');
 });
 
-it('of a partial clone it reads what is there, and has Git fetch nothing', async () => {
+it('reads the local part of a partial clone, and makes Git fetch nothing', async () => {
   const { write, commit, folder, git } = repository();
   write('a.env', `PASSWORD=${randomText()}\n`);
   commit('first');
@@ -224,7 +224,7 @@ it('uses the rules that a team has for gitleaks', async () => {
   expect(await scan()).toMatchObject({ places: ['a.env 2'] });
 });
 
-it('finds files that a rule does not want, also binary ones, in folders and histories', async () => {
+it('finds files that a rule forbids, also binary ones, in folders and histories', async () => {
   const { write, scan, commit } = repository();
   write('.gitleaks.toml', `[[rules]]\nid = "key-file"\npath = '''\\.p12$'''\n`);
   write('keys/own.p12', 'a\0b');
@@ -251,7 +251,7 @@ it('finds files under any name, through links, in submodules and in an ignored f
   }
 });
 
-it('says what it could not look into, and does not call it clean if nothing else was read', async () => {
+it('lists the files that it skipped, and does not report clean if nothing else was read', async () => {
   const folder = temporaryFolder();
   const picture = join(folder, 'picture');
   writeFileSync(picture, `${PICTURE}PASSWORD=${randomText()}`);
@@ -335,7 +335,7 @@ it('reads the history of submodules, and names those that are not checked out', 
 });
 
 it.runIf(hasRoot())(
-  'looks at the rest where it may not read something, and does not call that clean',
+  'scans the rest if a file is unreadable, and does not report clean',
   async () => {
     const folder = temporaryFolder();
     const secret = `PASSWORD=${randomText()}\n`;
@@ -363,7 +363,7 @@ it.runIf(hasRoot())(
 );
 
 it.runIf(hasRoot())(
-  'does not call a repository clean if it may not open a folder in it',
+  'does not report a repository as clean if a folder in it is unreadable',
   async () => {
     const { write, scan, commit, folder } = repository();
     write('known/a', 'clean');

@@ -16,7 +16,7 @@ const policyFor = async (...args: readonly string[]) => {
 };
 
 describe('--show-policy', () => {
-  it('prints a policy that holds, and does nothing', async () => {
+  it('prints a sufficient policy, and changes nothing', async () => {
     const text = await policyFor('kv', 'put', 'secret/team/db', 'a=b');
     expect(text).toBe('path "secret/data/team/db" {\n  capabilities = ["create", "update"]\n}\n');
     expect(testPolicy(text, 'secret/data/team/db', 'create').allowed).toBe(true);
@@ -53,12 +53,12 @@ describe('--show-policy', () => {
     ['audit search secret/app', ['sys/cluster/status', 'sys/audit/search']],
     ['audit heads new-heads.json', ['sys/cluster/status', 'sys/audit/heads']],
     ['who-can read secret/app', ['sys/who-can']],
-  ])('tells all that %s asks for, one after the other', async (command, paths) => {
+  ])('prints the rules for all requests of %s', async (command, paths) => {
     const text = await policyFor(...command.split(' '), '--format=json');
     expect(Object.keys(JSON.parse(text).path)).toEqual(paths);
   });
 
-  it('tells what a move or a copy takes at both ends, and for all that lies in a folder', async () => {
+  it('prints the rules of a move or copy for both paths, and for everything in a folder', async () => {
     const rights = async (command: string) => {
       const text = await policyFor(...command.split(' '), '--format=json');
       const { path } = JSON.parse(text) as { path: Record<string, { capabilities: string[] }> };
@@ -79,7 +79,7 @@ describe('--show-policy', () => {
     ]);
   });
 
-  it('asks for the mounts of the namespace that is meant, and says whose policy it is', async () => {
+  it('reads the mounts of the selected namespace, and names the namespace of the policy', async () => {
     const command = ['kv', 'get', '-namespace=acme', 'team/kv/a', '--show-policy'];
     const { out, err, target } = await run(command, mounted);
     expect(target?.namespace).toBe('acme');
@@ -87,7 +87,7 @@ describe('--show-policy', () => {
     expect(err).toContain('one of the root namespace has "acme/" before each path');
   });
 
-  it('tells which mount it took when nobody can say what is mounted, and when nothing is', async () => {
+  it('names the assumed mount if the mounts cannot be read, and fails if nothing is mounted', async () => {
     const away = new StrongroomError('client.unreachable', 'Nobody answers');
     const command = ['kv', 'get', 'team/kv/a', '--show-policy'];
     const alone = await run(command, { 'namespace.listMounts': away });
@@ -98,7 +98,7 @@ describe('--show-policy', () => {
     expect(none.err).toContain('nothing is mounted that holds "team/kv/a"');
   });
 
-  it('says when anybody may, and when a command works on this machine alone', async () => {
+  it('reports commands that need no rule, and commands that work only on this machine', async () => {
     expect(await policyFor('operator', 'init')).toContain('No rule is needed');
     // The command needs no rule to report whether the vault is sealed.
     expect(await policyFor('status')).toContain('path "sys/seal-status"');

@@ -70,7 +70,7 @@ beforeEach(async () => {
   screenText = '';
 });
 
-it('takes a typed answer line by line, and one line again after a slip', async () => {
+it('reads a typed answer line by line, and one line again after a typo', async () => {
   typed = [
     () => [cardText(bob.locked).trim()],
     async () => {
@@ -84,7 +84,7 @@ it('takes a typed answer line by line, and one line again after a slip', async (
   expect(existsSync(join(folder, QUESTION_FILE))).toBe(false);
 });
 
-it('puts the question on a stick, finds the answer there, and uses the stick again', async () => {
+it('writes the question to a stick, reads the answer there, and reuses the stick', async () => {
   const stick = join(folder, 'stick');
   mkdirSync(stick);
   const sign = async () => {
@@ -101,7 +101,7 @@ it('puts the question on a stick, finds the answer there, and uses the stick aga
 });
 
 it.runIf(hasScript)(
-  'is asked on a machine of their own, where all lines can be pasted together',
+  'asks signers on their own machine, where all lines can be pasted together',
   async () => {
     typed = [() => [cardText(bob.locked).trim()], () => typeAtOwnMachine()];
     const { attendee } = await table().seat(role, 1);
@@ -133,7 +133,7 @@ async function typeAtOwnMachine(): Promise<readonly string[]> {
   return answer.split(/\r?\n/).filter((line) => /^ {4}[0-9a-z]/.test(line));
 }
 
-it('says what is wrong with a file, and lets somebody leave', async () => {
+it('explains what is wrong with a file, and lets a person leave', async () => {
   const cut = join(folder, 'cut.txt');
   typed = [
     () => [cardText(bob.locked).trim()],

@@ -71,7 +71,7 @@ it('"ssh sign" writes the certificate where ssh looks for it', async () => {
   await expect(signed('--for', 'root')).resolves.toMatchObject({ status: 2 });
 });
 
-it('"vault ssh -mode=ca" logs in with a certificate, and ends as ssh does', async () => {
+it('"vault ssh -mode=ca" logs in with a certificate, and exits with the status of ssh', async () => {
   const { folder, program, args, certificate } = spy();
   const flags = `-mode=ca -role=dev -ssh-executable=${program} -public-key-path=${folder}/key.pub`;
   const { status, err } = await vault(

@@ -44,7 +44,7 @@ const program = `
 `;
 
 it.skipIf(!hasScript)(
-  'a passphrase does not show though it is typed before anybody asks for it',
+  'a passphrase stays hidden even if it is typed before the question',
   async () => {
     const answers = [
       ['First: ', 'one\r'],

@@ -26,7 +26,7 @@ const answers = Object.fromEntries(
 const transit = (line: string, stdin = '') =>
   run(['transit', ...line.split(' ')], answers, { stdin });
 
-it('a file is encrypted and decrypted to the byte, with what goes with it', async () => {
+it('a file is encrypted and decrypted byte for byte, with its associated data', async () => {
   const file = join(temporaryFolder(), 'message');
   writeFileSync(file, '\0 a message\n');
   await transit('create orders --derived');
@@ -42,7 +42,7 @@ it('a file is encrypted and decrypted to the byte, with what goes with it', asyn
   expect((await transit(again)).out).toMatch(/^vault:v2:/);
 });
 
-it('a signature is checked, and the exit status says how it is', async () => {
+it('a signature is verified, and the exit status has the result', async () => {
   await transit('create app --type ed25519');
   const { out } = await transit('sign app', 'a message');
   expect((await transit(`verify app ${out.trim()}`, 'a message')).status).toBe(0);
@@ -51,14 +51,14 @@ it('a signature is checked, and the exit status says how it is', async () => {
   expect((await transit(`verify app ${hmac.out.trim()} --hmac`, 'a message')).status).toBe(0);
 });
 
-it('a message never stands among the arguments', async () => {
+it('a message is never accepted as an argument', async () => {
   const { status, err } = await transit('encrypt orders secret');
   expect(status).not.toBe(0);
   expect(err).toContain('name a file as @FILE');
   expect(err).not.toContain('secret');
 });
 
-it('a key that was made elsewhere comes in wrapped', async () => {
+it('an imported key is sent wrapped', async () => {
   const key = randomBytes(32).toString('base64');
   const { out, calls } = await transit('import own -', key);
   expect(out).toBe('Imported\n');

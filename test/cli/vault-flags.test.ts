@@ -196,7 +196,7 @@ const IMPLIED: Readonly<Record<string, string>> = {
 describe.each(words)('vault %s', (name, word) => {
   const own = Object.entries(word.flags).filter(([, { refused }]) => refused === undefined);
 
-  it('does what each flag says', async () => {
+  it('gives each flag an effect', async () => {
     const plain = argumentsOf(name).map((args) =>
       vault(...name.split(' '), ...(NEEDED[name] ?? []), ...args),
     );
@@ -205,7 +205,7 @@ describe.each(words)('vault %s', (name, word) => {
       expect([flag, await isDropped(name, typed(flag, meaning))]).toEqual([flag, false]);
   });
 
-  it('lets no flag cancel another without a word', async () => {
+  it('never lets one flag cancel another silently', async () => {
     const saying = own.filter(([flag]) => !(flag in printed));
     for (const [first, of] of saying) {
       for (const [second, meaning] of saying) {
@@ -216,7 +216,7 @@ describe.each(words)('vault %s', (name, word) => {
     }
   });
 
-  it('refuses by name what it does not know, or cannot do', async () => {
+  it('refuses unknown and unsupported flags by name', async () => {
     const refused = Object.keys(word.flags).filter((flag) => !own.some(([one]) => one === flag));
     for (const flag of [...refused, 'no-such-flag']) {
       const run = await vault(...name.split(' '), `-${flag}=1`, ...(argumentsOf(name)[0] ?? []));
@@ -225,13 +225,13 @@ describe.each(words)('vault %s', (name, word) => {
   });
 });
 
-describe('what all words of vault take', () => {
+describe('the flags of all vault commands', () => {
   const remote = words
     .filter(([, { isLocal }]) => isLocal !== true)
     .map(([name]) => [name, [...name.split(' '), ...(NEEDED[name] ?? [])]] as const);
 
   it.each(remote)(
-    'has "%s" show its request and not make it',
+    'make "%s" print its request instead of sending it',
     async (name, call) => {
       const [args = []] = argumentsOf(name);
       const curl = await vault(...call, '-output-curl-string', ...args);
@@ -246,7 +246,7 @@ describe('what all words of vault take', () => {
   );
 
   it.each(remote.filter(([name]) => !/snapshot|monitor/.test(name)))(
-    'has "%s" leave its answer with the server',
+    'make "%s" wrap its response',
     async (name, call) => {
       const run = await vault(...call, '-wrap-ttl=60', ...(argumentsOf(name)[0] ?? []));
       // A user's own login is unwrapped at once.
@@ -255,7 +255,7 @@ describe('what all words of vault take', () => {
     },
   );
 
-  it('is sent along, or looked at', async () => {
+  it('each have an effect on the request', async () => {
     const testedBelow = [
       'tls-server-name',
       'tls-skip-verify',
@@ -268,18 +268,18 @@ describe('what all words of vault take', () => {
     }
   });
 
-  it('says whether the server is followed to where it sends on to', async () => {
+  it('decide whether redirects are followed', async () => {
     expect((await vault('read', 'moved')).requests.join()).toContain('/v1/there');
     const stayed = await vault('read', '-disable-redirects', 'moved');
     expect(stayed).toMatchObject({ status: 2, err: expect.stringContaining('/v1/there') });
   });
 
-  it('says whether anybody is asked', async () => {
+  it('decide whether the user is asked', async () => {
     expect((await vault('login')).storedToken).toBe('typed');
     expect((await vault('login', '-non-interactive')).status).toBe(1);
   });
 
-  it('says which server is believed', async () => {
+  it('decide which server certificates are trusted', async () => {
     const { ca, certificate, privateKey } = await testIdentity(['vault.example:1']);
     const secure = createSecureServer({ cert: certificate, key: privateKey }, answerAll);
     await new Promise<void>((resolve) => secure.listen(0, '127.0.0.1', resolve));
@@ -300,7 +300,7 @@ describe('what all words of vault take', () => {
   });
 });
 
-describe('a shell that completes', () => {
+describe('shell completion', () => {
   const completed = async (line: string) => {
     let out = '';
     const io = { env: { COMP_LINE: line }, out: (text: string) => void (out += text) };
@@ -308,7 +308,7 @@ describe('a shell that completes', () => {
     return out.split('\n');
   };
 
-  it('is told the words and flags that there are', async () => {
+  it('lists the matching commands and flags', async () => {
     expect(await completed('vault kv me')).toEqual(['metadata']);
     expect(await completed('vault kv metadata p')).toEqual(['patch', 'put']);
     expect(await completed('vault kv patch -rem')).toEqual(['-remove-data']);
@@ -316,7 +316,7 @@ describe('a shell that completes', () => {
   });
 });
 
-it('sends the whole snapshot to the node that leads, when another one was asked', async () => {
+it('sends the whole snapshot to the leader after a redirect', async () => {
   const follower = createServer((request, response) => {
     request.resume();
     response.writeHead(307, { location: `${address}${request.url}` }).end();
@@ -334,7 +334,7 @@ it('ends a log quietly with Ctrl-C', async () => {
   expect([status, out, err]).toEqual([0, 'a line\n', '']);
 });
 
-it('tells what was meant by a word that was mistyped', async () => {
+it('suggests the nearest command or flag after a typo', async () => {
   expect((await vault('token', 'create', '-role=')).err).toContain('The role is empty');
   expect((await vault('kv', 'ptu', 'secret/a')).err).toContain('Did you mean "kv put"?');
   expect((await vault('token', 'create', '-policies=a')).err).toContain('Did you mean -policy?');

@@ -6,7 +6,7 @@ const HOUR_MS = 3_600_000;
 const read = (...texts: readonly string[]) =>
   lifeTimesOf(new Settings(texts.map((text) => parseSettings(text, 'vault.hcl'))));
 
-describe('how long tokens and leases live, in a configuration of Vault', () => {
+describe('the lifetime of tokens and leases in a configuration of Vault', () => {
   it.each([
     ['', 768, 768],
     ['default_lease_ttl = "1h"', 1, 768],
@@ -18,12 +18,12 @@ describe('how long tokens and leases live, in a configuration of Vault', () => {
     expect(read(text)).toEqual({ defaultMs: usual * HOUR_MS, maxMs: most * HOUR_MS });
   });
 
-  it('is put together from several files', () => {
+  it('is merged from several files', () => {
     const both = read('DEFAULT_LEASE_TTL = "2h"', 'max_lease_ttl = "3h"');
     expect(both).toEqual({ defaultMs: 2 * HOUR_MS, maxMs: 3 * HOUR_MS });
   });
 
-  it('is refused where most tokens would be cut to less than they are given', () => {
+  it('is refused if the default is longer than the maximum', () => {
     expect(() => read('default_lease_ttl = "800h"')).toThrow('over max_lease_ttl');
   });
 });

@@ -20,7 +20,7 @@ afterAll(async () => {
 
 const vault = (line: string) => command.run(line);
 
-it('"vault pki issue" makes an authority below another, and the other words tell so', async () => {
+it('"vault pki issue" creates an intermediate authority, and the other commands confirm it', async () => {
   const made = await vault(
     'pki issue -issuer_name=web pki/issuer/default below common_name=Below key_type=ec ttl=4000h',
   );
@@ -34,7 +34,7 @@ it('"vault pki issue" makes an authority below another, and the other words tell
   expect([again.status, again.err]).toEqual([0, '']);
 });
 
-it('"vault pki health-check" ends with the status of the worst that it finds', async () => {
+it('"vault pki health-check" exits with the status of its worst finding', async () => {
   const fine = await vault('pki health-check pki');
   expect(fine.status).toBe(2);
   await pki.data('POST pki/roles/web', { allowed_domains: 'example.com' });

@@ -19,7 +19,7 @@ function translate(texts: string | readonly string[], env: Readonly<Record<strin
 }
 
 describe('a configuration that was written for Vault', () => {
-  it('makes a node with a certificate from elsewhere, whose data lies where the file says', () => {
+  it('configures a node with an external certificate and the data folder from the file', () => {
     const folder = temporaryFolder();
     const { config, notes } = translate(`
       ui = false
@@ -58,11 +58,11 @@ describe('a configuration that was written for Vault', () => {
     expect(config.profile).toBeUndefined();
   });
 
-  it('makes a node that is to stay alone where the storage of Vault knows no others', () => {
+  it("configures a standalone node if Vault's storage does not support clusters", () => {
     expect(translate(`${LISTENER}${INMEM}`).config.standalone).toBe(true);
   });
 
-  it('may be JSON, in several files of which the last counts, and in other letter case', () => {
+  it('may be JSON, in several files of which the last wins, and in other letter case', () => {
     const { config } = translate(
       [
         '{"storage": {"file": {"path": "/nowhere/vault"}}, "log_level": "error"}',
@@ -77,7 +77,7 @@ describe('a configuration that was written for Vault', () => {
     });
   });
 
-  it('lets anybody begin a ceremony where it listens to its own machine, or says so', () => {
+  it('allows unauthenticated key ceremonies on a loopback listener, or if the file enables them', () => {
     const listener = (more: string) =>
       translate(`${INMEM} listener "tcp" { tls_disable = true ${more} }`).config.profile?.name;
     expect(listener('')).toBe('vault-compat');
@@ -87,7 +87,7 @@ describe('a configuration that was written for Vault', () => {
     expect(listener(settings)).toBe('vault-compat');
   });
 
-  it('has the proxies believed that it names, as strictly as there', () => {
+  it('trusts the proxies that it names, as strictly as Vault does', () => {
     const api = (more: string) =>
       translate(`${INMEM} listener "tcp" { tls_disable = true ${more} }`).config.api;
     expect(api('x_forwarded_for_authorized_addrs = "10.0.0.0/8, 192.0.2.7"').forwardedFor).toEqual({
@@ -109,7 +109,7 @@ describe('a configuration that was written for Vault', () => {
     expect(api(relays).proxyProtocol).toEqual({ proxies: ['10.0.0.1'], refuseOthers: true });
   });
 
-  it('warns if others reach a server that allows what a try-out needs, and tells how to refuse it', () => {
+  it('warns if a server with test settings is reachable by others, and explains how to turn them off', () => {
     const listener = (more: string) => `listener "tcp" { tls_disable = true ${more} }`;
     const proxied = 'x_forwarded_for_authorized_addrs = "127.0.0.1"';
     const named = 'api_addr = "https://vault.example.org"\n';
@@ -129,7 +129,7 @@ describe('a configuration that was written for Vault', () => {
     expect(translate(`${INMEM}${LISTENER}`).notes).toEqual([]);
   });
 
-  it('leaves the name "file" to the audit device that clients add, unless a log was begun by it', () => {
+  it('leaves the name "file" to the audit device that clients add, unless a log already uses it', () => {
     const folder = temporaryFolder();
     const names = () =>
       translate(`${LISTENER}storage "file" { path = "${folder}" }`).config.audit.files;
@@ -144,7 +144,7 @@ describe('a configuration that was written for Vault', () => {
     ['plugin_directory = "/x"', /setting plugin_directory/],
     ['raw_storage_endpoint = true', /setting raw_storage_endpoint/],
     ['telemetry { statsd_address = "x" }', /setting telemetry/],
-  ])('tells in a sentence of %s, and starts', (line, note) => {
+  ])('prints a note about %s, and starts', (line, note) => {
     expect(translate(`${INMEM}${LISTENER}${line}`).notes).toEqual([expect.stringMatching(note)]);
   });
 
@@ -174,7 +174,7 @@ describe('a configuration that was written for Vault', () => {
     [`${INMEM}listener "tcp" { tls_disable = "maybe" }`, /tls_disable of listener "tcp" must be/],
     [`${LISTENER}`, /needs one "storage"/],
     [`${INMEM}listener "tcp" {`, /vault\.hcl does not parse: line 2, column 17/],
-  ])('starts nothing that would be less safe, or is not understood: %s', (text, why) => {
+  ])('starts nothing that would be less safe, or is unknown: %s', (text, why) => {
     expect(() => translate(text)).toThrow(why);
   });
 
@@ -226,7 +226,7 @@ describe('a configuration that was written for Vault', () => {
     });
   });
 
-  it('sets life times and log level of a development server, and names what has no effect', () => {
+  it('sets lifetimes and log level of a development server, and names settings without an effect', () => {
     const text = `${INMEM} ui = true default_lease_ttl = "2h" log_level = "warn"`;
     const { config, notes } = devSettingsOf(new Settings([parseSettings(text, 'vault.hcl')]));
     expect(config).toMatchObject({ lifeTimes: { defaultMs: 7_200_000 }, log: { level: 'warn' } });

@@ -39,7 +39,7 @@ async function vault(line: string, env: Readonly<Record<string, string>> = {}): 
 }
 
 describe('scripts that call vault', () => {
-  it('keep secrets, and read one field or the whole answer', async () => {
+  it('store secrets, and read one field or the whole response', async () => {
     expect(
       (await vault('kv put -mount=secret app/db user=app pin=12345678901234567890')).status,
     ).toBe(0);
@@ -65,7 +65,7 @@ describe('scripts that call vault', () => {
     );
   });
 
-  it('show people for how long something lives, and programs the seconds', async () => {
+  it('print lifetimes as durations for people, and as seconds for programs', async () => {
     const { out: token } = await vault('token create -ttl=90m -field=token');
     expect((await vault(`token lookup ${token}`)).out).toMatch(
       /^creation_ttl +1h30m\n(?:.*\n)*explicit_max_ttl +0s$/m,
@@ -73,7 +73,7 @@ describe('scripts that call vault', () => {
     expect((await vault(`token lookup -field=creation_ttl ${token}`)).out).toBe('5400');
   });
 
-  it('have an answer wrapped, and not what the command has to know for it', async () => {
+  it('wrap the main response, but not the lookups that precede it', async () => {
     await vault('kv put secret/app/wrapped pin=1');
     const { out: token } = await vault(
       'kv get -wrap-ttl=60 -field=wrapping_token secret/app/wrapped',
@@ -91,7 +91,7 @@ describe('scripts that call vault', () => {
     expect((await vault('kv get -field=data -format=json plain/a')).json).toEqual({ user: 'app' });
   });
 
-  it('are told what they did when they failed, and what the server warns of', async () => {
+  it('get the failed action in the error message, and the warnings of the server', async () => {
     const refused = await vault('kv put -cas=7 secret/app/db a=b');
     expect(refused.err).toMatch(/^Error writing data to secret\/data\/app\/db: Error making API/);
     const warned = await vault('token create -policy=none');
@@ -101,7 +101,7 @@ describe('scripts that call vault', () => {
     expect((await vault('token create -policy=none -format=json')).err).toBe('');
   });
 
-  it('are told by the status what has failed: 1 here, 2 there', async () => {
+  it('get exit status 1 for a local failure, and 2 for a failure of the server', async () => {
     const of = async (line: string) => (await vault(line)).status;
     expect(await Promise.all(['kv get secret/none', 'read secret/data/none'].map(of))).toEqual([
       2, 2,
@@ -143,12 +143,12 @@ describe('scripts that call vault', () => {
     ['kv put -cas=none secret/app a=b', 'Cannot use "none" for -cas: write a whole number'],
     ['kv get -field', 'The flag -field needs a value'],
     ['operator generate-root -otp=x y', 'The flag -otp has no effect without -init or -decode'],
-  ])('hear of "%s" before a server is asked', async (line, shown) => {
+  ])('get the error for "%s" before any request', async (line, shown) => {
     const { status, err } = await vault(line, { VAULT_ADDR: 'http://127.0.0.1:1' });
     expect([status, err]).toEqual([1, expect.stringContaining(shown)]);
   });
 
-  it('tell a mount what to keep and let through', async () => {
+  it('set the audited keys and passed headers of a mount', async () => {
     const flags = '-passthrough-request-headers=x-a -audit-non-hmac-request-keys=user';
     expect((await vault(`secrets enable -path=told ${flags} kv`)).status).toBe(0);
     const { json } = await vault('secrets list -format=json');
@@ -158,7 +158,7 @@ describe('scripts that call vault', () => {
     });
   });
 
-  it('make tokens, policies and mounts', async () => {
+  it('create tokens, policies and mounts', async () => {
     const policy = 'path "secret/*" { capabilities = ["read"] }';
     expect(await vault(`policy write app - | ${policy}`)).toMatchObject({ status: 0 });
     expect((await vault('policy read app')).out).toBe(`${policy}\n`);
@@ -182,7 +182,7 @@ describe('scripts that call vault', () => {
     expect(opened.json.auth.renewable).toBeDefined();
   });
 
-  it('lock namespaces, note things of them, and open a root token that came covered', async () => {
+  it('lock namespaces, set their metadata, and decode an encoded root token', async () => {
     expect((await vault('namespace create shop')).status).toBe(0);
     const patched = await vault('namespace patch -custom-metadata=owner=ana -format=json shop');
     expect(patched.json.data.custom_metadata).toEqual({ owner: 'ana' });
@@ -198,7 +198,7 @@ describe('scripts that call vault', () => {
     expect((await vault(decode)).out.trim()).toBe('x'.repeat(28));
   });
 
-  it('make a token by its role, also one that outlives its maker', async () => {
+  it('create a token from a role, also an orphan', async () => {
     await vault('write auth/token/roles/narrow allowed_policies=app');
     const forbidden = await vault('token create -role=narrow -orphan -policy=other');
     expect([forbidden.status, forbidden.err]).toEqual([2, expect.stringContaining('other')]);
@@ -206,7 +206,7 @@ describe('scripts that call vault', () => {
     expect(json.auth).toMatchObject({ orphan: true, policies: ['app', 'default'] });
   });
 
-  it('change and take away keys of a secret, also without the right to do so at once', async () => {
+  it('change and remove keys of a secret, also without the capability "patch"', async () => {
     await vault('kv put secret/patched a=1 b=2 c=3');
     expect((await vault('kv patch -remove-data=a secret/patched b=4')).status).toBe(0);
     const rule = 'path "secret/data/patched" { capabilities = ["read", "update"] }';
@@ -219,7 +219,7 @@ describe('scripts that call vault', () => {
     expect(json.data.data).toEqual({ c: '3', d: '5' });
   });
 
-  it('are told that nothing is at a path that leads to a folder', async () => {
+  it('get "no value" for a path that is a folder', async () => {
     for (const command of ['kv get', 'kv metadata get'])
       expect(await vault(`${command} secret/app/..`)).toMatchObject({
         status: 2,
@@ -229,7 +229,7 @@ describe('scripts that call vault', () => {
       });
   });
 
-  it('find the fields of an answer by their names, in order', async () => {
+  it('get the fields of a response sorted by name', async () => {
     await vault('kv put secret/ordered zeta=1 alpha=2');
     expect((await vault('kv get secret/ordered')).out).toMatch(/\nalpha .*\nzeta /);
     expect((await vault('read sys/auth/token/tune')).out).toMatch(
@@ -237,13 +237,13 @@ describe('scripts that call vault', () => {
     );
   });
 
-  it('hear that nothing was deleted where no secret can lie', async () => {
+  it('get an error for a delete at a path that cannot hold a secret', async () => {
     await vault('kv put secret/there a=1');
     const { status, err } = await vault('delete secret/there');
     expect([status, err]).toEqual([2, expect.stringContaining('Error deleting secret/there')]);
   });
 
-  it('hear of a snapshot that is not there before a server waits for it', async () => {
+  it('get an error for a missing snapshot before the server waits for it', async () => {
     const { status, err } = await vault('operator raft snapshot restore /nowhere.snap');
     expect([status, err]).toEqual([1, expect.stringContaining('there is no such file')]);
   });
@@ -257,7 +257,7 @@ describe('scripts that call vault', () => {
     expect((await vault('kv list -format=json dev/kv')).json).toEqual(['a']);
   });
 
-  it('name several policies, in any way that a shell hands them on', async () => {
+  it('name several policies, however a shell passes them', async () => {
     const users = 'auth/userpass/users';
     await vault('auth enable userpass');
     await vault(`write ${users}/one password=pw policies=a policies=b`);
@@ -268,14 +268,14 @@ describe('scripts that call vault', () => {
     }
   });
 
-  it('hear of a field that was passed over, also where nothing comes back', async () => {
+  it('get a warning about an ignored field, also for an empty response', async () => {
     await vault('auth enable userpass');
     const written = await vault('write auth/userpass/users/eve password=pw polices=app');
     expect(written.out).toMatch(/^Success!/);
     expect(written.err).toContain('ignored these unrecognized parameters: [polices]');
   });
 
-  it('take a note away from a secret', async () => {
+  it('remove custom metadata from a secret', async () => {
     await vault('kv put secret/noted a=b');
     await vault('kv metadata put -custom-metadata=x=1 -custom-metadata=y=2 secret/noted');
     await vault('kv metadata patch -remove-custom-metadata=x secret/noted');
@@ -283,7 +283,7 @@ describe('scripts that call vault', () => {
     expect(json.data.custom_metadata).toEqual({ y: '2' });
   });
 
-  it('log in, and the next command knows who it is', async () => {
+  it('log in, and the next command uses the stored token', async () => {
     homeDir = temporaryFolder();
     await vault('auth enable userpass');
     await vault('write auth/userpass/users/ana password=secret policies=app');
@@ -312,7 +312,7 @@ describe('scripts that call vault', () => {
   });
 });
 
-it('says that a port may require TLS when it closes the connection, and that a folder is no snapshot', async () => {
+it('explains that a port may require TLS if it closes the connection, and that a folder is no snapshot', async () => {
   const mute = createServer((socket) => socket.once('data', () => socket.destroy()));
   await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
   const { port } = mute.address() as { readonly port: number };

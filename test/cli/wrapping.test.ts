@@ -28,7 +28,7 @@ it.each([
     'PUT auth/token/create/ci',
     { no_parent: true },
   ],
-])('"%s" prints what opens the answer, and never the answer', async (command, asked, fields) => {
+])('"%s" prints the wrapping token, and never the response', async (command, asked, fields) => {
   const { out, calls, wrapTtlsMs } = await run(command.split(' '), { [asked]: wrapped });
   expect(out).toMatch(/wrapping_token +srt\.wrapped\n/);
   expect(out).toMatch(/wrapping_token_ttl +5m\n/);
@@ -37,7 +37,7 @@ it.each([
   expect(wrapTtlsMs).toEqual([300_000]);
 });
 
-it('a secret is wrapped as it is read: where its engine has it, in the version that was named', async () => {
+it('a secret is wrapped from the path of its engine, in the requested version', async () => {
   const mounts = { 'namespace.findMount': { path: 'team/kv', type: 'kv' } };
   const command = ['kv', 'get', 'team/kv/db/main', '--version=2', '--wrap-ttl=5m'];
   const { calls } = await run(command, { ...mounts, 'GET team/kv/data/db/main': wrapped });
@@ -46,7 +46,7 @@ it('a secret is wrapped as it is read: where its engine has it, in the version t
   expect((await run(['kv', 'get', 'old/a', '--wrap-ttl=5m'], plain)).status).toBe(0);
 });
 
-it('a script takes the token alone, and "unwrap" opens the answer with it', async () => {
+it('a script gets the token alone, and "unwrap" reads the response with it', async () => {
   const line = ['token', 'create', '--wrap-ttl=5m', '--field', 'wrapping_token'];
   expect((await run(line, { 'PUT auth/token/create': wrapped })).out).toBe('srt.wrapped');
   const auth = { client_token: 'srt.new', accessor: 'acc-2', lease_duration: 90, renewable: true };

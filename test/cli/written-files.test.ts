@@ -21,7 +21,7 @@ const save = (file: string, more: object = {}) =>
   run(['operator', 'snapshot', 'save', file], {}, { ...world, ...more });
 
 describe('operator snapshot save', () => {
-  it('gives the snapshot alone to "-", whatever the format, and never to a terminal', async () => {
+  it('writes only the snapshot to "-", whatever the format, and never to a terminal', async () => {
     for (const format of ['table', 'json']) {
       const env = { STRONGROOM_FORMAT: format };
       const { out, err, status } = await save('-', { env });
@@ -32,7 +32,7 @@ describe('operator snapshot save', () => {
     expect(readdirSync('.')).not.toContain('-');
   });
 
-  it('writes into pipes and devices, and leaves them what they are', async () => {
+  it('writes into pipes and devices without replacing them', async () => {
     const pipe = join(temporaryFolder(), 'pipe');
     execFileSync('mkfifo', [pipe]);
     const [read, saved] = await Promise.all([readFile(pipe), save(pipe)]);
@@ -43,7 +43,7 @@ describe('operator snapshot save', () => {
     expect((await save('/dev/full')).err).toContain('the disk is full (ENOSPC)');
   });
 
-  it('replaces an older backup by a whole one, says so, and keeps link and permissions', async () => {
+  it('replaces an older backup by a complete one, reports that, and keeps link and permissions', async () => {
     const folder = temporaryFolder();
     const [file, link] = [join(folder, 'monday'), join(folder, 'latest')];
     const first = await save(file);
@@ -58,7 +58,7 @@ describe('operator snapshot save', () => {
     expect(readdirSync(folder).sort()).toEqual(['latest', 'monday']);
   });
 
-  it('leaves the older backup when it fails, and says where it cannot write', async () => {
+  it('keeps the older backup if it fails, and names the path that it cannot write', async () => {
     const folder = temporaryFolder();
     const file = join(folder, 'backup');
     writeFileSync(file, 'old');
@@ -75,7 +75,7 @@ describe('operator snapshot save', () => {
   });
 });
 
-describe('secrets that are told once', () => {
+describe('secrets that are shown once', () => {
   const answers = { 'seal.init': { rootToken: 'srt.x', shares: [], clusterId: 'c' } };
   const init = (out: string) => run(['operator', 'init', '--out', out], answers);
 
@@ -96,7 +96,7 @@ describe('secrets that are told once', () => {
 });
 
 describe('policy fmt', () => {
-  it('writes in place, through links, with the permissions that were there', async () => {
+  it('writes in place, through links, and keeps the permissions', async () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'policies'));
     const file = join(folder, 'policies', 'a.hcl');

@@ -59,7 +59,7 @@ test('puts and gets with types, over TLS to an address that is an IP', async () 
   expect(api.vault.requests.at(-1)?.payload).toMatchObject({ mount: 'apps', path: 'web' });
 });
 
-test('the proxy for gRPC is taken, but not to hosts in no_proxy, and that for browsing never', async () => {
+test('the proxy for gRPC is used, except for hosts in no_proxy, and the proxy for HTTP never', async () => {
   await using api = await ApiFixture.start();
   const proxied: string[] = [];
   const proxy = createServer().on('connect', ({ url = '' }, client: Duplex) => {
@@ -94,7 +94,7 @@ test('many calls at once share frames and are all answered', async () => {
   expect(new Set(answers.map((answer) => answer.revision)).size).toBe(3_000);
 });
 
-test('a number that its field cannot hold is refused, not sent as another', async () => {
+test('a number that does not fit its field is refused, and not altered', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   const destroy = (version: number) =>
@@ -108,7 +108,7 @@ test('a number that its field cannot hold is refused, not sent as another', asyn
   expect(made?.payload['periodMs']).toBe(2 ** 40);
 });
 
-test('a failure has the code and details it had at the node, and is not tried again', async () => {
+test('a failure keeps the code and details from the node, and is not retried', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   const failing = client.call('kv.put', { ...secret, cas: 9 });
@@ -120,7 +120,7 @@ test('a failure has the code and details it had at the node, and is not tried ag
   expect(api.vault.requests).toHaveLength(1);
 });
 
-test('a node whose certificate is from another authority is not talked to', async () => {
+test('a node whose certificate is from another authority is rejected', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api], {
     ca: rootCertificates[0],
@@ -144,7 +144,7 @@ test('a certificate for another host is refused, though the authority is right',
   expect(api.vault.requests).toHaveLength(0);
 });
 
-test('plain text is spoken only where it was asked for', async () => {
+test('plain text is used only if it was requested', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api], { insecurePlaintext: true });
   // It fails at once and not at the call's deadline, because waiting wouldn't help.
@@ -164,7 +164,7 @@ test.each(['', 'host', 'host:', ':80', 'ftp://host:1', 'host:1/path', 'a b:1', '
   },
 );
 
-test('a write whose node dies before it answers is made once, at another node', async () => {
+test('a write whose node dies before it answers is applied once, at another node', async () => {
   const vault = new FakeVault();
   const first = await ApiFixture.start({}, { vault });
   await using second = await ApiFixture.start({}, { vault });
@@ -190,7 +190,7 @@ test('a write whose node dies before it answers is made once, at another node', 
   expect(vault.revision).toBe(1);
 });
 
-test('an unseal whose node dies is not sent to another: a share counts once', async () => {
+test('an unseal whose node dies is not sent to another, because a share counts once', async () => {
   const vault = new FakeVault();
   const first = await ApiFixture.start({}, { vault });
   await using second = await ApiFixture.start({}, { vault });
@@ -210,7 +210,7 @@ test('an unseal whose node dies is not sent to another: a share counts once', as
   expect(vault.requests).toHaveLength(1);
 });
 
-test('a node that is down is passed over at once', async () => {
+test('a node that is down is skipped at once', async () => {
   const down = await ApiFixture.start();
   await down[Symbol.asyncDispose]();
   await using up = await ApiFixture.start();
@@ -218,7 +218,7 @@ test('a node that is down is passed over at once', async () => {
   expect(await client.call('kv.put', secret)).toMatchObject({ revision: 1 });
 });
 
-test('a cluster between leaders is asked again until it has one', async () => {
+test('a request to a cluster without a leader is retried until it has one', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   let requests = 0;
@@ -231,7 +231,7 @@ test('a cluster between leaders is asked again until it has one', async () => {
   expect(requests).toBe(4);
 });
 
-test('a node that is cut off is left for one that knows the leader', async () => {
+test('the client moves from a node that is cut off to one that knows the leader', async () => {
   await using cutOff = await ApiFixture.start();
   await using elected = await ApiFixture.start();
   await using client = await clientOf([cutOff, elected]);
@@ -255,7 +255,7 @@ test('a node that is cut off is left for one that knows the leader', async () =>
   expect(refusals).toHaveLength(1);
 });
 
-test('a node that lost its way to the leader is not asked for the next write', async () => {
+test('a node that cannot reach the leader does not get the next write', async () => {
   const vault = new FakeVault();
   await using cutOff = await ApiFixture.start();
   await using other = await ApiFixture.start({}, { vault });
@@ -271,7 +271,7 @@ test('a node that lost its way to the leader is not asked for the next write', a
   expect(vault.revision).toBe(5);
 });
 
-test('after an election the new leader is looked for, however well a replica hands writes on', async ({
+test('the client looks for the new leader after an election, even if a replica forwards writes', async ({
   signal,
 }) => {
   const vault = new FakeVault();
@@ -307,7 +307,7 @@ test('after an election the new leader is looked for, however well a replica han
   expect(vault.revision).toBe(handedOn);
 });
 
-test('the new leader is looked for also when a watch was the first to lose the old one', async () => {
+test('the client also looks for the new leader if a watch was the first to lose the old one', async () => {
   const old = await ApiFixture.start();
   await using follower = await ApiFixture.start();
   await using elected = await ApiFixture.start();
@@ -337,7 +337,7 @@ test('the new leader is looked for also when a watch was the first to lose the o
     .toBeGreaterThan(0);
 });
 
-test('a write is made elsewhere when a node is full of what others send, and is not too large for that', async () => {
+test('a write that a busy node has no memory for goes to another node, and is not refused as too large', async () => {
   await using full = await ApiFixture.start({ unfinishedBytesMax: 20_000 });
   await using other = await ApiFixture.start();
   await using client = await clientOf([full, other]);
@@ -345,7 +345,7 @@ test('a write is made elsewhere when a node is full of what others send, and is 
   expect([full.vault.revision, other.vault.revision]).toEqual([0, 1]);
 });
 
-test('a call of one attempt tells at once what a call of many would wait out', async () => {
+test('a call with one attempt fails at once where a call with retries would wait', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   api.vault.handlers.set('kv.put', () =>
@@ -357,7 +357,7 @@ test('a call of one attempt tells at once what a call of many would wait out', a
   expect(api.vault.requests).toHaveLength(1);
 });
 
-test('giving up names what stood in the way', async () => {
+test('a call that gives up names the last failure', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   // Connects before the deadline starts, because this may take long on a busy machine.
@@ -369,7 +369,7 @@ test('giving up names what stood in the way', async () => {
   await expect(failing).rejects.toMatchObject({ code: 'raft.no-leader' });
 });
 
-test('what was refused is not asked again when there is hardly time for an answer', async () => {
+test('a refused call is not retried if too little time is left for a response', async () => {
   await using api = await ApiFixture.start();
   let passedMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + passedMs };
@@ -384,7 +384,7 @@ test('what was refused is not asked again when there is hardly time for an answe
   await expect(failing).rejects.toMatchObject({ code: 'raft.no-leader' });
 });
 
-test('a call off ends the call here and there', async () => {
+test('cancelling a call ends it at the client and at the node', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   const arrived = deferred<Cancellation>();
@@ -403,7 +403,7 @@ test('a call off ends the call here and there', async () => {
   await aborted;
 });
 
-test('time that runs out is told as such', async () => {
+test('an expired deadline is reported as such', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   // Connects before the deadline starts, because this may take long on a busy machine.
@@ -414,7 +414,7 @@ test('time that runs out is told as such', async () => {
   });
 });
 
-test('reads that may be stale go to the own region and still see what this client wrote', async () => {
+test("stale reads go to the client's region and still see the client's own writes", async () => {
   await using leader = await ApiFixture.start();
   await using near = await ApiFixture.start();
   for (const api of [leader, near])
@@ -436,7 +436,7 @@ test('reads that may be stale go to the own region and still see what this clien
   });
 });
 
-test('a stale read does not wait until it is known who leads', async () => {
+test('a stale read does not wait until the leader is known', async () => {
   await using near = await ApiFixture.start();
   await using silent = await ApiFixture.start();
   // The region is cut off. Its replica answers, but a voter in another region doesn't.
@@ -457,7 +457,7 @@ test('a stale read does not wait until it is known who leads', async () => {
   never.reject(new StrongroomError('node.stopping', 'The test is over'));
 });
 
-test('what another node may have done is not asked for again where that is not safe', async () => {
+test('a call that another node may have applied is not retried if that is unsafe', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf([api]);
   let requests = 0;
@@ -470,7 +470,7 @@ test('what another node may have done is not asked for again where that is not s
   expect(requests).toBe(1);
 });
 
-test('who may not ask which nodes there are is told so once, not before each read', async () => {
+test('a client that may not list the nodes is refused once, and not before each read', async () => {
   await using api = await ApiFixture.start();
   let requests = 0;
   api.vault.handlers.set('cluster.status', async () => {
@@ -493,7 +493,7 @@ test('a call can be aimed at one node', async () => {
   expect([one.vault.requests.length, other.vault.requests.length]).toEqual([1, 1]);
 });
 
-test('a call to a node that the cluster does not name is not lost when it says who is in it', async () => {
+test('a call to a node that the cluster does not list survives an update of the members', async () => {
   await using member = await ApiFixture.start();
   await using other = await ApiFixture.start();
   await using client = await clientOf([member]);
@@ -563,7 +563,7 @@ test('a request that its node finds too large fails alone: the others in flight 
   expect(requests).toBe(2);
 });
 
-test('what no waiting mends is said at once, and what it may mend is told while it is waited for', async () => {
+test('a permanent failure is thrown at once, and a temporary one is reported during the wait', async () => {
   await using api = await ApiFixture.start();
   const never = { timeoutMs: 60_000 };
   await using stranger = await clientOf([api], { ...never, ca: rootCertificates[0] });
@@ -583,7 +583,7 @@ test('what no waiting mends is said at once, and what it may mend is told while 
   await expect(call).rejects.toMatchObject({ message: expect.stringContaining('was closed') });
 });
 
-test('what a node says of the cluster is told, and not that another node is off', async () => {
+test("a node's error about the cluster is reported, and not that another node is down", async () => {
   await using api = await ApiFixture.start();
   const sealed = new StrongroomError('seal.sealed', 'This node is sealed');
   api.vault.handlers.set('kv.put', () => Promise.reject(sealed));
@@ -596,7 +596,7 @@ test('what a node says of the cluster is told, and not that another node is off'
   }
 });
 
-test('a write that may have been made is not sent again once nodes may have forgotten it; a read is', async () => {
+test('a write that may have been applied is not retried after its receipt may have expired, but a read is', async () => {
   await using api = await ApiFixture.start();
   let passedMs = 0;
   const unknown = () => {
@@ -617,7 +617,7 @@ test('a write that may have been made is not sent again once nodes may have forg
   expect(await attemptsAt('kv.get', secret)).toBeGreaterThan(5);
 });
 
-test('a node that has forgotten what became of a write is believed at once', async () => {
+test("a node's report that the outcome of a write is unknown ends the call at once", async () => {
   await using api = await ApiFixture.start();
   const forgotten = () =>
     Promise.reject(
@@ -631,7 +631,7 @@ test('a node that has forgotten what became of a write is believed at once', asy
   expect(api.vault.requests).toHaveLength(1);
 });
 
-test('a node of a former version is not told how old a request is: it would refuse the field', async () => {
+test('a node of an older version is not sent the age of a request, because it would refuse the field', async () => {
   const { path, request, response } = methods['pipeline.open'];
   const frames: Buffer[] = [];
   const asIs = (bytes: Buffer) => bytes;

@@ -8,7 +8,7 @@ const member = (port: number, role: string, term: number) =>
 
 const order = (nodes: Nodes) => nodes.inOrder(false).map((node) => node.target);
 
-test('of two that call themselves leader the one of the newer term is asked first', () => {
+test('of two nodes that claim to lead, the one with the newer term is tried first', () => {
   const addresses = ['127.0.0.1:1', '127.0.0.1:2', '127.0.0.1:3'];
   const nodes = new Nodes(addresses, settingsFrom({ addresses }));
   const cutOff = member(1, 'leader', 4);
@@ -20,7 +20,7 @@ test('of two that call themselves leader the one of the newer term is asked firs
   nodes.close();
 });
 
-test('what needs the leader is asked of voters before replicas, also when a replica answered last', () => {
+test('requests for the leader go to voters before replicas, even if a replica answered last', () => {
   const addresses = ['127.0.0.1:1', '127.0.0.1:2', '127.0.0.1:3'];
   const nodes = new Nodes(addresses, settingsFrom({ addresses }));
   const replica = { ...member(1, 'replica', 0), kind: 'replica' } as messages.ClusterMember;
@@ -31,7 +31,7 @@ test('what needs the leader is asked of voters before replicas, also when a repl
   nodes.close();
 });
 
-test('a node that had no leader to turn to is asked first once it leads itself', () => {
+test('a node that knew no leader is tried first once it leads itself', () => {
   const addresses = ['127.0.0.1:1', '127.0.0.1:2'];
   const nodes = new Nodes(addresses, settingsFrom({ addresses }));
   const elected = [member(1, 'follower', 5), member(2, 'leader', 5)];
@@ -45,7 +45,7 @@ test('a node that had no leader to turn to is asked first once it leads itself',
   nodes.close();
 });
 
-test('a client that speaks TLS follows no address that it learned as plain text', () => {
+test('a client with TLS never uses a plain-text address that it learned', () => {
   const learned = { ...member(2, 'leader', 5), apiAddress: 'http://127.0.0.1:2' };
   for (const [given, isTaken] of [
     ['127.0.0.1:1', false],

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { connect } from '../../src/client/index.ts';
 import { anyMethods } from '../../src/wire/index.ts';
 
-test('every change of keys and slots is asked only once: its answer may hold what is shown once', () => {
+test('changes of keys and slots are never retried, because their response may hold one-time secrets', () => {
   const changes = [...anyMethods.values()].filter(
     ({ operation, repeat }) =>
       /^seal\.(init|unseal|add|rem|rot)/.test(operation) && repeat !== 'always',
@@ -12,7 +12,7 @@ test('every change of keys and slots is asked only once: its answer may hold wha
   expect(others.map(({ operation }) => operation)).toEqual(['seal.rotateCa']);
 });
 
-test('a name that is written out must be that of an operation', async () => {
+test('a literal operation name must exist', async () => {
   await using client = await connect({ addresses: ['127.0.0.1:1'] });
   // @ts-expect-error the compiler knows all operations
   const misspelt = client.call('kv.gett', {});

@@ -51,7 +51,7 @@ async function standingStill() {
 describe('a client', () => {
   // These tests run in parallel, because most of their time is spent waiting.
   // If a process hangs or its network is cut, its connections are never refused.
-  test.concurrent('makes a new connection to a node where an attempt got no answer', async () => {
+  test.concurrent('opens a new connection to a node after an attempt got no response', async () => {
     using still = await standingStill();
     const { ca } = await sharedIdentity();
     await using client = await connect({ addresses: [still.address], ca, token: 't' });
@@ -63,7 +63,7 @@ describe('a client', () => {
     expect(api.vault.requests).toHaveLength(1);
   });
 
-  test.concurrent('asks one named node again by another connection when the first is dead and does not say', async () => {
+  test.concurrent('retries a named node over a new connection if the first one has died silently', async () => {
     await using api = await ApiFixture.start();
     using way = await LossyProxy.to(api.address);
     const { ca } = await sharedIdentity();
@@ -74,7 +74,7 @@ describe('a client', () => {
     expect(await client.call('kv.get', secret, options)).toMatchObject({ revision: 1 });
   });
 
-  test.concurrent('leaves a pipeline on which nothing comes any more, not even an answer to a call off', async () => {
+  test.concurrent('abandons a pipeline that is silent, even after a cancellation', async () => {
     const identity = await sharedIdentity();
     const opened: unknown[] = [];
     const server = new GrpcServer();
@@ -123,7 +123,7 @@ describe('a client', () => {
     server.forceShutdown();
   });
 
-  test.concurrent('keeps a pipeline whose node answers what was called off, however slow the call was', async () => {
+  test.concurrent('keeps a pipeline whose node confirms a cancellation, however slow the call was', async () => {
     await using api = await ApiFixture.start();
     const { ca } = await sharedIdentity();
     await using client = await connect({ addresses: [api.address], ca, token: 't', clock: quick });
@@ -143,7 +143,7 @@ describe('a client', () => {
     expect(await long).toMatchObject({ rootToken: 'r' });
   });
 
-  test('waits no longer for a connection than the caller has patience, and no longer than it is wanted', async () => {
+  test("waits for a connection only until the caller's timeout or cancellation", async () => {
     using still = await standingStill();
     await using client = await connect({ addresses: [still.address], token: 't' });
     const patient = client.call('kv.put', secret, { timeoutMs: 600_000, attemptsMax: 1 });
@@ -156,7 +156,7 @@ describe('a client', () => {
     await expect(unwanted).rejects.toMatchObject({ code: 'request.cancelled' });
   });
 
-  test('waits for no connection for a watch or a snapshot that was called off', async () => {
+  test('does not wait for a connection for a cancelled watch or snapshot', async () => {
     using still = await standingStill();
     const clock = { ...systemClock, after: () => ({ cancel: () => undefined }) };
     await using client = await connect({ addresses: [still.address], token: 't', clock });
@@ -170,7 +170,7 @@ describe('a client', () => {
     await expect(saved).rejects.toMatchObject({ code: 'request.cancelled' });
   });
 
-  test('does not give a stale read more time than it has because it asks first who is near', async () => {
+  test('counts the search for the nearest node against the timeout of a stale read', async () => {
     using still = await standingStill();
     const clock = new SteppedClock();
     const addresses = [still.address];
@@ -190,7 +190,7 @@ describe('a client', () => {
     expect(await read).toBeInstanceOf(StrongroomError);
   });
 
-  test('tells what stood in the way before time ran out', async () => {
+  test('reports the last failure before the timeout', async () => {
     await using api = await ApiFixture.start();
     const { ca } = await sharedIdentity();
     await using client = await connect({ addresses: [api.address], ca, token: 't' });
@@ -207,7 +207,7 @@ describe('a client', () => {
     });
   });
 
-  test('goes on after its cluster was set up anew with fewer revisions, unless the caller named one', async () => {
+  test('continues after its cluster was rebuilt with fewer revisions, unless the caller named a revision', async () => {
     await using api = await ApiFixture.start();
     const { ca } = await sharedIdentity();
     await using client = await connect({ addresses: [api.address], ca, token: 't' });

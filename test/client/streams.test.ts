@@ -16,7 +16,7 @@ function clientOf(...fixtures: readonly ApiFixture[]) {
   });
 }
 
-test('a watch goes on at another node from where the first one stopped', async () => {
+test('a watch continues at another node from where the first one stopped', async () => {
   const vault = new FakeVault();
   const first = await ApiFixture.start({}, { vault });
   await using second = await ApiFixture.start({}, { vault });
@@ -34,7 +34,7 @@ test('a watch goes on at another node from where the first one stopped', async (
   expect(seen).toEqual([2, 3, 4]);
 });
 
-test('a watch that is cut off in the midst of a revision tells the rest of it, and nothing twice', async () => {
+test('a watch that is cut off within a revision delivers the rest of it, and nothing twice', async () => {
   const vault = new FakeVault();
   const changes = ['a', 'b', 'c'].map((path) => ({ ...event(2), path }));
   const first = await ApiFixture.start({}, { vault });
@@ -66,7 +66,7 @@ test('a watch ends with its signal, also while it waits', async () => {
   expect(seen).toHaveLength(1);
 });
 
-test('a watch that cannot be made good again fails with the code of the node', async () => {
+test('a watch that cannot be resumed fails with the code of the node', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf(api);
   api.vault.watch = () => {
@@ -76,7 +76,7 @@ test('a watch that cannot be made good again fails with the code of the node', a
   await expect(first).rejects.toMatchObject({ code: 'auth.permission-denied' });
 });
 
-test('a node is no worse for a watch there that was called off or refused', async () => {
+test('a cancelled or refused watch does not count against its node', async () => {
   await using first = await ApiFixture.start();
   await using second = await ApiFixture.start();
   await using client = await clientOf(first, second);
@@ -131,7 +131,7 @@ test('a watch that no node ever answers ends with the reason, within its time', 
   expect(reasons).toEqual(['client.unreachable']);
 });
 
-test('a watch that has begun waits for a node longer than that, and says when it goes on', async () => {
+test('an established watch waits for a node beyond its timeout, and reports when it resumes', async () => {
   const vault = new FakeVault();
   const first = await ApiFixture.start({}, { vault });
   await using client = await clientOf(first);
@@ -155,7 +155,7 @@ test('a watch that has begun waits for a node longer than that, and says when it
   expect(life).toEqual(['interrupted', 'resumed']);
 });
 
-test('a snapshot comes and goes in chunks, byte for byte', async () => {
+test('a snapshot is saved and restored in chunks, byte for byte', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf(api);
   const chunks = Array.from({ length: 40 }, (_, i) => new Uint8Array(300_000).fill(i));
@@ -200,7 +200,7 @@ test('a snapshot waits for a node that cannot be reached yet, and sends nothing 
   expect(sent).toBe(1);
 });
 
-test('a restore that was cut short is run again at the node that leads now, whoever is named first', async () => {
+test('an interrupted restore is repeated at the current leader, whichever node is listed first', async () => {
   await using follower = await ApiFixture.start();
   await using leader = await ApiFixture.start();
   for (const node of [follower, leader]) {
@@ -229,7 +229,7 @@ test('a restore that was cut short is run again at the node that leads now, whoe
   expect(Buffer.concat(leader.snapshots.restored)).toEqual(Buffer.of(1, 2));
 });
 
-test('a restore that the node refuses stops sending and tells why', async () => {
+test('a restore that the node refuses stops sending and reports why', async () => {
   await using api = await ApiFixture.start();
   await using client = await clientOf(api);
   api.vault.handlers.set('cluster.status', () => Promise.resolve({ payload: { revision: 1 } }));

@@ -14,7 +14,7 @@ const send = async (side: 'there' | 'here', line: string, body?: unknown) => {
   return response?.data;
 };
 
-it('logins from clouds move with their roles, and what no server reveals is named', async () => {
+it('cloud logins are imported with their roles, and secrets that no server reveals are listed', async () => {
   for (const type of ['aws', 'azure', 'gcp'])
     await send('there', `POST sys/auth/${type}`, { type });
   const key = { access_key: 'AKIA', secret_key: 'canary', iam_server_id_header_value: 'vault' };

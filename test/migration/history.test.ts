@@ -18,7 +18,7 @@ const metadata = {
   },
 };
 
-it('a history is read as Vault tells it, to the millisecond and by number', () => {
+it('a history is read as Vault returns it, to the millisecond and by number', () => {
   expect(historyOf(metadata)).toMatchObject({
     createdAtMs: ms,
     deleteVersionAfterMs: 300 * 3_600_000 + 1_800_500,
@@ -32,7 +32,7 @@ it('a history is read as Vault tells it, to the millisecond and by number', () =
   expect(historyOf({ ...metadata, delete_version_after: '-1s' }).deleteVersionAfterMs).toBe(0);
 });
 
-it('the same history is the same text, whoever told it', () => {
+it('the same history has the same text, whichever server returned it', () => {
   const there = historyOf({ ...metadata, custom_metadata: { b: '1', a: '2' } });
   const here = { ...there, customMetadata: { a: '2', b: '1' }, revision: 7 };
   expect(textOfHistory(here)).toBe(textOfHistory(there));

@@ -25,7 +25,7 @@ const tally = ({ tallies }: ImportOutcome, what: string) => {
 };
 const secrets = (outcome: ImportOutcome) => tally(outcome, 'secrets in secret/');
 
-describe('a move from another vault', () => {
+describe('an import from another vault', () => {
   it('plans without writing, copies, and then both answer the same', async () => {
     for (const n of [1, 2, 3]) await put('team/db', { n });
     await put('team/db/inner', { big: 'x' });
@@ -129,7 +129,7 @@ describe('a move from another vault', () => {
     expect(differing).toMatchObject([{ what: 'transit/keys/*', compared: 2, different: 1 }]);
   });
 
-  it('names second factors and OIDC clients that have to be made by hand, and proves nothing before', async () => {
+  it('lists second factors and OIDC clients that must be created by hand, and fails verification until then', async () => {
     const { method_id: method } = await send('there', 'POST identity/mfa/method/totp', {
       issuer: 'there',
     });
@@ -150,7 +150,7 @@ describe('a move from another vault', () => {
     expect(await faults('verify')).toEqual([]);
   });
 
-  it('carries only what has changed there since, and leaves what has changed here', async () => {
+  it('copies only later changes of the source, and keeps changes in the target', async () => {
     await put('top', { a: 2 });
     await put('new', { a: 1 });
     await two.here.vault.call('kv.put', {
@@ -179,7 +179,7 @@ describe('a move from another vault', () => {
     expect((await two.run('verify')).faults).toBe(1);
   });
 
-  it('deletes what is gone there only when told to, and nothing that was made here', async () => {
+  it('deletes what the source has deleted only on request, and nothing that was created in the target', async () => {
     await two.there.vault.call('kv.deleteMetadata', { mount: 'secret', path: 'new' });
     await two.here.vault.call('kv.put', { mount: 'secret', path: 'own', data: json({ own: 1 }) });
     await two.run('copy');

@@ -7,7 +7,7 @@ async function* shown<T>(items: readonly T[]): AsyncGenerator<T> {
   yield* items;
 }
 
-it('two sorted lists are told as one, with who has each name', async () => {
+it('two sorted lists are merged, with the side that has each name', async () => {
   const names = fc.uniqueArray(fc.string({ maxLength: 3 }), { maxLength: 20 });
   await fc.assert(
     fc.asyncProperty(names, names, async (there, here) => {
@@ -25,7 +25,7 @@ it('two sorted lists are told as one, with who has each name', async () => {
   );
 });
 
-it('work is begun on no more things than were allowed, and ends with the first failure', async () => {
+it('no more tasks run at once than allowed, and the first failure ends them', async () => {
   let [now, most, begun] = [0, 0, 0];
   const work = async (item: number) => {
     begun++;

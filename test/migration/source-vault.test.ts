@@ -49,7 +49,7 @@ const number = (n: number) => String(n).padStart(5, '0');
 
 describe('lists of another vault', () => {
   it.each([999, 1000, 1001, 2500])(
-    'of %i names are told whole by a server without pages',
+    'of %i names are read in full from a server without pages',
     async (count) => {
       const keys = Array.from({ length: count }, (_, n) => number(n));
       const { source } = await sourceThat(() => [200, { data: { keys } }]);
@@ -58,7 +58,7 @@ describe('lists of another vault', () => {
   );
 
   it.each([999, 1000, 1001, 2500])(
-    'of %i names are told whole by a server with pages',
+    'of %i names are read in full from a server with pages',
     async (count) => {
       const keys = Array.from({ length: count }, (_, n) => number(n));
       const { source } = await sourceThat(({ searchParams }) => {
@@ -70,7 +70,7 @@ describe('lists of another vault', () => {
     },
   );
 
-  it('are empty where a folder is, and no lists where the server has none', async () => {
+  it('are empty for an empty folder, and absent if the server has no such list', async () => {
     const { source } = await sourceThat(({ pathname }) => [
       404,
       { errors: pathname.includes('empty') ? [] : ['1 error occurred:\n\t* unsupported path\n\n'] },
@@ -84,7 +84,7 @@ describe('lists of another vault', () => {
 });
 
 describe('a token for another vault', () => {
-  it('that has ended ends the import, and is not named', async () => {
+  it('that has expired ends the import, and is not printed', async () => {
     const { source } = await sourceThat(() => [403, { errors: ['permission denied'] }]);
     await expect(source.read('secret/data/a')).rejects.toMatchObject({
       code: 'auth.bad-token',
@@ -92,7 +92,7 @@ describe('a token for another vault', () => {
     });
   });
 
-  it('that may not read one thing may go on with the others', async () => {
+  it('that may not read one item continues with the others', async () => {
     const { source } = await sourceThat((url) =>
       isTokenLookup(url) ? [200, { data: {} }] : [403, { errors: ['permission denied'] }],
     );
@@ -107,7 +107,7 @@ describe('a token for another vault', () => {
   });
 });
 
-it('a vault gets no more requests a second than it was said', async () => {
+it('a vault gets no more requests per second than configured', async () => {
   const clock = new SteppedClock();
   const beganMs = clock.nowMs;
   const pace = new RequestPace({ perSecondMax: 50, savedMs: 0 }, clock);

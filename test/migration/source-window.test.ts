@@ -18,7 +18,7 @@ function sizeFor(
   return window.size;
 }
 
-it('keeps a vault busy, whatever it can do at a time, and few requests waiting there', () => {
+it('keeps a vault busy at any concurrency, with few requests waiting there', () => {
   for (const atOnce of [1, 2, 4, 16, 64]) {
     const size = sizeFor(atOnce, 0.5);
     expect(size).toBeGreaterThanOrEqual(atOnce);
@@ -33,7 +33,7 @@ it('learns when the vault has become slower', () => {
   expect(sizeFor(32, 5, window)).toBeGreaterThanOrEqual(32);
 });
 
-it('lets no more at a time through, also where some fail', async () => {
+it('admits no more requests at a time than its size, even if some fail', async () => {
   const window = new SourceWindow({ min: 4, max: 4 }, new SteppedClock());
   let [open, most, done] = [0, 0, 0];
   const ask = async () => {

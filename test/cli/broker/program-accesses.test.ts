@@ -62,7 +62,7 @@ it('the log warns once of a program that can also read a credential', async () =
   expect(all.warnings).toEqual([{ services: 'github' }]);
 });
 
-it('an open connection ends with the token, also after the vault was away', async () => {
+it('an open connection ends with the token, also after the vault was unreachable', async () => {
   await using all = await startPrograms();
   let isEnded = false;
   (await all.find())?.onEnded('github', () => {

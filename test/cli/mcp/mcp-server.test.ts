@@ -43,7 +43,7 @@ const call = (id: number, name: string, input: object = {}) => ({
   params: { name, arguments: input },
 });
 
-it('agrees on a revision that the client speaks, or offers its own', async () => {
+it('agrees on a revision that the client supports, or offers its own', async () => {
   const initialize = (protocolVersion: string) => ({
     jsonrpc: '2.0',
     id: 1,
@@ -73,7 +73,7 @@ it('lists its tools without their code, and calls them', async () => {
   });
 });
 
-it('answers what it does not understand with the error of the protocol, and goes on', async () => {
+it('answers an invalid message with a protocol error, and continues', async () => {
   const answers = await answersTo(
     '{"jsonrpc"',
     '[]',

@@ -13,7 +13,7 @@ const before: LocalOptions = {
 };
 
 describe('flags of "up" on a cluster that exists', () => {
-  it('change nothing when none is given, or the same again', () => {
+  it('change nothing if they are absent or the same as before', () => {
     expect(mergeOptions(before, {})).toEqual(before);
     const same = { voters: 3, replicas: ['us-east', 'eu-west'], basePort: 8200 };
     expect(mergeOptions(before, { ...same, seal: 'pkcs11', insecurePlaintext: false })).toEqual({
@@ -27,7 +27,7 @@ describe('flags of "up" on a cluster that exists', () => {
     expect(mergeOptions(before, more)).toEqual({ ...before, ...more });
   });
 
-  it('are refused all at once when they would change what is laid out', () => {
+  it('are refused all at once if they would change the existing layout', () => {
     const requested = {
       seal: 'shamir',
       basePort: 9000,

@@ -79,14 +79,14 @@ describe('the live table', () => {
     expect(columnsOf(10, 3)).toBe(first);
   });
 
-  it('says that nobody answers, under what was last known', async () => {
+  it('reports that no node answers, below the last known state', async () => {
     const text = await rendered({ isTTY: true, columns: 120 }, ['answer', 'silent']);
     const [, last = ''] = text.split('\u001b[0J');
     expect(last).toContain('voter-1');
     expect(last).toMatch(/No answer for \d+ s/);
   });
 
-  it('ends by itself when nobody answers because no node is left', async () => {
+  it('ends by itself when no node is left', async () => {
     const read = () => Promise.reject(new Error('nobody answers'));
     let looks = 0;
     const processes = { pidOf: () => undefined, isAnyLeft: () => ++looks < 2 };

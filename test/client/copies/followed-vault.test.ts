@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { connect, SecretChanges } from '../../../src/client/index.ts';
 import { startTlsVault } from '../../harness/tls-vault.ts';
 
-test('a program with no more than the right to read a secret hears of its changes at once', async () => {
+test('a program that may only read a secret is notified of its changes at once', async () => {
   await using server = await startTlsVault([]);
   const { vault, address, identity } = server;
   const token = await vault.tokenWith('path "secret/data/app/*" { policy = "read" }');

@@ -104,7 +104,7 @@ class World {
 
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-test('whatever happens, a copy is no older than the vault allows, and there while it may be used', async () => {
+test('a copy is never older than the vault allows, and is available while it may be used', async () => {
   const step = fc.oneof(
     { weight: 3, arbitrary: fc.record({ run: fc.integer({ min: 1, max: 20 }) }) },
     { weight: 2, arbitrary: fc.record({ freeze: fc.integer({ min: 1, max: 100_000 }) }) },
@@ -147,7 +147,7 @@ async function check(world: World): Promise<void> {
   expect({ version, isRight }).toEqual({ version, isRight: true });
 }
 
-test('a copy is served without a question while the vault says that nothing has changed', async () => {
+test('a copy is served without a request while the vault confirms that nothing has changed', async () => {
   const world = new World();
   for (let minute = 0; minute < 10; minute++) {
     expect(await world.get()).toBe(1);
@@ -159,7 +159,7 @@ test('a copy is served without a question while the vault says that nothing has 
   expect([await world.get(), world.reads]).toEqual([2, 2]);
 });
 
-test('a process that stood still for an hour looks before it uses its copy, once for all who ask', async () => {
+test('a process that was paused for an hour checks its copy before use, once for all callers', async () => {
   const world = new World();
   await world.get();
   world.write();
@@ -169,7 +169,7 @@ test('a process that stood still for an hour looks before it uses its copy, once
   expect(world.reads).toBe(2);
 });
 
-test('a vault that is away for an hour costs no program its secret, unless the secret says so', async () => {
+test('programs keep their secret while the vault is down for an hour, unless the secret forbids it', async () => {
   const world = new World();
   world.ttlMs = 2 * 3_600_000;
   await world.get();

@@ -66,7 +66,7 @@ interface Reader {
 
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-test('nobody who follows a secret misses a change or is told for no reason, whatever fails', async () => {
+test('no subscriber of a secret misses a change or is notified without one, whatever fails', async () => {
   const path = fc.constantFrom('a', 'b', 'c');
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.record({ write: path, kind: fc.constantFrom('put', 'purge') }) },

@@ -88,8 +88,8 @@ const shutOut = (login: Login) =>
     expect(await isLetIn(login)).toBe(false);
   });
 
-describe.runIf(hasRedis)('a login that a program keeps', () => {
-  it('is one for all who ask, lives as long as it may, and is replaced while it still counts', async () => {
+describe.runIf(hasRedis)('a renewed login', () => {
+  it('is shared by all callers, lives as long as it may, and is replaced before it expires', async () => {
     const stored = keep('database/creds/reader');
     const both = await Promise.all([stored.get(), stored.get()]);
     expect(both[0]).toBe(both[1]);
@@ -107,7 +107,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await shutOut(previous);
   });
 
-  it('is told to those who follow it, and has no successor where nobody needs one', async () => {
+  it('is sent to its subscribers, and is not replaced if it has none', async () => {
     const followed = keep('database/creds/reader');
     let left = 0;
     const unused = keep('database/creds/reader', () => void left++);
@@ -124,7 +124,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await unused.close();
   });
 
-  it('is another once somebody has ended it', async () => {
+  it('is replaced after it was revoked', async () => {
     const stored = keep('database/creds/reader');
     const first = await stored.get();
     await v.call('lease.revokePrefix', { prefix: 'database/creds' });
@@ -135,7 +135,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await stored.close();
   });
 
-  it('counts on while the vault is away, and no longer than it was given for', async () => {
+  it('stays in use while the vault is unreachable, but not after its expiry', async () => {
     const stored = keep('database/creds/reader');
     const login = await stored.get();
     isAway = true;
@@ -148,7 +148,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await stored.close();
   });
 
-  it('has the new password at once, where it stays and its password changes', async () => {
+  it('gets the new password of a static account at once', async () => {
     await redis.send('ACL', 'SETUSER', 'billing', 'on', '>first', '~*', '+@read');
     const role = { name: 'billing', dbName: 'cache', username: 'billing' };
     await v.call('database.putStaticRole', { mount, ...role, rotationPeriodMs: 24 * TTL_MS });
@@ -164,7 +164,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await stored.close();
   });
 
-  it('is refused with what to write where no engine gives any', async () => {
+  it('is refused with a hint if no engine issues logins at the path', async () => {
     await expect(keep('secret/creds/reader').get()).rejects.toThrow(/such as database\/creds/);
   });
 });

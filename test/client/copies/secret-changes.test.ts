@@ -45,7 +45,7 @@ function listeners() {
   return { events, on };
 }
 
-test('a thousand followers of a mount share one watch, and each hears of its own secret alone', async () => {
+test('a thousand subscribers of a mount share one watch, and each is notified only of its own secret', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -61,7 +61,7 @@ test('a thousand followers of a mount share one watch, and each hears of its own
   expect(vault.watches).toEqual(['/secret 1']);
 });
 
-test('who follows later is told what happened since his answer, and the others nothing twice', async () => {
+test('a late subscriber gets the changes since its read, and the others get nothing twice', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -79,7 +79,7 @@ test('who follows later is told what happened since his answer, and the others n
   expect(events.slice(2).sort()).toEqual(['second changed 4', 'third changed 4']);
 });
 
-test('a late follower learns of a change that it missed, also if the old stream sends more meanwhile', async () => {
+test('a late subscriber learns of a change that it missed, even if the old stream sends more meanwhile', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -93,7 +93,7 @@ test('a late follower learns of a change that it missed, also if the old stream 
   await vi.waitFor(() => expect(events).toEqual(['first changed 2', 'late changed 2']));
 });
 
-test('who does not know how old his answer is compares once', async () => {
+test('a subscriber that does not know the revision of its read compares once', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -106,7 +106,7 @@ test('who does not know how old his answer is compares once', async () => {
   await vi.waitFor(() => expect(events).toEqual(['a compare 0', 'a changed 6']));
 });
 
-test('what changes while a node fails is told by the next one', async () => {
+test('changes during the failure of a node are delivered by the next one', async () => {
   const vault = new CountingVault();
   const first = await ApiFixture.start({}, { vault });
   await using second = await ApiFixture.start({}, { vault });
@@ -121,7 +121,7 @@ test('what changes while a node fails is told by the next one', async () => {
   await vi.waitFor(() => expect(events).toEqual(['a changed 2', 'a changed 3']));
 });
 
-test('after changes were missed all compare once', async () => {
+test('all subscribers compare once after changes were missed', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -136,7 +136,7 @@ test('after changes were missed all compare once', async () => {
   await vi.waitFor(() => expect(events.sort()).toEqual(['a compare 0', 'b compare 0']));
 });
 
-test('a token that may not watch compares at intervals, says so once, and watches as soon as it may', async () => {
+test('a token that may not watch polls instead, reports that once, and watches as soon as it may', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   await using client = await clientOf(api);
@@ -157,7 +157,7 @@ test('a token that may not watch compares at intervals, says so once, and watche
   await vi.waitFor(() => expect(events.at(-1)).toBe('a changed 6'));
 });
 
-test('a thousand programs that hear of one change are told at different moments, all within a quarter of a second', async () => {
+test('a thousand programs are notified of one change at different moments, all within a quarter of a second', async () => {
   const delays: number[] = [];
   const clock = {
     ...systemClock,
@@ -183,7 +183,7 @@ test('a thousand programs that hear of one change are told at different moments,
   expect(busiest).toBeLessThan(20);
 });
 
-test('nobody is told any more once it is closed, and no watch stays', async () => {
+test('closing ends all notifications and watches', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
   const client = await clientOf(api);

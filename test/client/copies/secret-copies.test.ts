@@ -37,7 +37,7 @@ describe('copies of secrets', () => {
     await api[Symbol.asyncDispose]();
   });
 
-  it('cost one read for a thousand who wait, and none for those who come later', async () => {
+  it('cost one read for a thousand concurrent callers, and none for later ones', async () => {
     await using secrets = client.copies();
     const all = await Promise.all(Array.from({ length: 1_000 }, () => secrets.get('a')));
     expect(new Set(all).size).toBe(1);
@@ -46,7 +46,7 @@ describe('copies of secrets', () => {
     expect(reads()).toBe(1);
   });
 
-  it('hold nothing for paths that gave no login, and keep those that are being requested', async () => {
+  it('cache nothing for paths that gave no login, and keep those that are being requested', async () => {
     await using secrets = client.copies();
     const closed = vi.spyOn(KeptLogin.prototype, 'close');
     const fails = (path: string) =>
@@ -66,7 +66,7 @@ describe('copies of secrets', () => {
     expect(reads()).toBe(3);
   });
 
-  it('come one after another to who follows them, until he has enough', async () => {
+  it('are delivered to a subscriber one after another, until it stops', async () => {
     await using secrets = client.copies({ spreadMs: 0 });
     const seen: unknown[] = [];
     const stop = new AbortController();
@@ -84,7 +84,7 @@ describe('copies of secrets', () => {
     expect(() => Object.assign(data ?? {}, { value: 2 })).toThrow(TypeError);
   });
 
-  it('are there within one round trip of a cold start, though nobody has said yet who is nearest', async () => {
+  it('are available within one round trip of a cold start, before the nearest node is known', async () => {
     // All three must have arrived before the first is answered.
     const all = deferred<void>();
     const answer = vault.handlers.get('kv.get');
@@ -133,13 +133,13 @@ describe('copies of secrets', () => {
     await expect(secrets.get('a')).rejects.toThrow(StrongroomError);
   });
 
-  it('are bounded in number: those that nobody asked for longest go first', async () => {
+  it('are limited in number, and the least recently used are evicted first', async () => {
     await using secrets = client.copies({ secretsMax: 1 });
     for (const path of ['a', 'b', 'b', 'a']) await secrets.get(path);
     expect(reads()).toBe(3);
   });
 
-  it('wait for their turn when there are more than the vault is to be asked for in a second', async () => {
+  it('are queued if the reads exceed the limit per second', async () => {
     const waits: number[] = [];
     const clock = new ManualClock();
     const after = clock.after.bind(clock);
@@ -161,7 +161,7 @@ describe('copies that are passed on', () => {
   });
   afterEach(() => server[Symbol.asyncDispose]());
 
-  it('are known to the vault by the names of those who got them', async () => {
+  it('are recorded by the vault under the names of their recipients', async () => {
     const { vault, address, identity } = server;
     const token = await vault.tokenWith('path "secret/data/app/*" { policy = "read" }');
     await using owner = await connect({

@@ -19,7 +19,7 @@ function names() {
   return { clock, lookups, hosts };
 }
 
-test('connections to one host ask for its name once, and not again while the answer is fresh', async () => {
+test('connections to one host look up its name once, and not again while the result is fresh', async () => {
   const { clock, lookups, hosts } = names();
   const both = [hosts.addressesOf('a'), hosts.addressesOf('a')];
   lookups[0]?.answer(['10.0.0.1']);
@@ -33,7 +33,7 @@ test('connections to one host ask for its name once, and not again while the ans
   expect(await later).toEqual(['10.0.0.2']);
 });
 
-test('a lookup that hangs or fails leaves the addresses that were known in use', async () => {
+test('a lookup that hangs or fails keeps the known addresses in use', async () => {
   const { clock, lookups, hosts } = names();
   const first = hosts.addressesOf('a');
   lookups[0]?.answer(['10.0.0.1']);
@@ -46,7 +46,7 @@ test('a lookup that hangs or fails leaves the addresses that were known in use',
   expect(await hosts.addressesOf('a')).toEqual(['10.0.0.1']);
 });
 
-test('a name that was never found fails, is not asked for by every connection, and is found when it appears', async () => {
+test('an unknown name fails, is not looked up by every connection, and is found when it appears', async () => {
   const { clock, lookups, hosts } = names();
   const first = hosts.addressesOf('a');
   lookups[0]?.answer(new Error('ENOTFOUND'));

@@ -4,7 +4,7 @@ import { shareHostNames } from '../../../src/client/names/resolver.ts';
 
 shareHostNames();
 
-test('a connection finds a host by its name and by its address, and says when there is no such name', async () => {
+test('a connection finds a host by its name and by its address, and reports an unknown name', async () => {
   const server = new Server();
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
