@@ -44,7 +44,7 @@ async function measureAgents(count: number, isSimulated: boolean): Promise<void>
   const url = `http://${node.address}`;
   using http = new VaultHttp({ addresses: [url], token: rootToken });
   const ask = async (method: 'GET' | 'POST', path: string, body?: object) => {
-    const { status, body: shown } = await http.ask({ method, path, ...(body && { body }) });
+    const { status, body: shown } = await http.send({ method, path, ...(body && { body }) });
     if (status >= 300) throw new Error(`${path}: ${status}`);
     return (shown as { readonly data?: Readonly<Record<string, string>> })?.data ?? {};
   };

@@ -78,7 +78,7 @@ async function fill(address: string): Promise<void> {
       const path = pathOf(n);
       for (let version = 1; version <= versions; version++) {
         const data = { username: `app-${n}`, password: `${n}-${version}-${'x'.repeat(100)}` };
-        const { status } = await http.ask({ method: 'POST', path, body: { data } });
+        const { status } = await http.send({ method: 'POST', path, body: { data } });
         if (status !== 200) throw new Error(`The source answered ${status}`);
       }
     },
@@ -99,7 +99,7 @@ async function readAlone(address: string): Promise<void> {
     async (n) => {
       for (let version = 1; version <= versions; version++) {
         const query = { version: String(version) };
-        const { status } = await http.ask({ method: 'GET', path: pathOf(n), query });
+        const { status } = await http.send({ method: 'GET', path: pathOf(n), query });
         if (status !== 200) throw new Error(`The source answered ${status}`);
       }
     },

@@ -52,7 +52,7 @@ async function requestFrom(
     consumer: target.consumer,
     timeoutMs: target.deadlineMs,
   });
-  const answer = await node.ask({
+  const answer = await node.send({
     ...request,
     body: body === undefined ? undefined : Buffer.from(body),
     headers: {

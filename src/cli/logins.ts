@@ -55,30 +55,30 @@ export interface Login {
   /** The auth method's mount path below "auth/". */
   readonly path: string;
   /** The typed login fields, such as "username=ana". */
-  readonly given: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** Logs in with an auth method. @returns the token and the whole response. @throws StrongroomError */
 export async function loginWith(
   io: CliIo,
   target: Target,
-  { method, path, given }: Login,
+  { method, path, args }: Login,
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const accepted = table[method];
   const send = async (request: PathRequest) =>
     parseExactly(await io.request(target, request)) as http.Envelope;
   let response: http.Envelope;
   if (accepted === undefined) {
-    const body = stringifyExactly(await readKeyValues(given, io));
+    const body = stringifyExactly(await readKeyValues(args, io));
     const login = send({ method: 'PUT', path: `auth/${path}/login`, body });
     response = await login.catch((error: unknown) => {
       throw orMistyped(error, method);
     });
   } else if (method === 'oidc') {
     const { loginWithBrowser } = await import('./browser-login.ts');
-    response = await loginWithBrowser(io, path, fieldsOf(accepted, given), send);
+    response = await loginWithBrowser(io, path, fieldsOf(accepted, args), send);
   } else {
-    response = await loginByTable(io, path, { accepted, given, method }, send);
+    response = await loginByTable(io, path, { accepted, args, method }, send);
   }
   const completed = await withSecondFactor(io, response, (body) =>
     send({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
@@ -92,10 +92,10 @@ export async function loginWith(
 async function loginByTable(
   io: CliIo,
   path: string,
-  { accepted, given, method }: { readonly accepted: LoginFields } & Pick<Login, 'given' | 'method'>,
+  { accepted, args, method }: { readonly accepted: LoginFields } & Pick<Login, 'args' | 'method'>,
   send: (request: PathRequest) => Promise<http.Envelope>,
 ): Promise<http.Envelope> {
-  const { audience, ...typed } = fieldsOf(accepted, given);
+  const { audience, ...typed } = fieldsOf(accepted, args);
   const fields = await cloudIdentity(io, method, typed);
   const { secret, secretFile, inPath } = accepted;
   const from = fields[secret ?? ''] ?? (secretFile === undefined ? undefined : `@${secretFile}`);
@@ -143,10 +143,10 @@ function noCode(response: http.Envelope): StrongroomError {
 /** Parses the typed login fields. @throws StrongroomError `cli.usage`, without repeating a value. */
 function fieldsOf(
   { fields, secret }: LoginFields,
-  given: readonly string[],
+  args: readonly string[],
 ): Readonly<Record<string, string>> {
   const names = [...fields, ...(secret === undefined ? [] : [secret])];
-  const entries = given.map((one): [string, string] => {
+  const entries = args.map((one): [string, string] => {
     const [, name = '', value = ''] = /^([a-z_]+)=(.*)$/s.exec(one) ?? [];
     if (names.includes(name)) return [name, value];
     throw usageError(

@@ -128,7 +128,7 @@ export class VaultSession implements Disposable {
     this.#token = undefined;
     if (!isStored) return;
     const path = 'auth/token/revoke-self';
-    await this.#nodes[this.#node]?.ask({ method: 'POST', path, token: value, timeoutMs });
+    await this.#nodes[this.#node]?.send({ method: 'POST', path, token: value, timeoutMs });
   }
 
   [Symbol.dispose](): void {
@@ -224,7 +224,7 @@ export class VaultSession implements Disposable {
       const startMs = Date.now();
       const http = this.#nodes[this.#node] as VaultHttp;
       try {
-        const answer = await http.ask({ ...request, headers });
+        const answer = await http.send({ ...request, headers });
         this.#usedAtMs = Date.now();
         const isTemporary = answer.status >= 500 || answer.status === 412;
         if (left === 0 || !isRead || !isTemporary || this.#nodes.length === 1) return answer;

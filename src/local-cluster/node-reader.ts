@@ -54,7 +54,7 @@ export class NodeReader implements Disposable {
   }
 
   async #get(path: string, options: ReadOptions): Promise<ReadonlyMap<string, unknown>> {
-    const answer = await this.#http.ask({ method: 'GET', path, ...options });
+    const answer = await this.#http.send({ method: 'GET', path, ...options });
     const { body } = requireAnswer(answer, `Cannot read ${path} of node ${this.#node.name}`);
     return new Map(Object.entries(body ?? {}));
   }

@@ -78,7 +78,7 @@ export class SourceVault {
     await limit.turn(this.#signal);
     return await window.run(async () => {
       this.#signal?.throwIfAborted();
-      return await this.#http.ask({ method: 'GET', path, query, namespace, signal: this.#signal });
+      return await this.#http.send({ method: 'GET', path, query, namespace, signal: this.#signal });
     });
   }
 

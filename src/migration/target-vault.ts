@@ -32,7 +32,7 @@ export class TargetVault {
   }
 
   #send(method: 'GET' | 'POST', path: string, body?: Payload) {
-    return this.#http.ask({
+    return this.#http.send({
       method,
       path,
       namespace: this.#namespace,

@@ -116,7 +116,7 @@ export class VaultHttp implements Disposable {
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
    * `request.deadline-exceeded`
    */
-  async ask(request: VaultHttpRequest): Promise<VaultAnswer> {
+  async send(request: VaultHttpRequest): Promise<VaultAnswer> {
     const retriesMax = request.retriesMax ?? this.#options.retriesMax ?? 0;
     for (let failures = 1; ; failures++) {
       const isLast = failures > retriesMax;

@@ -48,8 +48,8 @@ const target = {} as Target;
 
 it('asks for the secret field, and logs in at the path of the method', async () => {
   await http.ask('POST /v1/auth/userpass/users/ana', { password: 'right', token_policies: 'team' });
-  const login = (typed: string | undefined, given: readonly string[]) =>
-    loginWith(terminal(typed), target, { method: 'userpass', path: 'userpass', given });
+  const login = (typed: string | undefined, args: readonly string[]) =>
+    loginWith(terminal(typed), target, { method: 'userpass', path: 'userpass', args });
   const { token, answer } = await login('right', ['username=ana']);
   expect(http.vault.vault.knows(token)).toBe(true);
   expect(answer['policies']).toEqual(['default', 'team']);
@@ -66,7 +66,7 @@ it('passes the fields of a plug-in on, and lists the known methods if the login 
     loginWith(terminal(undefined), target, {
       method,
       path: method,
-      given: ['name=sphinx', `answer=${answer}`],
+      args: ['name=sphinx', `answer=${answer}`],
     });
   expect(http.vault.vault.knows((await login('riddle', 'ink')).token)).toBe(true);
   await expect(login('riddel', 'ink')).rejects.toThrow('it is one of token, userpass, ldap');
@@ -78,7 +78,7 @@ it('asks for the code of a second factor, and again after a typo', async () => {
     loginWith(terminal(typed, told), target, {
       method: 'userpass',
       path: 'userpass',
-      given: ['username=eva'],
+      args: ['username=eva'],
     });
   const entity_id = (await logIn('right')).answer['entity_id'];
   const [first, second] = await Promise.all(
@@ -146,22 +146,22 @@ it('logs in with a browser that returns to this machine', async () => {
         .then((page) => page.text());
     });
   };
-  const given = ['role=staff', 'port=0'];
-  const login = { method: 'oidc', path: 'oidc', given };
+  const args = ['role=staff', 'port=0'];
+  const login = { method: 'oidc', path: 'oidc', args };
   const { token } = await loginWith(terminal(undefined, browse), target, login);
   expect(http.vault.vault.knows(token)).toBe(true);
 
   // The same for scripts that use `vault`.
   using command = await vaultCommandFor(http);
   const { err } = terminal(undefined, browse);
-  const line = `login -method=oidc -token-only ${given.join(' ')}`;
+  const line = `login -method=oidc -token-only ${args.join(' ')}`;
   const { status, out } = await command.run(line, { err, env: { VAULT_TOKEN: '' } });
   expect(status).toBe(0);
   expect(http.vault.vault.knows(out)).toBe(true);
 });
 
 it('a project’s login from AWS is for containers, and not for people with a key of their own', () => {
-  const login = { method: 'aws', path: 'aws', given: ['role=shop'] };
+  const login = { method: 'aws', path: 'aws', args: ['role=shop'] };
   const isUsed = (env: CliIo['env']) =>
     ownLogin({ env } as CliIo, { token: 'of-ana' } as Target, login, false) !== undefined;
   expect(isUsed({ AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' })).toBe(false);

@@ -13,7 +13,7 @@ async function portOf(server: Server): Promise<number> {
 
 async function ask(address: string) {
   using http = new VaultHttp({ addresses: [address] });
-  return requireAnswer(await http.ask({ method: 'GET', path: 'sys/health' }), 'Cannot look');
+  return requireAnswer(await http.send({ method: 'GET', path: 'sys/health' }), 'Cannot look');
 }
 
 it('says in words of people why a server cannot be reached', async () => {

@@ -42,7 +42,7 @@ it('asks the first server that answers, with names as people write them', async 
     response.end(JSON.stringify({ data: [request.method, request.url, token, namespace] }));
   });
   using vault = new VaultHttp({ addresses: [NOBODY, address], token: 't', namespace: 'team' });
-  const { body } = await vault.ask({
+  const { body } = await vault.send({
     method: 'GET',
     path: 'secret/a b/ü?',
     query: { after: 'x' },
@@ -58,7 +58,7 @@ it('asks by a socket of this machine', async () => {
       join(folder, 's'),
     );
     using vault = new VaultHttp({ addresses: [address] });
-    const answer = await vault.ask({ method: 'GET', path: 'sys/health' });
+    const answer = await vault.send({ method: 'GET', path: 'sys/health' });
     expect(answer.bytes.toString()).toContain('12345678901234567890');
   } finally {
     rmSync(folder, { recursive: true });
@@ -72,7 +72,7 @@ it('asks again what a server could not answer, as often as it is told', async ()
     response.writeHead(asked < 3 ? 503 : 200).end('{}');
   });
   using vault = new VaultHttp({ addresses: [address], retriesMax: 2, ...quick });
-  expect((await vault.ask({ method: 'POST', path: 'a', body: {} })).status).toBe(200);
+  expect((await vault.send({ method: 'POST', path: 'a', body: {} })).status).toBe(200);
   expect(asked).toBe(3);
 });
 
@@ -84,7 +84,7 @@ it('sends a write once that may have been done, and a read again', async () => {
   });
   using vault = new VaultHttp({ addresses: [address], retriesMax: 2, ...quick });
   const codeOf = (method: 'GET' | 'POST') =>
-    vault.ask({ method, path: 'a' }).catch((error: { code?: string }) => error.code);
+    vault.send({ method, path: 'a' }).catch((error: { code?: string }) => error.code);
   expect(await codeOf('POST')).toBe('request.deadline-exceeded');
   expect(asked).toBe(1);
   expect(await codeOf('GET')).toBe('request.deadline-exceeded');
@@ -96,7 +96,7 @@ it('tells a refusal in the words of the server, with its status', async () => {
     response.writeHead(403).end('{"errors": ["permission denied"]}'),
   );
   using vault = new VaultHttp({ addresses: [address] });
-  const answer = await vault.ask({ method: 'GET', path: 'a' });
+  const answer = await vault.send({ method: 'GET', path: 'a' });
   expect(() => requireAnswer(answer, 'Cannot read a')).toThrow(
     expect.objectContaining({
       message: 'Cannot read a: permission denied (403)',
@@ -111,7 +111,7 @@ it('tells a list of refusals, as Vault has them, in one line', async () => {
     response.writeHead(403).end(JSON.stringify({ errors })),
   );
   using vault = new VaultHttp({ addresses: [address] });
-  const answer = await vault.ask({ method: 'GET', path: 'a' });
+  const answer = await vault.send({ method: 'GET', path: 'a' });
   expect(() => requireAnswer(answer, 'Cannot read a')).toThrow(
     'Cannot read a: permission denied; invalid token; ask again (403)',
   );

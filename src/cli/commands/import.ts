@@ -65,7 +65,7 @@ async function importFromVault(cli: Cli): Promise<number> {
   for (const one of [from, to]) {
     using once = new VaultHttp(one);
     try {
-      await once.ask({ method: 'GET', path: 'sys/seal-status', token: '', signal: io.signal });
+      await once.send({ method: 'GET', path: 'sys/seal-status', token: '', signal: io.signal });
     } catch (cause) {
       if (one === to || !(cause instanceof StrongroomError)) throw cause;
       const next =

@@ -60,7 +60,7 @@ async function login(cli: Cli, ...fields: string[]): Promise<void> {
       : await loginWith(io, targetOf(cli), {
           method,
           path: options.text('path') ?? method,
-          given: fields,
+          args: fields,
         });
   // The token is written to a new file, because a previous one may be readable by others.
   const to = { ...destinationOf(file), before: undefined };

@@ -31,8 +31,8 @@ export function ownLogin(
   };
 }
 
-function hasProof(io: CliIo, { method, given }: LoginSettings): boolean {
-  const proof = given.map((one) => /=(@|env:)(.+)$/s.exec(one)).find((found) => found !== null);
+function hasProof(io: CliIo, { method, args }: LoginSettings): boolean {
+  const proof = args.map((one) => /=(@|env:)(.+)$/s.exec(one)).find((found) => found !== null);
   const [, kind, name = ''] = proof ?? [];
   if (kind === '@') return existsSync(homePath(name));
   if (kind === 'env:') return (io.env[name] ?? '') !== '';

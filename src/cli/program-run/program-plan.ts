@@ -70,12 +70,12 @@ function commandOf(words: readonly string[], file: RunSettings | undefined): rea
 }
 
 /** Parses the values of `--login`. */
-export function loginOf([method = '', ...given]: readonly string[]): LoginSettings {
-  const mount = given.find((one) => one.startsWith('path='));
+export function loginOf([method = '', ...args]: readonly string[]): LoginSettings {
+  const mount = args.find((one) => one.startsWith('path='));
   return {
     method,
     path: mount?.slice('path='.length) ?? method,
-    given: given.filter((one) => one !== mount),
+    args: args.filter((one) => one !== mount),
   };
 }
 

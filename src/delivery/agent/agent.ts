@@ -190,7 +190,7 @@ async function revoke({ http, log }: Shared, token: string | undefined): Promise
   if (token === undefined) return;
   try {
     const request = { method: 'POST', path: 'auth/token/revoke-self', body: {}, token } as const;
-    await http.ask({ ...request, timeoutMs: REVOKE_MS, retriesMax: 0 });
+    await http.send({ ...request, timeoutMs: REVOKE_MS, retriesMax: 0 });
   } catch (error) {
     // The token will soon expire anyway.
     log.debug({ error: (error as Error).message }, 'The token was not revoked');

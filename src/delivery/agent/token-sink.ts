@@ -48,7 +48,7 @@ export class TokenSink {
   async #textOf({ token }: Login): Promise<string> {
     const { http, config, signal } = this.#options;
     if (config.wrapTtlMs === undefined) return token;
-    const answer = await http.ask({
+    const answer = await http.send({
       method: 'POST',
       path: 'sys/wrapping/wrap',
       body: { token },

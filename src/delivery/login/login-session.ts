@@ -112,7 +112,7 @@ export class LoginSession {
     if (nowMs - this.#checkedAtMs < TOKEN_CHECKS_APART_MS) return;
     this.#checkedAtMs = nowMs;
     try {
-      const answer = await http.ask({ method: 'GET', path: 'auth/token/lookup-self', token });
+      const answer = await http.send({ method: 'GET', path: 'auth/token/lookup-self', token });
       // By default, every valid token has the right to look itself up.
       if (answer.status !== 403 || !isSameToken(token, this.#current?.token)) return;
       this.#isOver = true;
@@ -244,7 +244,7 @@ async function sendLogin(
   wrapTtlMs: number | undefined,
   signal: AbortSignal,
 ): Promise<Login> {
-  const answer = await http.ask({
+  const answer = await http.send({
     method: 'POST',
     path,
     body,
@@ -270,7 +270,7 @@ async function renewed(
   limits: RequestLimits = {},
 ): Promise<Login> {
   const request = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
-  const answer = await http.ask({ ...request, ...limits, signal });
+  const answer = await http.send({ ...request, ...limits, signal });
   // The response may lack the token.
   return { ...loginIn(requireAnswer(answer, 'Cannot renew the token')), token };
 }
@@ -282,7 +282,7 @@ async function lookUp(
   limits: RequestLimits = {},
 ): Promise<Login> {
   const request = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
-  const answer = await http.ask({ ...request, ...limits, signal });
+  const answer = await http.send({ ...request, ...limits, signal });
   const { body } = requireAnswer(answer, 'Cannot use the token');
   const { data = {} } = body as { readonly data?: Readonly<Record<string, unknown>> };
   const seconds = Number(data['ttl'] ?? 0);

@@ -43,7 +43,7 @@ export function appRole({ mount, roleId, secretId, wrappedFor }: AppRoleOptions)
  * Checks for which path the wrapping token was created, because somebody may have replaced the token with their own.
  */
 async function unwrapSecretId(http: VaultHttp, token: string, path: string): Promise<string> {
-  const lookup = await http.ask({
+  const lookup = await http.send({
     method: 'POST',
     path: 'sys/wrapping/lookup',
     body: { token },
@@ -56,7 +56,7 @@ async function unwrapSecretId(http: VaultHttp, token: string, path: string): Pro
       'auth.wrong-credentials',
       `Cannot trust the wrapped secret id: it was made for "${made}" and not for "${path}", so somebody may have replaced it`,
     );
-  const unwrapped = await http.ask({ method: 'POST', path: 'sys/wrapping/unwrap', token });
+  const unwrapped = await http.send({ method: 'POST', path: 'sys/wrapping/unwrap', token });
   const answer = requireAnswer(unwrapped, 'Cannot unwrap the secret id').body as Answer;
   const secretId = answer.data?.['secret_id'];
   if (typeof secretId === 'string') return secretId;

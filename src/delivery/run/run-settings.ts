@@ -17,7 +17,7 @@ export interface LoginSettings {
   /** The auth method's path below `auth/`. */
   readonly path: string;
   /** Parameters of the method, such as `role=shop`. */
-  readonly given: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** The settings in `.strongroom.yaml` for one environment. */
@@ -197,7 +197,7 @@ function loginIn(value: unknown, at: Path, fill: Fill, fault: Fault): Pick<RunSe
     return `${name}=${fill(written, here)}`;
   });
   const mount = optionalText(path, [...at, 'path'], fault) ?? method;
-  return { login: { method, path: mount, given: words } };
+  return { login: { method, path: mount, args: words } };
 }
 
 /** Resolves paths relative to the settings file. */

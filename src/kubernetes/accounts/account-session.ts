@@ -119,7 +119,7 @@ export class AccountSession implements AsyncDisposable {
     const token = this.#session.current?.token;
     try {
       if (token !== undefined)
-        await this.#http.ask({
+        await this.#http.send({
           method: 'POST',
           path: 'auth/token/revoke-self',
           body: {},

@@ -60,7 +60,7 @@ export class AgentGround implements AsyncDisposable {
     const options = { addresses: [`https://${address}`], ca: identity.ca, token: vault.rootToken };
     using http = new VaultHttp(options);
     const headers = { 'x-vault-wrap-ttl': '60s' };
-    const { body } = await http.ask({ method: 'POST', path, body: {}, headers });
+    const { body } = await http.send({ method: 'POST', path, body: {}, headers });
     return (body as { readonly wrap_info: { readonly token: string } }).wrap_info.token;
   }
 

@@ -41,7 +41,7 @@ describe('the file of a project', () => {
         { mount: 'secret', path: 'shop/mail', prefix: 'MAIL_', isUpperCase: true },
       ],
       variables: { STRIPE_KEY: { mount: 'secret', path: 'shop/dev/stripe', field: 'key' } },
-      login: { method: 'jwt', path: 'jwt', given: ['role=shop', 'jwt=env:ID_TOKEN'] },
+      login: { method: 'jwt', path: 'jwt', args: ['role=shop', 'jwt=env:ID_TOKEN'] },
     });
   });
 

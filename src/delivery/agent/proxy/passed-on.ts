@@ -13,7 +13,7 @@ export function deliveryReports(
 ): DeliveryReports {
   const client = {
     async call(_: string, body: Readonly<Record<string, unknown>>) {
-      const answer = await http.ask({ method: 'POST', path: 'sys/drift', body, token: token() });
+      const answer = await http.send({ method: 'POST', path: 'sys/drift', body, token: token() });
       requireAnswer(answer, 'Cannot report which program has which version');
       return {};
     },

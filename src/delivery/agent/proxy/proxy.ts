@@ -88,7 +88,7 @@ export class Proxy {
       config.ownToken === 'always' || (config.ownToken === 'without' && request.token === '');
     const token = isOwn ? own : request.token;
     const send = (signal?: AbortSignal) =>
-      http.ask({
+      http.send({
         ...request,
         token,
         // Programs name their own namespace, as without a proxy.

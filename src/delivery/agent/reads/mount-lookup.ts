@@ -41,7 +41,7 @@ export class MountLookup {
   }
 
   async #lookUp(need: Need, token: string): Promise<Mount> {
-    const answer = await this.#http.ask({ ...mountRequest(need), token });
+    const answer = await this.#http.send({ ...mountRequest(need), token });
     // Older servers lack this path, and some policies forbid it. The path is then used as it is written.
     if (answer.status >= 400 && answer.status < 500 && answer.status !== 429) return UNKNOWN;
     const { body } = requireAnswer(answer, `Cannot find out where ${need.path} is mounted`);

@@ -15,10 +15,10 @@ export async function isLeaseAlive(
 ): Promise<boolean> {
   const body = { lease_id: id };
   const lookup = { ...limits, method: 'PUT', path: 'sys/leases/lookup', body, token } as const;
-  const { status } = await http.ask(lookup);
+  const { status } = await http.send(lookup);
   if (status !== 403) return status !== 400 && status !== 404;
   const self = { ...limits, method: 'GET', path: 'auth/token/lookup-self', token } as const;
-  return (await http.ask(self)).status !== 403;
+  return (await http.send(self)).status !== 403;
 }
 
 /** @returns the new lifetime. @throws StrongroomError */
@@ -27,7 +27,7 @@ export async function renewLease(
   { id, ttlMs, token }: Lease,
   limits: Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'> = {},
 ): Promise<Life> {
-  const answer = await http.ask({
+  const answer = await http.send({
     ...limits,
     method: 'PUT',
     path: 'sys/leases/renew',

@@ -54,7 +54,7 @@ export class SecretReader {
     }
     const mount = await this.#mounts.of(need, token);
     const request = requestOf(need, mount);
-    const answer = await this.#http.ask({ ...request, token, signal });
+    const answer = await this.#http.send({ ...request, token, signal });
     // Servers report an empty folder as missing.
     if (need.kind === 'list' && answer.status === 404) return { found: {} };
     const followed = mount.isKv ? followedBy(request, mount, answer) : undefined;
