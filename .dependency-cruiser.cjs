@@ -163,7 +163,7 @@ const mayImport = {
 // Single files that need one door more than their floor has.
 const exceptions = [
   // `strongroom server` is a node; nothing else of the command line may pull one in.
-  { from: '^src/cli/commands/server\\.ts$', to: '^src/server/index\\.ts$' },
+  { from: '^src/cli/(commands/|run-)server\\.ts$', to: '^src/server/index\\.ts$' },
   // The root key is opened on the machine of whoever holds its HSM or shares, by the code of a node.
   { from: '^src/cli/commands/operator/generate-root\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/open-backup\\.ts$', to: '^src/server/index\\.ts$' },

@@ -30,9 +30,9 @@ interface Outcome {
  */
 export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
   const outcome: Outcome = { status: exitStatus.ok };
-  const program = createProgram(io, outcome);
+  const program = createProgram(io, outcome, args);
   try {
-    await program.parseAsync(normaliseFlags(plainWords(args), program), { from: 'user' });
+    await program.parseAsync(normaliseFlags(plainWords(args)), { from: 'user' });
     return outcome.status;
   } catch (thrown) {
     const isUsage = thrown instanceof CommanderError;
@@ -47,12 +47,17 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   }
 }
 
-/** Creates commander's program from the table of commands. */
-export function createProgram(io: CliIo, outcome: Outcome): Command {
+/**
+ * Creates commander's program from the table of commands.
+ * @param args the command line. Groups that it doesn't name stay empty, so that the start is faster. Default: all groups.
+ */
+export function createProgram(io: CliIo, outcome: Outcome, args?: readonly string[]): Command {
   const program = commandOf('strongroom', programRow);
   const groups = new Map([['', program]]);
   for (const [typed, row] of strongroomCommands) {
     const words = typed.split(' ');
+    const names = [words[0], strongroomCommands.get(words[0] ?? '')?.alias];
+    if (words.length > 1 && args?.some((arg) => names.includes(arg)) === false) continue;
     const group = groups.get(words.slice(0, -1).join(' '));
     invariant(group !== undefined, 'write the command after its group', { typed });
     const command = commandOf(words.at(-1) ?? '', row);
@@ -63,8 +68,8 @@ export function createProgram(io: CliIo, outcome: Outcome): Command {
     command.action(async () => {
       const options = new Options(command.optsWithGlobals());
       if (options.flag('show-policy')) requirePolicy(typed);
-      const args: string[] = command.processedArgs.flatMap((arg) => arg ?? []);
-      outcome.status = await runCommand(row, { io, options }, args);
+      const values: string[] = command.processedArgs.flatMap((arg) => arg ?? []);
+      outcome.status = await runCommand(row, { io, options }, values);
     });
   }
   configure(program, io, outcome, program.name());

@@ -51,6 +51,11 @@ export async function policyRules() {
   return (await import('../server/index.ts')).policyRuleFor;
 }
 
+/** Returns the function that knows which paths need `sudo`. */
+export async function sudoRules() {
+  return (await import('../server/index.ts')).needsSudoAt;
+}
+
 /** Returns the function that finds rules which never apply. */
 export async function policyWarningsOf(mounts: ReadonlyMap<string, string>) {
   return (await import('../server/index.ts')).policyWarnings(mounts);

@@ -153,9 +153,12 @@ it('logs in with a browser that returns to this machine', async () => {
 
   // The same for scripts that use `vault`.
   using command = await vaultCommandFor(http);
-  const { err } = terminal(undefined, browse);
+  const user = terminal(undefined, browse);
   const line = `login -method=oidc -token-only ${args.join(' ')}`;
-  const { status, out } = await command.run(line, { err, env: { VAULT_TOKEN: '' } });
+  const { status, out } = await command.run(line, {
+    err: (text) => user.err(text),
+    env: { VAULT_TOKEN: '' },
+  });
   expect(status).toBe(0);
   expect(http.vault.vault.knows(out)).toBe(true);
 });

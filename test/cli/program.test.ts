@@ -91,7 +91,7 @@ describe('the command line', () => {
   });
 
   it('accepts long flags with one dash, and leaves values unchanged', () => {
-    const written = (line: string) => normaliseFlags(line.split(' '), program).join(' ');
+    const written = (line: string) => normaliseFlags(line.split(' ')).join(' ');
     expect(written('kv get -format=json -field a - -a x -- -format')).toBe(
       'kv get --format=json --field a - -a x -- -format',
     );
@@ -112,7 +112,7 @@ describe('the command line', () => {
     ['-cas-required=false s/a', '--cas-required=false s/a'],
     ['-description=true', '--description=true'],
   ])('accepts %s as vault does', (given, taken) => {
-    expect(normaliseFlags(given.split(' '), program).join(' ')).toBe(taken);
+    expect(normaliseFlags(given.split(' ')).join(' ')).toBe(taken);
   });
 
   it('prints help and version for every usual spelling', async () => {

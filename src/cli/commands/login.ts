@@ -11,6 +11,7 @@ import { writeTo } from '../output/write-file.ts';
 import { resolveTarget, tokenFile } from '../target.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 /** Stores a token for later commands: an existing one, or a new one from a login. */
 export const loginCommand: CommandTable = {
@@ -39,7 +40,7 @@ export const loginCommand: CommandTable = {
         'token-only': flag.switch('print only the token, and do not store it'),
       },
       modes: { 'no-print': ['method', 'path'], 'token-only': ['method', 'path', 'no-store'] },
-      run: async (c) => (await import('../vault/login.ts')).login(c),
+      run: onDemand('login'),
       failure: 'authenticating',
     }),
   },

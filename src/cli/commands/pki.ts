@@ -12,6 +12,7 @@ import { durationText, timeText } from '../output/times.ts';
 import { writeTo } from '../output/write-file.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm, vaultOnly } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 const atMount = { '--mount <path>': flag.text('where the engine is mounted', { preset: 'pki' }) };
 const role = { '<role>': 'the role that allows it' };
@@ -20,8 +21,6 @@ const certificateFlags = {
   '--ttl <duration>': flag.duration('lifetime, such as 30d'),
   '--out <file>': 'write it there with the certificates above it, and replace what is there',
 };
-
-const loadVaultPki = () => import('../vault/pki.ts');
 
 export const pkiCommands: CommandTable = {
   pki: { about: 'issue and revoke certificates, and see which ones end soon' },
@@ -46,7 +45,7 @@ export const pkiCommands: CommandTable = {
       about: 'create a CA in one mount, signed by an issuer of another',
       args: ['<parent>', '<child-mount>', '[data...]'],
       flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
-      run: async (c) => (await loadVaultPki()).issue(c),
+      run: onDemand('issue'),
     }),
   },
   'pki sign': {
@@ -70,26 +69,25 @@ export const pkiCommands: CommandTable = {
     about: 'create a CA like an existing one, signed by an issuer',
     args: ['<parent>', '<template>', '<child-mount>', '[data...]'],
     flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
-    run: async (c) => (await loadVaultPki()).reissue(c),
+    run: onDemand('reissue'),
   }),
   'pki health-check': vaultOnly({
     about: 'check a PKI mount for present and coming problems',
     args: ['<mount>'],
     flags: { format: printed.format },
-    run: async (c, mount) => (await loadVaultPki()).checkHealth(c, mount),
+    run: onDemand('checkHealth'),
   }),
   'pki verify-sign': vaultOnly({
     about: 'check whether one issuer has signed the certificate of another',
     args: ['<issuer>', '<issued>'],
     flags: { format: printed.format },
-    run: async (c) => (await loadVaultPki()).verifySign(c),
+    run: onDemand('verifySign'),
   }),
   'pki list-intermediates': vaultOnly({
     about: 'list the CAs that an issuer has signed, in all PKI mounts or the given ones',
     args: ['<parent>', '[child...]'],
     flags: { format: printed.format },
-    run: async (c, parent, ...children) =>
-      (await loadVaultPki()).listIntermediates(c, parent, children),
+    run: onDemand('listIntermediates'),
   }),
 };
 

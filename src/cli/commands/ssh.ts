@@ -10,6 +10,7 @@ import { timeText } from '../output/times.ts';
 import { writeTo } from '../output/write-file.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 export const sshCommands: CommandTable = {
   ssh: {
@@ -48,7 +49,7 @@ export const sshCommands: CommandTable = {
         }),
       },
       passesOn: true,
-      run: async (c) => (await import('../vault/ssh.ts')).ssh(c),
+      run: onDemand('ssh'),
     }),
   },
   'ssh sign': {

@@ -8,6 +8,7 @@ import { renderKeyValues, renderSection, renderTable } from '../output/table.ts'
 import { timeText } from '../output/times.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm, vaultOnly } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 /** Prints the state of the seal. Exit status: 0 unsealed, 2 sealed, another if no node answers. */
 export const statusCommand: CommandTable = {
@@ -16,7 +17,7 @@ export const statusCommand: CommandTable = {
     run: status,
     vault: vaultForm({
       flags: printed,
-      run: async (c) => (await import('../vault/seal.ts')).status(c),
+      run: onDemand('status'),
       failure: 'checking seal status',
     }),
   },

@@ -10,6 +10,7 @@ import { wrappedKey } from '../input/wrapped-key.ts';
 import { textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { vaultForm, vaultOnly } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 const key = { '<key>': 'its name' };
 const message = { '[message]': '@FILE, or standard input' };
@@ -59,13 +60,13 @@ export const transitCommands: CommandTable = {
     vault: vaultForm({
       about: 'import a key as MOUNT/keys/NAME',
       args: ['<path>', '<key>', '[data...]'],
-      run: async (c) => (await import('../vault/transit.ts')).importKey(c, 'import'),
+      run: onDemand('importKey'),
     }),
   },
   'transit import-version': vaultOnly({
     about: 'import the next version of such a key',
     args: ['<path>', '<key>', '[data...]'],
-    run: async (c) => (await import('../vault/transit.ts')).importKey(c, 'import_version'),
+    run: onDemand('importVersion'),
   }),
   'transit show': {
     about: 'show the settings and versions of a key',
@@ -173,7 +174,7 @@ function printKey(cli: Cli, answer: ResponseOf<'transit.getKey'>): void {
     name: answer.name,
     type: answer.type,
     latest_version: answer.latestVersion,
-    newKeyFlags: timeText(answer.versions.at(-1)?.createdAtMs),
+    made: timeText(answer.versions.at(-1)?.createdAtMs),
     min_decryption_version: answer.minDecryptionVersion,
     derived: answer.derived,
     exportable: answer.exportable,

@@ -1,4 +1,5 @@
-import type { Command } from 'commander';
+import { flagsOf } from '../command-table.ts';
+import { programRow, strongroomCommands } from '../commands/index.ts';
 
 /** Flags of `vault`, and their names here. */
 const ALIASES: Readonly<Record<string, string>> = {
@@ -13,8 +14,7 @@ const TRUE_ALONE: ReadonlySet<string> = new Set(['cas-required']);
  * Accepts long flags as `vault` does: with one dash (`-format=json`), switches with a value (`-renewable=false`), and
  * under Vault's names. Values and everything after `--` are unchanged.
  */
-export function normaliseFlags(args: readonly string[], program: Command): string[] {
-  const switches = switchesOf(program);
+export function normaliseFlags(args: readonly string[]): string[] {
   const end = args.indexOf('--');
   const flags = end === -1 ? args : args.slice(0, end);
   return [
@@ -26,8 +26,8 @@ export function normaliseFlags(args: readonly string[], program: Command): strin
         const isAlone = TRUE_ALONE.has(name) && !isBoolean(flags[at + 1]);
         return [isAlone ? `--${name}=true` : `--${name}`];
       }
-      return isBoolean(value) && (switches.has(name) || switches.has(`no-${name}`))
-        ? switched(name, value === 'true', switches)
+      return isBoolean(value) && (isSwitch(name) || isSwitch(`no-${name}`))
+        ? switched(name, value === 'true')
         : [`--${name}=${value}`];
     }),
     ...args.slice(flags.length),
@@ -35,19 +35,19 @@ export function normaliseFlags(args: readonly string[], program: Command): strin
 }
 
 /** `-renewable=false` becomes `--no-renewable`, and `-orphan=false` is dropped. */
-function switched(name: string, isOn: boolean, switches: ReadonlySet<string>): string[] {
+function switched(name: string, isOn: boolean): string[] {
   const longName = isOn ? name : `no-${name}`;
-  return switches.has(longName) ? [`--${longName}`] : [];
+  return isSwitch(longName) ? [`--${longName}`] : [];
 }
 
 function isBoolean(text: string | undefined): boolean {
   return text === 'true' || text === 'false';
 }
 
-/** Returns the long flags without a value of all commands. None of these names takes a value in another command. */
-function switchesOf(command: Command): Set<string> {
-  const own = command.options
-    .filter((option) => !option.required && !option.optional)
-    .map((option) => (option.long ?? '').replace(/^--/, ''));
-  return new Set([...own, ...command.commands.flatMap((inner) => [...switchesOf(inner)])]);
+/** Whether any command has this long flag without a value. None of these names takes a value in another command. */
+function isSwitch(name: string): boolean {
+  const flags = [programRow, ...strongroomCommands.values()].flatMap((row) =>
+    Object.keys(flagsOf(row)),
+  );
+  return flags.some((typed) => typed.endsWith(`--${name}`));
 }

@@ -40,7 +40,7 @@ export async function verifySign(c: VaultCall): Promise<void> {
 export async function listIntermediates(
   c: VaultCall,
   parent: string,
-  children: readonly string[],
+  ...children: string[]
 ): Promise<void> {
   const above = await issuerAt(c, parent);
   const found: [string, boolean][] = [];

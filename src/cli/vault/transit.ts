@@ -8,7 +8,10 @@ import { required } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { splitPair } from './typed-command.ts';
 
-export async function importKey(c: VaultCall, how: string): Promise<void> {
+export const importKey = (c: VaultCall) => sendKey(c, 'import');
+export const importVersion = (c: VaultCall) => sendKey(c, 'import_version');
+
+async function sendKey(c: VaultCall, how: string): Promise<void> {
   const [path = '', material = '', ...settings] = c.args;
   const [, mount = '', name = ''] = /^(.+)\/keys\/([^/]+)$/.exec(trimSlashes(path)) ?? [];
   if (name === '') throw usageError('The path has to be MOUNT/keys/NAME');

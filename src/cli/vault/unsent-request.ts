@@ -1,6 +1,6 @@
 import { shellWord } from '../../lib/index.ts';
 import type { Options } from '../options.ts';
-import { hclOf } from '../show-policy.ts';
+import { hclOf, sudoRules } from '../show-policy.ts';
 import type { Connection } from './flags.ts';
 
 /** A request that is printed instead of being sent. */
@@ -75,7 +75,7 @@ async function policyOf({ method, path: target }: Unsent): Promise<string> {
   const [path = '', query = ''] = target.split('?');
   const isList = new URLSearchParams(query).get('list') === 'true';
   const capabilities = isList ? ['list'] : (CAPABILITIES[method] ?? []);
-  const { needsSudoAt } = await import('../../server/index.ts');
+  const needsSudoAt = await sudoRules();
   const all = [...capabilities, ...(needsSudoAt(path, capabilities) ? ['sudo'] : [])];
   return hclOf({ [path]: { capabilities: all } }).trimEnd();
 }

@@ -6,6 +6,7 @@ import { readSecretText } from '../../input/secret-text.ts';
 import { newDestination } from '../../output/write-file.ts';
 import { printed } from '../../vault/flags.ts';
 import { vaultForm } from '../../vault/form.ts';
+import { onDemand } from '../../vault/on-demand.ts';
 import { pgpKey } from '../../vault/pgp-keys.ts';
 import { printOnce } from './seal.ts';
 
@@ -48,7 +49,7 @@ export const generateRootCommand: CommandTable = {
         'generate-otp': [],
         '': ['nonce'],
       },
-      run: async (c) => (await import('../../vault/key-attempts.ts')).generateRoot(c),
+      run: onDemand('generateRoot'),
     }),
   },
 };

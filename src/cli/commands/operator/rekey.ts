@@ -2,6 +2,7 @@ import type { CommandTable } from '../../command-table.ts';
 import { flag } from '../../flag.ts';
 import { printed } from '../../vault/flags.ts';
 import { vaultOnly } from '../../vault/form.ts';
+import { onDemand } from '../../vault/on-demand.ts';
 import { pgpKeys } from '../../vault/pgp-keys.ts';
 
 const rekey = vaultOnly({
@@ -35,7 +36,7 @@ const rekey = vaultOnly({
     'backup-delete': ['target'],
     '': ['nonce', 'verify', 'target'],
   },
-  run: async (c) => (await import('../../vault/key-attempts.ts')).rekey(c),
+  run: onDemand('rekey'),
 });
 
 export const rekeyCommands: CommandTable = {

@@ -9,6 +9,7 @@ import { renderKeyValues } from '../../output/table.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
 import { printed } from '../../vault/flags.ts';
 import { vaultForm } from '../../vault/form.ts';
+import { onDemand } from '../../vault/on-demand.ts';
 import { pgpKey, pgpKeys } from '../../vault/pgp-keys.ts';
 import { printSealStatus } from '../status.ts';
 
@@ -39,7 +40,7 @@ export const sealCommands: CommandTable = {
         'root-token-pgp-key': pgpKey,
       },
       modes: { status: [] },
-      run: async (c) => (await import('../../vault/seal.ts')).init(c),
+      run: onDemand('init'),
     }),
   },
   'operator seal': {
@@ -73,7 +74,7 @@ export const sealCommands: CommandTable = {
           refused: 'what opens the vault is changed with "strongroom operator slot"',
         }),
       },
-      run: async (c) => (await import('../../vault/seal.ts')).unseal(c),
+      run: onDemand('unseal'),
       failure: 'unsealing',
     }),
   },
