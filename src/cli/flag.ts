@@ -11,6 +11,8 @@ export interface Flag {
   /** The flag's default value, as it would be typed. */
   readonly preset?: string | false;
   readonly isRequired?: true;
+  /** The lowest and the highest value of a count. */
+  readonly range?: readonly [min: number, max: number];
 
   // Only `strongroom vault` reads these:
   /** A second name of the flag. */

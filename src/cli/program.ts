@@ -1,4 +1,4 @@
-import { Argument, Command, CommanderError, Option } from 'commander';
+import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { hasCode, InvariantError, invariant, type StrongroomError } from '../lib/index.ts';
 import { formatOf } from './cli.ts';
 import { flagsOf, type StrongroomRow } from './command-table.ts';
@@ -97,18 +97,25 @@ function declared(all: StrongroomRow['flags'] = {}): (readonly [typed: string, F
   ]);
 }
 
-const parsers: Readonly<Record<string, Pick<Flag, 'parse'>>> = {
-  count: { parse: parseCount },
-  duration: { parse: parseDuration },
-  list: { parse: collectList },
-  pairs: { parse: collectPair },
-};
+function parserOf({ takes = 'text', range }: Flag): Flag['parse'] {
+  const byType: Readonly<Record<string, Flag['parse']>> = {
+    count: parseCount,
+    duration: parseDuration,
+    list: collectList,
+    pairs: collectPair,
+  };
+  if (range === undefined) return byType[takes];
+  const [min, max] = range;
+  return (text) => {
+    const value = Number(text);
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    throw new InvalidArgumentError(`Give a whole number from ${min} to ${max}.`);
+  };
+}
 
 function optionOf(typed: string, flag: Flag): Option {
-  const { about, choices, parse, preset, isRequired } = {
-    ...parsers[flag.takes ?? 'text'],
-    ...flag,
-  };
+  const { about, choices, preset, isRequired } = flag;
+  const parse = flag.parse?.bind(flag) ?? parserOf(flag);
   const option = new Option(typed, about);
   if (choices !== undefined) option.choices(choices);
   if (parse !== undefined) option.argParser(parse);

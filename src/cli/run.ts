@@ -4,7 +4,6 @@ import type { CliIo } from './io.ts';
 import { endLookups } from './name-lookup.ts';
 import { OutputWatch } from './output-watch.ts';
 import { processIo } from './process-io.ts';
-import { runCli } from './program.ts';
 
 /** Runs the command of this process, and ends it. */
 export async function runProcess(): Promise<never> {
@@ -38,10 +37,9 @@ export async function runProcess(): Promise<never> {
   process.exit(status);
 }
 
-/** Runs a command. `strongroom vault ...` has its own parser, which imitates Vault's command line. */
+/** Runs a command. `strongroom vault ...` has its own parser, which imitates Vault's command line. Only one is loaded. */
 async function run(args: readonly string[], io: CliIo): Promise<number> {
   const [first, ...rest] = args;
-  if (first !== 'vault') return await runCli(args, io);
-  const { runVault } = await import('./vault/run-vault.ts');
-  return await runVault(rest, io);
+  if (first === 'vault') return await (await import('./vault/run-vault.ts')).runVault(rest, io);
+  return await (await import('./program.ts')).runCli(args, io);
 }

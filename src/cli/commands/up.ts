@@ -1,7 +1,6 @@
-import { InvalidArgumentError } from 'commander';
 import type { Payload } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
-import { type Flag, flag } from '../flag.ts';
+import { flag } from '../flag.ts';
 import type { UpFlags } from '../up/up.ts';
 
 const dataFlag = { '--data <folder>': flag.text('folder for all data', { preset: '.strongroom' }) };
@@ -16,11 +15,13 @@ export const upCommands: CommandTable = {
     about: 'start a local cluster and show its state until Ctrl-C',
     // Most flags have no defaults, because missing ones are taken from an existing cluster.
     flags: {
-      '--voters <count>': countFlag('number of voters (3)', 1, 9),
+      '--voters <count>': flag.count('number of voters (3)', { range: [1, 9] }),
       '--replica <region=count...>': 'number of read replicas in a region (eu-west=1 us-east=1)',
       '--no-replica': 'without read replicas',
       '--no-replicas': 'without read replicas',
-      '--base-port <port>': countFlag('first port; each node uses three (8200)', 1, 65_000),
+      '--base-port <port>': flag.count('first port; each node uses three (8200)', {
+        range: [1, 65_000],
+      }),
       ...dataFlag,
       '--seal <kind>': 'pkcs11 (SoftHSM), shamir or dev; default: pkcs11 where it is installed',
       '--detach': flag.switch('return when it is running; stop it with "strongroom down"', {
@@ -32,7 +33,7 @@ export const upCommands: CommandTable = {
       '--with <server>': flag.text('also start a server whose logins the vault makes', {
         choices: ['postgres'],
       }),
-      '--tick-ms <ms>': countFlag("Raft's unit of time", 5, 5000),
+      '--tick-ms <ms>': flag.count("Raft's unit of time", { range: [5, 5000] }),
     },
     isLocal: true,
     start: async ({ io, options }) =>
@@ -45,12 +46,3 @@ export const upCommands: CommandTable = {
     start: async ({ io, options }) => (await loadCluster()).down(io, options.text('data') ?? ''),
   },
 };
-
-function countFlag(about: string, min: number, max: number): Flag {
-  const parse = (text: string) => {
-    const value = Number(text);
-    if (Number.isInteger(value) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`Give a whole number from ${min} to ${max}.`);
-  };
-  return { about, parse };
-}
