@@ -8,7 +8,7 @@ import { renderKeyValues, renderSection, renderTable } from '../output/table.ts'
 import { timeText } from '../output/times.ts';
 import { printed } from '../vault/flags.ts';
 import { vaultForm, vaultOnly } from '../vault/form.ts';
-import { onDemand } from '../vault/on-demand.ts';
+import { vaultStatus } from '../vault/seal.ts';
 
 /** Prints the state of the seal. Exit status: 0 unsealed, 2 sealed, another if no node answers. */
 export const statusCommand: CommandTable = {
@@ -17,7 +17,7 @@ export const statusCommand: CommandTable = {
     run: status,
     vault: vaultForm({
       flags: printed,
-      run: onDemand('status'),
+      run: vaultStatus,
       failure: 'checking seal status',
     }),
   },

@@ -2,6 +2,5 @@
 export { generateRoot, rekey } from './key-attempts.ts';
 export { login } from './login.ts';
 export { checkHealth, issue, listIntermediates, reissue, verifySign } from './pki.ts';
-export { init, status, unseal } from './seal.ts';
 export { ssh } from './ssh.ts';
 export { importKey, importVersion } from './transit.ts';

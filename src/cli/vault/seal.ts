@@ -26,7 +26,7 @@ interface Initialized {
 }
 
 /** Prints the seal's state. Returns 0 if the server is unsealed and 2 if it is sealed. Scripts wait for that. */
-export async function status(c: VaultCall): Promise<number> {
+export async function vaultStatus(c: VaultCall): Promise<number> {
   const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
   const leader = seal.sealed ? {} : await c.api.fetch<Leader>('GET', 'sys/leader');
   return await printSeal(c, seal, leader);
@@ -65,7 +65,7 @@ async function printSeal(
   return seal.sealed ? 2 : 0;
 }
 
-export async function init(c: VaultCall<InitFlag>): Promise<number | void> {
+export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> {
   const { options, api, out } = c;
   if (options.flag('status')) {
     const { initialized } = await api.fetch<http.SealStatus>('GET', 'sys/init');
@@ -106,7 +106,7 @@ export async function init(c: VaultCall<InitFlag>): Promise<number | void> {
   });
 }
 
-export async function unseal(c: VaultCall<'reset'>): Promise<number> {
+export async function vaultUnseal(c: VaultCall<'reset'>): Promise<number> {
   const reset = c.options.flag('reset');
   const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
   const status = await printSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));

@@ -9,8 +9,8 @@ import { renderKeyValues } from '../../output/table.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
 import { printed } from '../../vault/flags.ts';
 import { vaultForm } from '../../vault/form.ts';
-import { onDemand } from '../../vault/on-demand.ts';
 import { pgpKey, pgpKeys } from '../../vault/pgp-keys.ts';
+import { vaultInit, vaultUnseal } from '../../vault/seal.ts';
 import { printSealStatus } from '../status.ts';
 
 export const sealCommands: CommandTable = {
@@ -40,7 +40,7 @@ export const sealCommands: CommandTable = {
         'root-token-pgp-key': pgpKey,
       },
       modes: { status: [] },
-      run: onDemand('init'),
+      run: vaultInit,
     }),
   },
   'operator seal': {
@@ -74,7 +74,7 @@ export const sealCommands: CommandTable = {
           refused: 'what opens the vault is changed with "strongroom operator slot"',
         }),
       },
-      run: onDemand('unseal'),
+      run: vaultUnseal,
       failure: 'unsealing',
     }),
   },
