@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { StrongroomError, stringifyExactly } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
+import { usageError } from './errors/usage.ts';
 import type { CliIo, PathRequest } from './io.ts';
 
 /** The port that Vault's clients use, so that roles which allow their redirect address allow this one, too. */
@@ -26,22 +27,20 @@ export async function loginWithBrowser(
     server.listen(port, '127.0.0.1');
     await once(server, 'listening');
   } catch (cause) {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot listen for the browser on port ${port}: name another as port=NUMBER`,
-      { cause },
-    );
+    throw usageError(`Cannot listen for the browser on port ${port}: name another as port=NUMBER`, {
+      cause,
+    });
   }
   try {
-    const { port: taken } = server.address() as AddressInfo;
+    const { port: boundPort } = server.address() as AddressInfo;
     const clientNonce = randomBytes(32).toString('base64url');
-    const begun = {
+    const authRequest = {
       role: fields['role'] ?? '',
-      redirect_uri: `http://localhost:${taken}/oidc/callback`,
+      redirect_uri: `http://localhost:${boundPort}/oidc/callback`,
       client_nonce: clientNonce,
     };
     const at = `auth/${path}/oidc`;
-    const body = stringifyExactly(begun);
+    const body = stringifyExactly(authRequest);
     const { data } = await send({ method: 'PUT', path: `${at}/auth_url`, body });
     const url = new URL(String(data?.['auth_url']));
     io.err(`Open this address in a browser, and log in there:\n\n    ${url.href}\n\n`);

@@ -1,7 +1,7 @@
 import { type Payload, StrongroomError } from '../lib/index.ts';
 import type { KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
 import type { Cli } from './cli.ts';
-import { parseCount } from './input/durations.ts';
+import { flag } from './flag.ts';
 
 const PAGE = 1000;
 /** Limit of items in memory for one command. Longer lists need --after and --limit. */
@@ -10,7 +10,7 @@ const ITEMS_MAX = 200_000;
 /** The flags of every list with pages. @param item the name of one item in the help. */
 export const paging = (item: string) => ({
   [`--after <${item}>`]: 'start after this one',
-  '--limit <count>': { about: 'maximum number of results', parse: parseCount },
+  '--limit <count>': flag.count('maximum number of results'),
 });
 
 /** The fields of a response that hold a list. */
@@ -35,7 +35,7 @@ export async function listAll<Name extends string>(
 ): Promise<ResponseOf<Name>> {
   // `--limit 0` means no limit. It is not sent to the API, which would return only one page for 0.
   const limit = cli.options.number('limit') || undefined;
-  const items: (string | Payload)[] = [];
+  const items: (string | { readonly path?: string; readonly key?: string })[] = [];
   let after = cli.options.text('after') ?? '';
   for (;;) {
     const page = Math.min(PAGE, (limit ?? Number.POSITIVE_INFINITY) - items.length);
@@ -54,6 +54,6 @@ export async function listAll<Name extends string>(
       );
     }
     const last = items.at(-1) ?? '';
-    after = typeof last === 'string' ? last : String(last['path'] ?? last['key']);
+    after = typeof last === 'string' ? last : String(last.path ?? last.key);
   }
 }

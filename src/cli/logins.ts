@@ -7,13 +7,14 @@ import {
 } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
 import { CLOUD_FIELDS, cloudIdentity } from './cloud-identity.ts';
+import { usageError } from './errors/usage.ts';
 import { readKeyValues } from './input/key-values.ts';
 import { readSecretText } from './input/secret-text.ts';
 import type { CliIo, PathRequest, Target } from './io.ts';
 import { waitingLogin, withSecondFactor } from './second-factor.ts';
 
 /** The input of an auth method: public fields, and one secret. */
-interface Wanted {
+interface LoginFields {
   readonly fields: readonly string[];
   readonly secret?: string;
   /** The field that is part of the path, and not of the body. */
@@ -25,7 +26,7 @@ interface Wanted {
 /** The file with a pod's service account token. */
 export const POD_TOKEN = `${POD_ACCOUNT}/token`;
 
-const table: Readonly<Record<string, Wanted>> = {
+const table: Readonly<Record<string, LoginFields>> = {
   userpass: { fields: ['username'], secret: 'password', inPath: 'username' },
   ldap: { fields: ['username'], secret: 'password', inPath: 'username' },
   approle: { fields: ['role_id'], secret: 'secret_id' },
@@ -54,36 +55,36 @@ export interface Login {
   /** The auth method's mount path below "auth/". */
   readonly path: string;
   /** The typed login fields, such as "username=ana". */
-  readonly given: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** Logs in with an auth method. @returns the token and the whole response. @throws StrongroomError */
 export async function loginWith(
   io: CliIo,
   target: Target,
-  { method, path, given }: Login,
+  { method, path, args }: Login,
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
-  const wanted = table[method];
+  const accepted = table[method];
   const send = async (request: PathRequest) =>
     parseExactly(await io.request(target, request)) as http.Envelope;
   let response: http.Envelope;
-  if (wanted === undefined) {
-    const body = stringifyExactly(await readKeyValues(given, io));
+  if (accepted === undefined) {
+    const body = stringifyExactly(await readKeyValues(args, io));
     const login = send({ method: 'PUT', path: `auth/${path}/login`, body });
     response = await login.catch((error: unknown) => {
       throw orMistyped(error, method);
     });
   } else if (method === 'oidc') {
     const { loginWithBrowser } = await import('./browser-login.ts');
-    response = await loginWithBrowser(io, path, fieldsOf(wanted, given), send);
+    response = await loginWithBrowser(io, path, fieldsOf(accepted, args), send);
   } else {
-    response = await loginByTable(io, path, { wanted, given, method }, send);
+    response = await loginByTable(io, path, { accepted, args, method }, send);
   }
-  const letIn = await withSecondFactor(io, response, (body) =>
+  const completed = await withSecondFactor(io, response, (body) =>
     send({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
   );
-  if (letIn === undefined) throw noCode(response);
-  const { client_token: token, ...answer } = letIn.auth ?? {};
+  if (completed === undefined) throw noCode(response);
+  const { client_token: token, ...answer } = completed.auth ?? {};
   if (typeof token === 'string' && token !== '') return { token, answer };
   throw new StrongroomError('node.internal', 'The cluster returned no token');
 }
@@ -91,12 +92,12 @@ export async function loginWith(
 async function loginByTable(
   io: CliIo,
   path: string,
-  { wanted, given, method }: { readonly wanted: Wanted } & Pick<Login, 'given' | 'method'>,
+  { accepted, args, method }: { readonly accepted: LoginFields } & Pick<Login, 'args' | 'method'>,
   send: (request: PathRequest) => Promise<http.Envelope>,
 ): Promise<http.Envelope> {
-  const { audience, ...typed } = fieldsOf(wanted, given);
+  const { audience, ...typed } = fieldsOf(accepted, args);
   const fields = await cloudIdentity(io, method, typed);
-  const { secret, secretFile, inPath } = wanted;
+  const { secret, secretFile, inPath } = accepted;
   const from = fields[secret ?? ''] ?? (secretFile === undefined ? undefined : `@${secretFile}`);
   const ofJob =
     secret === 'jwt' && from === undefined ? await identityOfJob(io, audience) : undefined;
@@ -107,7 +108,7 @@ async function loginByTable(
       : { [secret]: ofJob ?? (await readSecretText(io, from, secret.replace('_', ' '))) }),
   };
   const name = inPath === undefined ? '' : `/${fields[inPath] ?? ''}`;
-  if (name === '/') throw new StrongroomError('cli.usage', `Say who you are: ${inPath}=NAME`);
+  if (name === '/') throw usageError(`Say who you are: ${inPath}=NAME`);
   const at = `auth/${path}/login${name}`;
   return await send({ method: 'PUT', path: at, body: stringifyExactly(body) });
 }
@@ -134,23 +135,21 @@ function orMistyped(error: unknown, method: string): unknown {
 function noCode(response: http.Envelope): StrongroomError {
   const { id = '', factors = [] } = waitingLogin(response) ?? {};
   const codes = factors.map(([first]) => `${first?.id}=CODE`).join();
-  return new StrongroomError(
-    'cli.usage',
+  return usageError(
     `Cannot ask for the code of the second factor, there is no terminal: within five minutes "strongroom write sys/mfa/validate mfa_request_id=${id} mfa_payload=${codes}" gives the token`,
   );
 }
 
 /** Parses the typed login fields. @throws StrongroomError `cli.usage`, without repeating a value. */
 function fieldsOf(
-  { fields, secret }: Wanted,
-  given: readonly string[],
+  { fields, secret }: LoginFields,
+  args: readonly string[],
 ): Readonly<Record<string, string>> {
   const names = [...fields, ...(secret === undefined ? [] : [secret])];
-  const entries = given.map((one): [string, string] => {
+  const entries = args.map((one): [string, string] => {
     const [, name = '', value = ''] = /^([a-z_]+)=(.*)$/s.exec(one) ?? [];
     if (names.includes(name)) return [name, value];
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Invalid login fields: this method takes ${names.map((field) => `${field}=...`).join(' ')}`,
     );
   });

@@ -1,123 +1,137 @@
-import { Command, CommanderError, Option } from 'commander';
-import { hasCode, InvariantError } from '../lib/index.ts';
-import { actions, formatOf, type Outcome } from './cli.ts';
-import { addHeadings, inHelpOrder } from './command-groups.ts';
-import { addCommands, type CommandTable } from './command-table.ts';
-import { agentCommand } from './commands/agent.ts';
-import { approvalCommands } from './commands/approval.ts';
-import { auditCommands } from './commands/audit.ts';
-import { brokerCommands } from './commands/broker.ts';
-import { ceremonyCommands } from './commands/ceremony/index.ts';
-import { chaosCommands } from './commands/chaos.ts';
-import { completionCommand } from './commands/completion.ts';
-import { databaseCommands } from './commands/database.ts';
-import { doctorCommand } from './commands/doctor.ts';
-import { driftCommands } from './commands/drift.ts';
-import { emergencyCommands } from './commands/emergency.ts';
-import { identityCommands } from './commands/identity.ts';
-import { importCommands } from './commands/import.ts';
-import { inventoryCommand } from './commands/inventory.ts';
-import { kubernetesCommands } from './commands/kubernetes.ts';
-import { kvCommands } from './commands/kv.ts';
-import { lambdaLayerCommands } from './commands/lambda-layer.ts';
-import { leakedCommand } from './commands/leaked.ts';
-import { leaseCommands } from './commands/lease.ts';
-import { leaverCommand } from './commands/leaver.ts';
-import { loginCommand } from './commands/login.ts';
-import { mcpCommand } from './commands/mcp.ts';
-import { mountCommands } from './commands/mounts.ts';
-import { namespaceCommands } from './commands/namespace.ts';
-import { operatorCommands } from './commands/operator/index.ts';
-import { pathCommands } from './commands/path.ts';
-import { pkiCommands } from './commands/pki.ts';
-import { policyCommands } from './commands/policy.ts';
-import { printCommands } from './commands/print.ts';
-import { runCommand } from './commands/run.ts';
-import { scanCommand } from './commands/scan.ts';
-import { serverCommand } from './commands/server.ts';
-import { sshCommands } from './commands/ssh.ts';
-import { statusCommand } from './commands/status.ts';
-import { tokenCommands } from './commands/token.ts';
-import { topCommand } from './commands/top.ts';
-import { transitCommands } from './commands/transit.ts';
-import { downCommand, upCommand } from './commands/up.ts';
-import { vaultCommand } from './commands/vault.ts';
-import { versionCommand } from './commands/version.ts';
-import { watchCommand } from './commands/watch.ts';
+import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { hasCode, InvariantError, invariant, type StrongroomError } from '../lib/index.ts';
+import { formatOf } from './cli.ts';
+import { flagsOf, type StrongroomRow } from './command-table.ts';
+import { headingOf, programRow, strongroomCommands } from './commands/index.ts';
 import { exitStatus, exitStatusOf } from './errors/exit-status.ts';
 import { explainFailure } from './errors/explain.ts';
-import { usageError } from './errors/usage.ts';
+import { commanderError, usageError } from './errors/usage.ts';
+import type { Flag } from './flag.ts';
 import { normaliseFlags } from './input/arguments.ts';
+import { parseCount, parseDuration } from './input/durations.ts';
+import { collectList, collectPair } from './input/key-values.ts';
 import { plainWords } from './input/wanted-help.ts';
 import type { CliIo } from './io.ts';
 import { Options } from './options.ts';
-import { everyFormat } from './output/document.ts';
-import { requireCluster } from './show-policy.ts';
+import { runCommand } from './run-command.ts';
 
-/** Creates the whole command line. */
-export function createProgram(io: CliIo, outcome: Outcome): Command {
-  const act = actions(io, outcome);
-  const program = new Command('strongroom')
-    .description('Strongroom: a distributed secrets vault')
-    .option('-a, --address <host:port>', 'nodes, separated by commas (STRONGROOM_ADDR)')
-    .option('--ca-cert <file>', "the cluster's CA (STRONGROOM_CACERT)")
-    .option('--namespace <path>', 'the namespace to work in (STRONGROOM_NAMESPACE)')
-    .option('--region <region>', 'prefer nodes of this region (STRONGROOM_REGION)')
-    .option('--timeout <duration>', 'how long a call may take (STRONGROOM_TIMEOUT; 30s)')
-    .option('--insecure-plaintext', 'use no TLS; for development only')
-    .option('--show-policy', 'print the policy that the command needs, and do nothing else')
-    .addOption(new Option('--format <format>', 'STRONGROOM_FORMAT').choices(everyFormat));
-  const commands: CommandTable = {
-    server: serverCommand(io),
-    ...agentCommand,
-    ...statusCommand,
-    ...doctorCommand,
-    ...operatorCommands,
-    ...kvCommands,
-    ...importCommands,
-    ...runCommand,
-    ...databaseCommands,
-    ...transitCommands,
-    ...pkiCommands,
-    ...sshCommands,
-    ...tokenCommands,
-    ...leaseCommands,
-    ...loginCommand,
-    ...printCommands,
-    ...policyCommands,
-    ...identityCommands,
-    ...namespaceCommands,
-    ...mountCommands,
-    ...watchCommand,
-    ...kubernetesCommands,
-    ...lambdaLayerCommands,
-    ...driftCommands,
-    ...brokerCommands,
-    ...mcpCommand,
-    ...scanCommand,
-    ...inventoryCommand,
-    ...leakedCommand,
-    ...leaverCommand,
-    ...pathCommands,
-    ...auditCommands,
-    ...topCommand,
-    ...emergencyCommands,
-    ...approvalCommands,
-    ...ceremonyCommands,
-    ...chaosCommands,
-    up: upCommand(io),
-    down: downCommand(io),
-    vault: vaultCommand(),
-    completion: completionCommand(act, () => program),
-    ...versionCommand,
-  };
-  addCommands(program, inHelpOrder(commands), act);
-  addHeadings(program);
-  program.hook('preAction', (_, command) => {
-    if (program.opts()['showPolicy'] === true) requireCluster(command);
-  });
+/** Stores the exit status of the command that ran. */
+interface Outcome {
+  status: number;
+  /** Why the command line is invalid. */
+  misuse?: StrongroomError;
+}
+
+/**
+ * Runs one command.
+ *
+ * @param args the arguments after the program's name.
+ * @returns the exit status.
+ */
+export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
+  const outcome: Outcome = { status: exitStatus.ok };
+  const program = createProgram(io, outcome, args);
+  try {
+    await program.parseAsync(normaliseFlags(plainWords(args)), { from: 'user' });
+    return outcome.status;
+  } catch (thrown) {
+    const isUsage = thrown instanceof CommanderError;
+    if (isUsage && outcome.misuse === undefined)
+      return thrown.exitCode === 0 ? exitStatus.ok : exitStatus.local;
+    // A closed pipe ends the command like Ctrl-C, but output that could not be written to a file is still a failure.
+    const isCutOff = hasCode(thrown, 'cli.file-unwritable');
+    if (io.signal.aborted && !isCutOff) return exitStatus.interrupted;
+    const error = isUsage ? outcome.misuse : thrown;
+    io.err(explainFailure(error, formatOf(io, new Options(program.opts()))));
+    return error instanceof InvariantError ? InvariantError.EXIT_STATUS : exitStatusOf(error);
+  }
+}
+
+/**
+ * Creates commander's program from the table of commands.
+ * @param args the command line. Groups that it doesn't name stay empty, so that the start is faster. Default: all groups.
+ */
+export function createProgram(io: CliIo, outcome: Outcome, args?: readonly string[]): Command {
+  const program = commandOf('strongroom', programRow);
+  const groups = new Map([['', program]]);
+  for (const [typed, row] of strongroomCommands) {
+    const words = typed.split(' ');
+    const names = [words[0], strongroomCommands.get(words[0] ?? '')?.alias];
+    if (words.length > 1 && args?.some((arg) => names.includes(arg)) === false) continue;
+    const group = groups.get(words.slice(0, -1).join(' '));
+    invariant(group !== undefined, 'write the command after its group', { typed });
+    const command = commandOf(words.at(-1) ?? '', row);
+    if (group === program) command.helpGroup(headingOf(typed));
+    groups.set(typed, command);
+    group.addCommand(command, { isDefault: row.isDefault === true });
+    if (!('run' in row || 'operation' in row || 'start' in row)) continue;
+    command.action(async () => {
+      const options = new Options(command.optsWithGlobals());
+      if (options.flag('show-policy')) requirePolicy(typed);
+      const values: string[] = command.processedArgs.flatMap((arg) => arg ?? []);
+      outcome.status = await runCommand(row, { io, options }, values);
+    });
+  }
   configure(program, io, outcome, program.name());
   return program;
+}
+
+function commandOf(name: string, row: StrongroomRow): Command {
+  const command = new Command(name)
+    .description(row.about)
+    .allowUnknownOption(row.passesOn === true);
+  if (row.alias !== undefined) command.alias(row.alias);
+  for (const [typed, { about, choices }] of declared(row.args)) {
+    const argument = new Argument(typed, about);
+    command.addArgument(choices === undefined ? argument : argument.choices(choices));
+  }
+  for (const [typed, flag] of declared(flagsOf(row))) command.addOption(optionOf(typed, flag));
+  return command;
+}
+
+/** Lists arguments or flags. One that is only a description takes a text, or no value. */
+function declared(all: StrongroomRow['flags'] = {}): (readonly [typed: string, Flag])[] {
+  return Object.entries(all).map(([typed, one]) => [
+    typed,
+    typeof one === 'string' ? { about: one } : one,
+  ]);
+}
+
+function parserOf({ takes = 'text', range }: Flag): Flag['parse'] {
+  const byType: Readonly<Record<string, Flag['parse']>> = {
+    count: parseCount,
+    duration: parseDuration,
+    list: collectList,
+    pairs: collectPair,
+  };
+  if (range === undefined) return byType[takes];
+  const [min, max] = range;
+  return (text) => {
+    const value = Number(text);
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    throw new InvalidArgumentError(`Give a whole number from ${min} to ${max}.`);
+  };
+}
+
+function optionOf(typed: string, flag: Flag): Option {
+  const { about, choices, preset, isRequired } = flag;
+  const parse = flag.parse?.bind(flag) ?? parserOf(flag);
+  const option = new Option(typed, about);
+  if (choices !== undefined) option.choices(choices);
+  if (parse !== undefined) option.argParser(parse);
+  if (parse !== undefined && typeof preset === 'string')
+    option.default(parse(preset, undefined), preset);
+  else option.default(preset);
+  return option.makeOptionMandatory(isRequired === true);
+}
+
+/** @throws StrongroomError `cli.usage` if `--show-policy` can't print a rule. It would really run a local command. */
+function requirePolicy(name: string): void {
+  for (const [typed, { isLocal, noPolicy }] of strongroomCommands) {
+    const why = isLocal === true ? 'it works on this machine, and needs none' : noPolicy;
+    if (why !== undefined && `${name} `.startsWith(`${typed} `))
+      throw usageError(`Cannot show a policy for "${name}": ${why}`);
+  }
 }
 
 /** Makes commander print through `io` and never end the process. */
@@ -132,35 +146,10 @@ function configure(command: Command, io: CliIo, outcome: Outcome, path: string):
       writeErr: (text) => io.err(text),
       // Commander's usage errors are stored, and printed in the requested format when the command has ended.
       outputError: (text) => {
-        outcome.misuse = usageError(path, text);
+        outcome.misuse = commanderError(path, text);
       },
       getOutHelpWidth: io.columns,
       getErrHelpWidth: io.columns,
     });
   for (const inner of command.commands) configure(inner, io, outcome, `${path} ${inner.name()}`);
-}
-
-/**
- * Runs one command.
- *
- * @param args the arguments after the program's name.
- * @returns the exit status.
- */
-export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
-  const outcome: Outcome = { status: exitStatus.ok };
-  const program = createProgram(io, outcome);
-  try {
-    await program.parseAsync(normaliseFlags(plainWords(args), program), { from: 'user' });
-    return outcome.status;
-  } catch (thrown) {
-    const isUsage = thrown instanceof CommanderError;
-    if (isUsage && outcome.misuse === undefined)
-      return thrown.exitCode === 0 ? exitStatus.ok : exitStatus.local;
-    // A closed pipe ends the command like Ctrl-C, but output that could not be written to a file is still a failure.
-    const isCutOff = hasCode(thrown, 'cli.file-unwritable');
-    if (io.signal.aborted && !isCutOff) return exitStatus.interrupted;
-    const error = isUsage ? outcome.misuse : thrown;
-    io.err(explainFailure(error, formatOf(io, new Options(program.opts()))));
-    return error instanceof InvariantError ? InvariantError.EXIT_STATUS : exitStatusOf(error);
-  }
 }

@@ -116,13 +116,13 @@ export class VaultHttp implements Disposable {
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
    * `request.deadline-exceeded`
    */
-  async ask(request: VaultHttpRequest): Promise<VaultAnswer> {
+  async send(request: VaultHttpRequest): Promise<VaultAnswer> {
     const retriesMax = request.retriesMax ?? this.#options.retriesMax ?? 0;
     for (let failures = 1; ; failures++) {
       const isLast = failures > retriesMax;
       try {
         const answer = await this.#sendToAny(request);
-        if (isLast || !isPassing(answer.status)) return answer;
+        if (isLast || !isTemporary(answer.status)) return answer;
       } catch (error) {
         request.signal?.throwIfAborted();
         if (isLast || !mayRetry(request, error)) throw error;
@@ -259,7 +259,7 @@ function jsonIn(bytes: Buffer): unknown {
 }
 
 /** Whether the problem may be temporary: the server is starting, has no leader, or is overloaded. */
-function isPassing(status: number): boolean {
+function isTemporary(status: number): boolean {
   return status === 412 || status === 429 || (status >= 500 && status !== 501);
 }
 

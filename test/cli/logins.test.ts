@@ -1,18 +1,15 @@
-import { once } from 'node:events';
 import { get } from 'node:https';
-import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Http1Connections } from '../../src/api/port/http1-connections.ts';
 import { approle, jwt, userpass } from '../../src/auth/index.ts';
 import type { CliIo, PathRequest, Target } from '../../src/cli/io.ts';
 import { loginWith } from '../../src/cli/logins.ts';
 import { ownLogin } from '../../src/cli/program-run/program-login.ts';
-import { runVault } from '../../src/cli/vault/run-vault.ts';
-import { reportedError, systemClock } from '../../src/lib/index.ts';
+import { reportedError } from '../../src/lib/index.ts';
 import { type HttpVault, startHttpVault } from '../api/http/http-vault.ts';
 import { type IdentityProvider, startIdentityProvider } from '../harness/identity-provider.ts';
 import { riddle } from '../harness/riddle.ts';
 import { codeAt, keyIn } from '../harness/second-factor.ts';
+import { vaultCommandFor } from './vault-command.ts';
 
 let http: HttpVault;
 let provider: IdentityProvider;
@@ -49,10 +46,10 @@ function terminal(
 }
 const target = {} as Target;
 
-it('asks for what is secret, and logs in where the method is', async () => {
+it('asks for the secret field, and logs in at the path of the method', async () => {
   await http.ask('POST /v1/auth/userpass/users/ana', { password: 'right', token_policies: 'team' });
-  const login = (typed: string | undefined, given: readonly string[]) =>
-    loginWith(terminal(typed), target, { method: 'userpass', path: 'userpass', given });
+  const login = (typed: string | undefined, args: readonly string[]) =>
+    loginWith(terminal(typed), target, { method: 'userpass', path: 'userpass', args });
   const { token, answer } = await login('right', ['username=ana']);
   expect(http.vault.vault.knows(token)).toBe(true);
   expect(answer['policies']).toEqual(['default', 'team']);
@@ -63,25 +60,25 @@ it('asks for what is secret, and logs in where the method is', async () => {
   await expect(login(undefined, ['username=ana', 'password=right'])).rejects.toThrow('argument');
 });
 
-it('hands what a plug-in wants to it, and says what there is when nobody is let in', async () => {
+it('passes the fields of a plug-in on, and lists the known methods if the login fails', async () => {
   await http.ask('POST /v1/auth/riddle/riddle/sphinx', { answer: 'ink', policies: ['team'] });
   const login = (method: string, answer: string) =>
     loginWith(terminal(undefined), target, {
       method,
       path: method,
-      given: ['name=sphinx', `answer=${answer}`],
+      args: ['name=sphinx', `answer=${answer}`],
     });
   expect(http.vault.vault.knows((await login('riddle', 'ink')).token)).toBe(true);
   await expect(login('riddel', 'ink')).rejects.toThrow('it is one of token, userpass, ldap');
 });
 
-it('asks for the code of a second factor, and again for one that was mistyped', async () => {
+it('asks for the code of a second factor, and again after a typo', async () => {
   await http.ask('POST /v1/auth/userpass/users/eva', { password: 'right' });
   const logIn = (typed: Parameters<typeof terminal>[0], told?: (text: string) => void) =>
     loginWith(terminal(typed, told), target, {
       method: 'userpass',
       path: 'userpass',
-      given: ['username=eva'],
+      args: ['username=eva'],
     });
   const entity_id = (await logIn('right')).answer['entity_id'];
   const [first, second] = await Promise.all(
@@ -93,7 +90,7 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
       return json.data.method_id as string;
     }),
   );
-  const shown = await http.ask('POST /v1/identity/mfa/method/totp/admin-generate', {
+  const generated = await http.ask('POST /v1/identity/mfa/method/totp/admin-generate', {
     method_id: second,
     entity_id,
   });
@@ -101,18 +98,18 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
     mfa_method_ids: [first, second],
     identity_entity_ids: [entity_id],
   });
-  const asked: string[] = [];
+  const questions: string[] = [];
   const heard: string[] = [];
-  const codes = ['000000', codeAt(keyIn(shown.json.data.url), http.vault.clock.nowMs)];
+  const codes = ['000000', codeAt(keyIn(generated.json.data.url), http.vault.clock.nowMs)];
   const eva = (question: string) => {
-    asked.push(question);
+    questions.push(question);
     if (question.startsWith('Password')) return 'right';
     // She has no key for the first method.
     return question.includes('telephone') ? '' : codes.shift();
   };
   const { token } = await logIn(eva, (text) => heard.push(text));
   expect(http.vault.vault.knows(token)).toBe(true);
-  expect(asked).toEqual([
+  expect(questions).toEqual([
     'Password: ',
     'Code of telephone (empty: by another method): ',
     'Code of watch: ',
@@ -127,7 +124,7 @@ it('asks for the code of a second factor, and again for one that was mistyped', 
   await expect(next).rejects.toThrow(`mfa_payload=${first}=CODE`);
 });
 
-it('has somebody log in with a browser, which comes back to this machine', async () => {
+it('logs in with a browser that returns to this machine', async () => {
   await http.ask('POST /v1/auth/oidc/config', {
     oidc_discovery_url: provider.issuer,
     oidc_discovery_ca_pem: provider.ca,
@@ -149,40 +146,25 @@ it('has somebody log in with a browser, which comes back to this machine', async
         .then((page) => page.text());
     });
   };
-  const given = ['role=staff', 'port=0'];
-  const login = { method: 'oidc', path: 'oidc', given };
+  const args = ['role=staff', 'port=0'];
+  const login = { method: 'oidc', path: 'oidc', args };
   const { token } = await loginWith(terminal(undefined, browse), target, login);
   expect(http.vault.vault.knows(token)).toBe(true);
 
   // The same for scripts that use `vault`.
-  const connections = new Http1Connections({
-    clock: systemClock,
-    http: http.face,
-    bodyBytesMax: 1024 * 1024,
-    requestMsMax: 30_000,
-    onGreeting: () => {},
+  using command = await vaultCommandFor(http);
+  const user = terminal(undefined, browse);
+  const line = `login -method=oidc -token-only ${args.join(' ')}`;
+  const { status, out } = await command.run(line, {
+    err: (text) => user.err(text),
+    env: { VAULT_TOKEN: '' },
   });
-  const server = createServer((socket) => connections.take(socket)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  let printed = '';
-  const io = {
-    ...terminal(undefined, browse),
-    out(text: string) {
-      printed += text;
-    },
-    env: { VAULT_ADDR: `http://127.0.0.1:${port}` },
-    homeDir: '/nowhere',
-  };
-  const words = ['login', '-method=oidc', '-token-only', ...given];
-  expect(await runVault(words, io)).toBe(0);
-  connections.cut();
-  server.close();
-  expect(http.vault.vault.knows(printed)).toBe(true);
+  expect(status).toBe(0);
+  expect(http.vault.vault.knows(out)).toBe(true);
 });
 
 it('a project’s login from AWS is for containers, and not for people with a key of their own', () => {
-  const login = { method: 'aws', path: 'aws', given: ['role=shop'] };
+  const login = { method: 'aws', path: 'aws', args: ['role=shop'] };
   const isUsed = (env: CliIo['env']) =>
     ownLogin({ env } as CliIo, { token: 'of-ana' } as Target, login, false) !== undefined;
   expect(isUsed({ AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' })).toBe(false);

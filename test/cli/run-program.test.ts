@@ -46,15 +46,15 @@ function connection(): Readonly<Record<string, string>> {
 
 /** Runs the command in this process. Its program runs in another one. */
 async function strongroom(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const said = { err: '' };
+  const captured = { err: '' };
   const io = {
     ...processIo(new AbortController().signal),
     env: { ...connection(), STRONGROOM_TOKEN: vault.vault.rootToken, ...env },
     homeDir: '/nonexistent',
-    err: (shown: string) => void (said.err += shown),
+    err: (printed: string) => void (captured.err += printed),
   };
   const status = await runCli(['run', ...args], io);
-  return { status, err: said.err };
+  return { status, err: captured.err };
 }
 
 /** A file for a program's output. */
@@ -64,9 +64,9 @@ function paper() {
 }
 
 describe('strongroom run', () => {
-  it('gives a program its secrets, and nothing else changes for it', async () => {
+  it('gives a program its secrets, and changes nothing else in its environment', async () => {
     const { path, read } = paper();
-    const shown = await strongroom(
+    const printed = await strongroom(
       [
         '--from',
         'secret/shop/db',
@@ -79,7 +79,7 @@ describe('strongroom run', () => {
       ],
       { OWN: 'as before' },
     );
-    expect(shown).toEqual({ status: 9, err: '' });
+    expect(printed).toEqual({ status: 9, err: '' });
     const lines = read().split('\n');
     expect(lines).toEqual(
       expect.arrayContaining([
@@ -96,7 +96,7 @@ describe('strongroom run', () => {
     await vault.ask('POST sys/mounts/old', { type: 'kv', options: { version: '1' } });
     await vault.ask('POST old/shop/db', { user: 'older' });
     const { path, read } = paper();
-    const shown = await strongroom([
+    const printed = await strongroom([
       '--from',
       'old/shop/db',
       '--',
@@ -104,11 +104,11 @@ describe('strongroom run', () => {
       '-c',
       `echo $user >${path}`,
     ]);
-    expect(shown).toEqual({ status: 0, err: '' });
+    expect(printed).toEqual({ status: 0, err: '' });
     expect(read()).toBe('older\n');
   });
 
-  it('does what the file of the project says', async () => {
+  it('follows the settings file of the project', async () => {
     const { path, read } = paper();
     const file = join(temporaryFolder(), 'run.yaml');
     writeFileSync(
@@ -119,7 +119,7 @@ describe('strongroom run', () => {
     expect(read()).toBe('app\n');
   });
 
-  it('starts nothing without all secrets, and says what is missing', async () => {
+  it('starts nothing unless all secrets exist, and names the missing ones', async () => {
     const missing = await strongroom(['--from', 'secret/shop/none,secret/shop/db', '--', 'false']);
     expect(missing.status).toBe(2);
     expect(missing.err).toContain('Cannot read secret/shop/none: ');
@@ -130,7 +130,7 @@ describe('strongroom run', () => {
     expect(unknown.err).toContain('there is no such program');
   });
 
-  it('logs in as the job that it is in, for as long as the program runs', async () => {
+  it('logs in as the current CI job, for as long as the program runs', async () => {
     const job = await issuer.sign({ sub: 'job', aud: 'strongroom', repository: 'shop/web' });
     const { path, read } = paper();
     const script = `echo "$STRONGROOM_TOKEN $VAULT_ID_TOKEN $user" > ${path}`;
@@ -146,10 +146,14 @@ describe('strongroom run', () => {
     expect(token).toMatch(/^srt\./);
     expect(vault.vault.vault.knows(token)).toBe(false);
 
-    const stranger = await issuer.sign({ sub: 'job', aud: 'strongroom', repository: 'other/web' });
+    const foreignToken = await issuer.sign({
+      sub: 'job',
+      aud: 'strongroom',
+      repository: 'other/web',
+    });
     const refused = await strongroom([...login, '--', 'false'], {
       ...env,
-      VAULT_ID_TOKEN: stranger,
+      VAULT_ID_TOKEN: foreignToken,
     });
     expect(refused.status).toBe(2);
   });
@@ -187,7 +191,7 @@ describe('strongroom run', () => {
     expect(err).toBe('strongroom: Restarted sh: v changed\n'.repeat(2));
   });
 
-  it('uses the last values while the vault is away, for as long as they may be used', async () => {
+  it('uses the last values while the vault is unreachable, for as long as that is allowed', async () => {
     const { path, read } = paper();
     const { XDG_RUNTIME_DIR = '' } = process.env;
     const home = { XDG_CACHE_HOME: temporaryFolder(), XDG_RUNTIME_DIR };

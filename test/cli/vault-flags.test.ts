@@ -6,9 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Flag } from '../../src/cli/flag.ts';
 import type { CliIo } from '../../src/cli/index.ts';
 import { vaultCommands } from '../../src/cli/vault/commands.ts';
-import { connection, type Flag, printed } from '../../src/cli/vault/flags.ts';
+import { connection, printed } from '../../src/cli/vault/flags.ts';
 import { runVault } from '../../src/cli/vault/run-vault.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { testIdentity } from '../harness/tls.ts';
@@ -25,8 +26,10 @@ function answerAll(request: IncomingMessage, response: ServerResponse): void {
   request.on('data', (part: Buffer) => body.push(part));
   request.on('end', () => {
     const { method = '', url = '', headers } = request;
-    const { connection: _, ...told } = headers;
-    asked.push(`${method} ${url} ${JSON.stringify(told)} ${Buffer.concat(body).toString()}`);
+    const { connection: _, ...sentHeaders } = headers;
+    requests.push(
+      `${method} ${url} ${JSON.stringify(sentHeaders)} ${Buffer.concat(body).toString()}`,
+    );
     const [, mount] = /^\/v1\/sys\/internal\/ui\/mounts\/([^/]+)/.exec(url) ?? [];
     const isWrapped = (headers['x-vault-wrap-ttl'] ?? '') !== '';
     // A log continues as long as somebody reads it.
@@ -67,7 +70,7 @@ const listAt = (url: string) =>
     : {};
 
 let address = '';
-let asked: string[] = [];
+let requests: string[] = [];
 const homeDir = mkdtempSync(join(tmpdir(), 'strongroom-flags-'));
 const file = join(homeDir, 'any.txt');
 
@@ -93,15 +96,15 @@ interface Run {
   readonly status: number;
   readonly out: string;
   readonly err: string;
-  readonly asked: readonly string[];
+  readonly requests: readonly string[];
   /** The stored token, which the next command would use. */
-  readonly kept: string | undefined;
+  readonly storedToken: string | undefined;
 }
 
 async function vault(...args: readonly string[]): Promise<Run> {
   const seen = { out: '', err: '' };
   const stopping = new AbortController();
-  asked = [];
+  requests = [];
   const io: Partial<CliIo> = {
     out: (text) => {
       seen.out += text;
@@ -119,12 +122,12 @@ async function vault(...args: readonly string[]): Promise<Run> {
   };
   const status = await runVault(args, io as CliIo);
   const tokenFile = join(homeDir, '.vault-token');
-  const kept = existsSync(tokenFile) ? readFileSync(tokenFile, 'utf8') : undefined;
+  const storedToken = existsSync(tokenFile) ? readFileSync(tokenFile, 'utf8') : undefined;
   rmSync(tokenFile, { force: true });
-  return { status, ...seen, asked, kept };
+  return { status, ...seen, requests, storedToken };
 }
 
-const words = Object.entries(vaultCommands).filter(
+const words = [...vaultCommands].filter(
   // Commands that start servers and sessions have tests of their own. Absent commands have no flags.
   ([name, { isAbsent }]) =>
     isAbsent !== true && !['server', 'agent', 'proxy', 'ssh'].includes(name),
@@ -132,25 +135,25 @@ const words = Object.entries(vaultCommands).filter(
 
 /** Arguments of commands that don't accept any path. */
 const VALUES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'transit import': { path: 'transit/keys/a', key: 'a2V5' },
-  'transit import-version': { path: 'transit/keys/a', key: 'a2V5' },
+  'transit import': { '<path>': 'transit/keys/a', '<key>': 'a2V5' },
+  'transit import-version': { '<path>': 'transit/keys/a', '<key>': 'a2V5' },
 };
 
 /** Possible arguments of a command: with the optional ones, and without. */
 function argumentsOf(name: string): readonly (readonly string[])[] {
-  const args = vaultCommands[name]?.args ?? [];
+  const args = vaultCommands.get(name)?.args ?? [];
   const path = name.endsWith('save') ? '-' : file;
   const fitting: Readonly<Record<string, string>> = {
-    file: path,
-    'data...': 'k=v',
+    '<file>': path,
+    '[data...]': 'k=v',
     ...VALUES[name],
   };
   const values = args.map((arg) => fitting[arg] ?? 'a/b');
-  const needed = values.filter((_, at) => !/^\[|\.\.\.$/.test(args[at] ?? ''));
+  const needed = values.filter((_, at) => args[at]?.startsWith('<'));
   return needed.length === values.length ? [values] : [values, needed];
 }
 
-function typed(name: string, { takes, choices }: Flag): string {
+function typed(name: string, { takes = 'text', choices }: Flag): string {
   const value = {
     switch: 'true',
     count: '4',
@@ -177,7 +180,7 @@ async function isDropped(name: string, flag: string, beside: readonly string[] =
     const call = [...name.split(' '), ...(NEEDED[name] ?? []), ...beside];
     const without = await vault(...call, ...args);
     const withIt = await vault(...call, flag, ...args);
-    const isRefused = withIt.status === 1 && withIt.asked.length === 0;
+    const isRefused = withIt.status === 1 && withIt.requests.length === 0;
     if (beside.length > 0 && isRefused) return false;
     if (JSON.stringify(without) !== JSON.stringify(withIt)) return false;
   }
@@ -193,7 +196,7 @@ const IMPLIED: Readonly<Record<string, string>> = {
 describe.each(words)('vault %s', (name, word) => {
   const own = Object.entries(word.flags).filter(([, { refused }]) => refused === undefined);
 
-  it('does what each flag says', async () => {
+  it('gives each flag an effect', async () => {
     const plain = argumentsOf(name).map((args) =>
       vault(...name.split(' '), ...(NEEDED[name] ?? []), ...args),
     );
@@ -202,7 +205,7 @@ describe.each(words)('vault %s', (name, word) => {
       expect([flag, await isDropped(name, typed(flag, meaning))]).toEqual([flag, false]);
   });
 
-  it('lets no flag cancel another without a word', async () => {
+  it('never lets one flag cancel another silently', async () => {
     const saying = own.filter(([flag]) => !(flag in printed));
     for (const [first, of] of saying) {
       for (const [second, meaning] of saying) {
@@ -213,29 +216,29 @@ describe.each(words)('vault %s', (name, word) => {
     }
   });
 
-  it('refuses by name what it does not know, or cannot do', async () => {
+  it('refuses unknown and unsupported flags by name', async () => {
     const refused = Object.keys(word.flags).filter((flag) => !own.some(([one]) => one === flag));
     for (const flag of [...refused, 'no-such-flag']) {
       const run = await vault(...name.split(' '), `-${flag}=1`, ...(argumentsOf(name)[0] ?? []));
-      expect(run).toMatchObject({ status: 1, err: expect.stringContaining(flag), asked: [] });
+      expect(run).toMatchObject({ status: 1, err: expect.stringContaining(flag), requests: [] });
     }
   });
 });
 
-describe('what all words of vault take', () => {
+describe('the flags of all vault commands', () => {
   const remote = words
     .filter(([, { isLocal }]) => isLocal !== true)
     .map(([name]) => [name, [...name.split(' '), ...(NEEDED[name] ?? [])]] as const);
 
   it.each(remote)(
-    'has "%s" show its request and not make it',
+    'make "%s" print its request instead of sending it',
     async (name, call) => {
       const [args = []] = argumentsOf(name);
       const curl = await vault(...call, '-output-curl-string', ...args);
       expect(curl).toMatchObject({ status: 0, out: expect.stringMatching(/^curl .*\/v1\/.*\n$/) });
       const policy = await vault(...call, '-output-policy', ...args);
       expect(policy).toMatchObject({ status: 0, out: expect.stringMatching(/^path "/) });
-      const made = [...curl.asked, ...policy.asked].filter((one) => !one.startsWith('GET '));
+      const made = [...curl.requests, ...policy.requests].filter((one) => !one.startsWith('GET '));
       expect(made).toEqual([]);
       // Only the first policy has to load the code of a server, which takes a while.
     },
@@ -243,40 +246,40 @@ describe('what all words of vault take', () => {
   );
 
   it.each(remote.filter(([name]) => !/snapshot|monitor/.test(name)))(
-    'has "%s" leave its answer with the server',
+    'make "%s" wrap its response',
     async (name, call) => {
       const run = await vault(...call, '-wrap-ttl=60', ...(argumentsOf(name)[0] ?? []));
       // A user's own login is unwrapped at once.
-      const shown = name === 'login' ? 'You are now authenticated' : 'opens-it-once';
-      expect(run).toMatchObject({ status: 0, out: expect.stringContaining(shown) });
+      const expected = name === 'login' ? 'You are now authenticated' : 'opens-it-once';
+      expect(run).toMatchObject({ status: 0, out: expect.stringContaining(expected) });
     },
   );
 
-  it('is sent along, or looked at', async () => {
-    const elsewhere = [
+  it('each have an effect on the request', async () => {
+    const testedBelow = [
       'tls-server-name',
       'tls-skip-verify',
       'disable-redirects',
       'non-interactive',
     ];
     for (const [flag, meaning] of Object.entries(connection)) {
-      if (elsewhere.includes(flag)) continue;
+      if (testedBelow.includes(flag)) continue;
       expect([flag, await isDropped('read', typed(flag, meaning))]).toEqual([flag, false]);
     }
   });
 
-  it('says whether the server is followed to where it sends on to', async () => {
-    expect((await vault('read', 'moved')).asked.join()).toContain('/v1/there');
+  it('decide whether redirects are followed', async () => {
+    expect((await vault('read', 'moved')).requests.join()).toContain('/v1/there');
     const stayed = await vault('read', '-disable-redirects', 'moved');
     expect(stayed).toMatchObject({ status: 2, err: expect.stringContaining('/v1/there') });
   });
 
-  it('says whether anybody is asked', async () => {
-    expect((await vault('login')).kept).toBe('typed');
+  it('decide whether the user is asked', async () => {
+    expect((await vault('login')).storedToken).toBe('typed');
     expect((await vault('login', '-non-interactive')).status).toBe(1);
   });
 
-  it('says which server is believed', async () => {
+  it('decide which server certificates are trusted', async () => {
     const { ca, certificate, privateKey } = await testIdentity(['vault.example:1']);
     const secure = createSecureServer({ cert: certificate, key: privateKey }, answerAll);
     await new Promise<void>((resolve) => secure.listen(0, '127.0.0.1', resolve));
@@ -297,7 +300,7 @@ describe('what all words of vault take', () => {
   });
 });
 
-describe('a shell that completes', () => {
+describe('shell completion', () => {
   const completed = async (line: string) => {
     let out = '';
     const io = { env: { COMP_LINE: line }, out: (text: string) => void (out += text) };
@@ -305,7 +308,7 @@ describe('a shell that completes', () => {
     return out.split('\n');
   };
 
-  it('is told the words and flags that there are', async () => {
+  it('lists the matching commands and flags', async () => {
     expect(await completed('vault kv me')).toEqual(['metadata']);
     expect(await completed('vault kv metadata p')).toEqual(['patch', 'put']);
     expect(await completed('vault kv patch -rem')).toEqual(['-remove-data']);
@@ -313,7 +316,7 @@ describe('a shell that completes', () => {
   });
 });
 
-it('sends the whole snapshot to the node that leads, when another one was asked', async () => {
+it('sends the whole snapshot to the leader after a redirect', async () => {
   const follower = createServer((request, response) => {
     request.resume();
     response.writeHead(307, { location: `${address}${request.url}` }).end();
@@ -323,7 +326,7 @@ it('sends the whole snapshot to the node that leads, when another one was asked'
   const run = await vault('operator', 'raft', 'snapshot', 'restore', at, file);
   follower.close();
   expect(run).toMatchObject({ status: 0, err: '' });
-  expect(run.asked).toEqual([expect.stringContaining('path "a" {}')]);
+  expect(run.requests).toEqual([expect.stringContaining('path "a" {}')]);
 });
 
 it('ends a log quietly with Ctrl-C', async () => {
@@ -331,7 +334,7 @@ it('ends a log quietly with Ctrl-C', async () => {
   expect([status, out, err]).toEqual([0, 'a line\n', '']);
 });
 
-it('tells what was meant by a word that was mistyped', async () => {
+it('suggests the nearest command or flag after a typo', async () => {
   expect((await vault('token', 'create', '-role=')).err).toContain('The role is empty');
   expect((await vault('kv', 'ptu', 'secret/a')).err).toContain('Did you mean "kv put"?');
   expect((await vault('token', 'create', '-policies=a')).err).toContain('Did you mean -policy?');

@@ -19,10 +19,10 @@ afterEach(async () => {
 
 /** A server of another make, with the given answers. */
 async function sourceThat(answers: (url: URL, request: IncomingMessage) => Answer) {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '', 'http://localhost');
-    asked.push(`${request.method} ${url.pathname}`);
+    requests.push(`${request.method} ${url.pathname}`);
     const [status, body] = answers(url, request);
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     response.writeHead(status, { 'content-type': 'application/json' }).end(text);
@@ -36,7 +36,7 @@ async function sourceThat(answers: (url: URL, request: IncomingMessage) => Answe
       window: new SourceWindow({ min: 4, max: 32 }, waitingClock),
       limit: new RequestPace({ perSecondMax: 100_000, savedMs: 0 }, waitingClock),
     }),
-    asked,
+    requests,
   };
 }
 const named = async (names: AsyncIterable<{ readonly name: string }>) => {
@@ -44,12 +44,12 @@ const named = async (names: AsyncIterable<{ readonly name: string }>) => {
   for await (const { name } of names) all.push(name);
   return all;
 };
-const isTokenAsked = ({ pathname }: URL) => pathname.endsWith('/lookup-self');
+const isTokenLookup = ({ pathname }: URL) => pathname.endsWith('/lookup-self');
 const number = (n: number) => String(n).padStart(5, '0');
 
 describe('lists of another vault', () => {
   it.each([999, 1000, 1001, 2500])(
-    'of %i names are told whole by a server without pages',
+    'of %i names are read in full from a server without pages',
     async (count) => {
       const keys = Array.from({ length: count }, (_, n) => number(n));
       const { source } = await sourceThat(() => [200, { data: { keys } }]);
@@ -58,7 +58,7 @@ describe('lists of another vault', () => {
   );
 
   it.each([999, 1000, 1001, 2500])(
-    'of %i names are told whole by a server with pages',
+    'of %i names are read in full from a server with pages',
     async (count) => {
       const keys = Array.from({ length: count }, (_, n) => number(n));
       const { source } = await sourceThat(({ searchParams }) => {
@@ -70,7 +70,7 @@ describe('lists of another vault', () => {
     },
   );
 
-  it('are empty where a folder is, and no lists where the server has none', async () => {
+  it('are empty for an empty folder, and absent if the server has no such list', async () => {
     const { source } = await sourceThat(({ pathname }) => [
       404,
       { errors: pathname.includes('empty') ? [] : ['1 error occurred:\n\t* unsupported path\n\n'] },
@@ -84,7 +84,7 @@ describe('lists of another vault', () => {
 });
 
 describe('a token for another vault', () => {
-  it('that has ended ends the import, and is not named', async () => {
+  it('that has expired ends the import, and is not printed', async () => {
     const { source } = await sourceThat(() => [403, { errors: ['permission denied'] }]);
     await expect(source.read('secret/data/a')).rejects.toMatchObject({
       code: 'auth.bad-token',
@@ -92,22 +92,22 @@ describe('a token for another vault', () => {
     });
   });
 
-  it('that may not read one thing may go on with the others', async () => {
+  it('that may not read one item continues with the others', async () => {
     const { source } = await sourceThat((url) =>
-      isTokenAsked(url) ? [200, { data: {} }] : [403, { errors: ['permission denied'] }],
+      isTokenLookup(url) ? [200, { data: {} }] : [403, { errors: ['permission denied'] }],
     );
     await expect(source.read('secret/data/a')).rejects.toMatchObject({ details: { status: 403 } });
   });
 
   it('only ever reads', async () => {
-    const { source, asked } = await sourceThat(() => [200, { data: { keys: ['a'] } }]);
+    const { source, requests } = await sourceThat(() => [200, { data: { keys: ['a'] } }]);
     await source.read('secret/data/a');
     await named(source.names('secret/metadata/'));
-    expect(asked.every((one) => one.startsWith('GET '))).toBe(true);
+    expect(requests.every((one) => one.startsWith('GET '))).toBe(true);
   });
 });
 
-it('a vault gets no more requests a second than it was said', async () => {
+it('a vault gets no more requests per second than configured', async () => {
   const clock = new SteppedClock();
   const beganMs = clock.nowMs;
   const pace = new RequestPace({ perSecondMax: 50, savedMs: 0 }, clock);

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { openBroker } from '../../broker/index.ts';
 import { agentLog } from '../../delivery/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import { ownLogin } from '../program-run/program-login.ts';
 import { loginOf } from '../program-run/program-plan.ts';
 import { ProgramSession } from '../program-run/program-session.ts';
@@ -21,7 +21,7 @@ export async function serveBroker({ io, options }: Cli): Promise<void> {
   const authority = options.text('authority');
   const broker = await openBroker({
     accessFor: (header) => programs.find(header),
-    otherHosts: options.flag('allowOthers') ? 'pass' : 'block',
+    otherHosts: options.flag('allow-others') ? 'pass' : 'block',
     ...(authority === undefined ? {} : { authority: await sharedAuthority(session, authority) }),
     log,
   });
@@ -39,9 +39,9 @@ export async function serveBroker({ io, options }: Cli): Promise<void> {
 }
 
 function tlsOf({ options }: Pick<Cli, 'options'>) {
-  const [certificate, key] = [options.text('tlsCert'), options.text('tlsKey')];
+  const [certificate, key] = [options.text('tls-cert'), options.text('tls-key')];
   if (certificate === undefined && key === undefined) return undefined;
   if (certificate === undefined || key === undefined)
-    throw new StrongroomError('cli.usage', 'Give both --tls-cert and --tls-key');
+    throw usageError('Give both --tls-cert and --tls-key');
   return { cert: readFileSync(certificate), key: readFileSync(key) };
 }

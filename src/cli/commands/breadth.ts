@@ -1,8 +1,8 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { messages } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { holdersTable } from '../output/holders-table.ts';
 import { renderSection, renderTable, safeForTerminal } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
@@ -14,7 +14,7 @@ export const breadthCommand: CommandTable = {
     about: 'list what everybody can access, and which permissions nobody has used',
     args: { '[who]': 'only for this policy, person, group, role or token, path by path' },
     flags: {
-      '--days <days>': { about: 'unused for this many days', parse: parseCount, preset: '90' },
+      '--days <days>': flag.count('unused for this many days', { preset: '90' }),
       '--unused': 'only unused permissions',
     },
     run: breadth,
@@ -41,8 +41,7 @@ async function breadth(cli: Cli, who = ''): Promise<void> {
       .map((grant) => ({ policy: one.name, ...grant })),
   );
   if (who !== '' && holders.length === 0) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot list what ${JSON.stringify(who)} can reach: no policy, person, group, role or token has this name or id here`,
     );
   }

@@ -3,8 +3,9 @@ import type { RequestOf, ResponseOf } from '../../wire/index.ts';
 import { showBrokerLog } from '../broker/show-log.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
-import { collectList } from '../input/key-values.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
+import { collectEach } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { paging } from '../list-all.ts';
 import { printItems, printNames } from '../print-items.ts';
@@ -13,7 +14,7 @@ type Rule = NonNullable<RequestOf<'broker.putService'>['rules']>[number];
 
 const rule = (about: string) => ({
   about: `${about}, such as "GET /repos/*", a method or a path; repeat it for more`,
-  parse: (text: string, before: readonly string[] = []) => [...before, text],
+  parse: collectEach,
 });
 
 export const brokerCommands: CommandTable = {
@@ -25,11 +26,9 @@ export const brokerCommands: CommandTable = {
       '<secret>': 'the credential: MOUNT/PATH#FIELD, or a login such as database/creds/readonly',
     },
     flags: {
-      '--host <pattern>': {
-        about:
-          'such as api.example.com, "*.example.com" or db.example.com:5432; repeat it for more',
-        parse: collectList,
-      },
+      '--host <pattern>': flag.list(
+        'such as api.example.com, "*.example.com" or db.example.com:5432; repeat it for more',
+      ),
       '--like <name>': 'use the settings of a well-known service',
       '--kind <kind>': 'http, postgresql or mysql',
       '--header <line>': 'how the credential is sent; default: "Authorization: Bearer {value}"',
@@ -37,10 +36,7 @@ export const brokerCommands: CommandTable = {
       '--allow <request>': rule('allow only these requests'),
       '--approve <request>': rule('others have to approve these requests'),
       '--deny <request>': rule('refuse these requests'),
-      '--approvers <group>': {
-        about: 'who can approve requests; repeat it for more',
-        parse: collectList,
-      },
+      '--approvers <group>': flag.list('who can approve requests; repeat it for more'),
       '--database <name>': 'the database for programs that name none',
       '--read-only': 'sessions of the database can only read',
       '--service-ca <file>': "the CA of the service's certificate",
@@ -84,7 +80,7 @@ export const brokerCommands: CommandTable = {
   'broker serve': {
     about: 'run a broker for many programs, which identify themselves by their own tokens',
     flags: {
-      '--listen <address>': { about: 'host and port', preset: '127.0.0.1:3128' },
+      '--listen <address>': flag.text('host and port', { preset: '127.0.0.1:3128' }),
       '--tls-cert <file>': 'encrypt the way from the programs: certificate in PEM',
       '--tls-key <file>': 'its key in PEM',
       '--authority <path>': 'a secret for the authority that several brokers share; created if new',
@@ -92,10 +88,7 @@ export const brokerCommands: CommandTable = {
         "the broker's own login, as for run: approle role_id=... secret_id=@FILE",
       '--allow-others': 'also pass on requests to hosts without a service',
     },
-    run: async (cli) => {
-      const { serveBroker } = await import('../broker/serve-broker.ts');
-      await serveBroker(cli);
-    },
+    run: async (cli) => (await import('../broker/serve-broker.ts')).serveBroker(cli),
   },
   'broker log': {
     about: 'show which program has used which service, on all nodes, newest first',
@@ -104,7 +97,7 @@ export const brokerCommands: CommandTable = {
       '--who <name>': 'a person or program, a login name, or the accessor of a token',
       '--since <time>': 'a date, or a time ago, such as 7d',
       '--until <time>': 'as --since',
-      '--limit <count>': { about: 'maximum number of results', parse: parseCount, preset: '100' },
+      '--limit <count>': flag.count('maximum number of results', { preset: '100' }),
     },
     run: showBrokerLog,
   },
@@ -135,8 +128,7 @@ async function entityName(cli: Cli, name: string): Promise<string> {
     // The check is skipped for callers who may change entities but not read them, so that they can still stop an agent.
     if (error.code === 'auth.permission-denied') return name;
     if (error.traits.http !== 404) throw error;
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot find the entity ${JSON.stringify(name)}, so nothing has changed. "strongroom entity list" shows all; a token without an entity ends with "strongroom token revoke"`,
       { cause: error },
     );
@@ -150,7 +142,7 @@ async function serviceOf(
 ): Promise<RequestOf<'broker.putService'>> {
   const header = options.text('header');
   const variable = options.text('variable') ?? '';
-  const caFile = options.text('serviceCa');
+  const caFile = options.text('service-ca');
   return {
     name,
     secret,
@@ -168,7 +160,7 @@ async function serviceOf(
       groups: options.list('approvers'),
     }),
     database: options.text('database') ?? '',
-    readOnly: options.flag('readOnly'),
+    readOnly: options.flag('read-only'),
     caCert: caFile === undefined ? '' : await readSecretText(io, `@${caFile}`, 'certificate'),
   };
 }
@@ -176,20 +168,20 @@ async function serviceOf(
 function headerOf(line: string): { readonly header: string; readonly format: string } {
   const [, header = '', format = ''] = /^([^:\s]+):\s*(.+)$/.exec(line) ?? [];
   if (header !== '') return { header, format };
-  throw new StrongroomError('cli.usage', 'Write a header as "X-Api-Key: {value}"');
+  throw usageError('Write a header as "X-Api-Key: {value}"');
 }
 
 /**
  * Builds a service's rules from the flags, strictest first. If only some requests are denied or need approval, all
  * others are allowed.
  */
-function rulesOf(wanted: {
+function rulesOf(flags: {
   readonly deny: readonly string[];
   readonly approve: readonly string[];
   readonly allow: readonly string[];
   readonly groups: readonly string[];
 }): readonly Rule[] {
-  const { deny, approve, allow, groups } = wanted;
+  const { deny, approve, allow, groups } = flags;
   const rules: Rule[] = [
     ...deny.map((text) => ({ ...requestsOf(text), effect: 'deny' })),
     ...approve.map((text) => ({ ...requestsOf(text), effect: 'approve', groups })),
@@ -202,8 +194,7 @@ function rulesOf(wanted: {
 function requestsOf(text: string): Pick<Rule, 'methods' | 'paths'> {
   const [, methods = '', path = ''] = /^([A-Za-z,-]*)\s*(\/\S*)?$/.exec(text.trim()) ?? [];
   if (methods === '' && path === '')
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot read ${JSON.stringify(text)}: write "GET /repos/*", "DELETE" or "/admin/*"`,
     );
   return { methods: methods === '' ? [] : methods.split(','), paths: path === '' ? [] : [path] };

@@ -1,7 +1,7 @@
 import { programVersion } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount } from '../input/durations.ts';
+import { flag } from '../flag.ts';
 import { type ChaosConsole, type LiveOptions, loadChaos } from '../load-chaos.ts';
 
 const scenarioArg = { '<scenario>': 'name in the library, or a file' };
@@ -9,7 +9,10 @@ const folderArg = { '<folder>': 'of the run' };
 
 /** `strongroom chaos`: runs fault scenarios against clusters that may break. */
 export const chaosCommands: CommandTable = {
-  chaos: { about: 'run fault scenarios and check that nothing is lost' },
+  chaos: {
+    about: 'run fault scenarios and check that nothing is lost',
+    isLocal: true,
+  },
   'chaos list': {
     about: 'list scenarios, faults, workloads, checks and grounds',
     run: async (cli) => (await loadChaos()).list(consoleOf(cli)),
@@ -18,42 +21,41 @@ export const chaosCommands: CommandTable = {
     about: 'run a scenario; exit status 3 if its verdict is "failed"',
     args: scenarioArg,
     flags: {
-      '--on <ground>': { about: 'simulation, processes, containers or live', preset: 'processes' },
-      '--seed <number>': {
-        about: 'seed for everything random; printed with the verdict',
-        parse: parseCount,
-      },
+      '--on <ground>': flag.text('simulation, processes, containers or live', {
+        preset: 'processes',
+      }),
+      '--seed <number>': flag.count('seed for everything random; printed with the verdict'),
       '--out <folder>': 'folder for the record',
       '--target <file>': 'with --on live: the running cluster, and what may be done to it',
       '--yes <name>': 'with --on live: the name of the cluster, instead of typing it',
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;
-      const wishes = {
+      const request = {
         scenario,
         ground: options.text('on') ?? '',
         seed: options.number('seed'),
         out: options.text('out'),
         live: liveOf(cli),
       };
-      return (await loadChaos()).run(wishes, consoleOf(cli));
+      return (await loadChaos()).run(request, consoleOf(cli));
     },
   },
   'chaos simulate': {
     about: 'run a scenario in the deterministic simulation, for many seeds',
     args: scenarioArg,
     flags: {
-      '--seeds <count>': { about: 'how many', parse: parseCount, preset: '100' },
-      '--from <seed>': { about: 'the first', parse: parseCount, preset: '1' },
+      '--seeds <count>': flag.count('how many', { preset: '100' }),
+      '--from <seed>': flag.count('the first', { preset: '1' }),
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;
-      const wishes = {
+      const request = {
         scenario,
         seeds: options.number('seeds') ?? 1,
         from: options.number('from') ?? 1,
       };
-      return (await loadChaos()).simulate(wishes, consoleOf(cli));
+      return (await loadChaos()).simulate(request, consoleOf(cli));
     },
   },
   'chaos replay': {
@@ -73,8 +75,8 @@ export const chaosCommands: CommandTable = {
       '--html <file>': 'where the page is written; report.html in the folder when absent',
     },
     run: async (cli, folder: string) => {
-      const wishes = { folder, html: cli.options.text('html') };
-      return (await loadChaos()).report(wishes, consoleOf(cli));
+      const request = { folder, html: cli.options.text('html') };
+      return (await loadChaos()).report(request, consoleOf(cli));
     },
   },
   'chaos stop': {

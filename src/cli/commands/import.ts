@@ -3,7 +3,8 @@ import type { ImportOptions, ImportOutcome, Proof, Remark, Tally } from '../../m
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { parseCount } from '../input/durations.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
@@ -19,6 +20,8 @@ export const importCommands: CommandTable = {
   import: { about: 'import the data of another vault' },
   'import vault': {
     about: 'import from a running Vault or OpenBao; repeat it until you switch',
+    noPolicy:
+      'it needs all that is written in its course: use a token with the policy "root" that ends after the move',
     flags: {
       '--from <url>': 'the old vault (VAULT_ADDR)',
       '--from-token <source>': '@FILE or "-" with a token for it (VAULT_TOKEN; else you are asked)',
@@ -29,15 +32,8 @@ export const importCommands: CommandTable = {
       '--only <path...>': 'only these engines or methods, such as secret or auth/approle',
       '--overwrite': 'also replace what was changed here since it came',
       '--delete': 'also delete what came from there and is gone there',
-      '--rate <count>': {
-        about: 'maximum number of requests per second to the old vault',
-        parse: parseCount,
-      },
-      '--at-once <count>': {
-        about: 'number of parallel requests',
-        parse: parseCount,
-        preset: AT_ONCE,
-      },
+      '--rate <count>': flag.count('maximum number of requests per second to the old vault'),
+      '--at-once <count>': flag.count('number of parallel requests', { preset: AT_ONCE }),
       '--yes': "don't ask for confirmation",
     },
     run: importFromVault,
@@ -47,11 +43,10 @@ export const importCommands: CommandTable = {
 async function importFromVault(cli: Cli): Promise<number> {
   const { io, options } = cli;
   const [isPlan, isProof] = [options.flag('plan'), options.flag('verify')];
-  if (isPlan && isProof)
-    throw new StrongroomError('cli.usage', 'Choose one of --plan and --verify');
-  const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('atOnce')];
+  if (isPlan && isProof) throw usageError('Choose one of --plan and --verify');
+  const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('at-once')];
   if (perSecondMax === 0 || atOnceMax === 0)
-    throw new StrongroomError('cli.usage', 'Cannot use 0: --rate and --at-once must be at least 1');
+    throw usageError('Cannot use 0: --rate and --at-once must be at least 1');
   const { namespace, ...target } = resolveTarget(io, options);
   const [{ importVault }, { VaultHttp }] = await Promise.all([
     import('../../migration/index.ts'),
@@ -70,7 +65,7 @@ async function importFromVault(cli: Cli): Promise<number> {
   for (const one of [from, to]) {
     using once = new VaultHttp(one);
     try {
-      await once.ask({ method: 'GET', path: 'sys/seal-status', token: '', signal: io.signal });
+      await once.send({ method: 'GET', path: 'sys/seal-status', token: '', signal: io.signal });
     } catch (cause) {
       if (one === to || !(cause instanceof StrongroomError)) throw cause;
       const next =
@@ -89,7 +84,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     importVault({
       step,
       source,
-      sourceNamespace: options.text('fromNamespace') ?? sourceVariable(cli, 'NAMESPACE') ?? '',
+      sourceNamespace: options.text('from-namespace') ?? sourceVariable(cli, 'NAMESPACE') ?? '',
       target: cluster,
       namespace,
       connect: (below) => io.connect({ ...target, namespace: below }),
@@ -118,22 +113,20 @@ async function sourceOf(cli: Cli) {
   const { io, options } = cli;
   const address = options.text('from') ?? sourceVariable(cli, 'ADDR');
   if (address === undefined)
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'The source vault is not named: set VAULT_ADDR, or give --from https://HOST:8200',
     );
   if (!/^(?:https?|unix):\/\//i.test(address))
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${JSON.stringify(address)} as an address: write https://HOST:PORT`,
     );
-  const tokenSource = options.text('fromToken');
+  const tokenSource = options.text('from-token');
   const known = tokenSource === undefined ? sourceVariable(cli, 'TOKEN') : undefined;
   const file = (path: string | undefined) => (path === undefined ? undefined : readTextFile(path));
   return {
     addresses: [address],
     token: known ?? (await readSecretText(io, tokenSource, 'token for the old vault')),
-    ca: file(options.text('fromCaCert') ?? sourceVariable(cli, 'CACERT')),
+    ca: file(options.text('from-ca-cert') ?? sourceVariable(cli, 'CACERT')),
     certificate: file(sourceVariable(cli, 'CLIENT_CERT')),
     privateKey: file(sourceVariable(cli, 'CLIENT_KEY')),
     serverName: sourceVariable(cli, 'TLS_SERVER_NAME'),

@@ -1,14 +1,14 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 
 const PAGE = 1000;
 const LISTED = 100;
-const USERS_SHOWN = 3;
+const USERS_PRINTED_MAX = 3;
 /** Maximum number of inventory items that the command holds in memory. */
 const ITEMS_MAX = 2_000_000;
 const SECOND_MS = 1_000;
@@ -20,20 +20,15 @@ export const inventoryCommand: CommandTable = {
     args: { '[path]': 'only below this path, such as secret/team, or one secret' },
     flags: {
       '--unowned': 'only secrets without an owner',
-      '--older-than <duration>': {
-        about: "only secrets whose value hasn't changed for this long, such as 90d",
-        parse: parseDuration,
-      },
-      '--unread-for <duration>': {
-        about: 'only secrets that nobody has read for this long',
-        parse: parseDuration,
-      },
-      '--ends-within <duration>': {
-        about: 'only secrets that expire within this time, the next one first',
-        parse: parseDuration,
-      },
+      '--older-than <duration>': flag.duration(
+        "only secrets whose value hasn't changed for this long, such as 90d",
+      ),
+      '--unread-for <duration>': flag.duration('only secrets that nobody has read for this long'),
+      '--ends-within <duration>': flag.duration(
+        'only secrets that expire within this time, the next one first',
+      ),
       '--ending': 'also certificates, secret ids and tokens: all that ends soon and nobody renews',
-      '--limit <count>': { about: `maximum number of results (${LISTED})`, parse: parseCount },
+      '--limit <count>': flag.count(`maximum number of results (${LISTED})`),
       '--all': 'all of them, sorted by path',
     },
     csv: true,
@@ -44,21 +39,21 @@ export const inventoryCommand: CommandTable = {
 async function inventory(cli: Cli, path = ''): Promise<void> {
   const { options } = cli;
   if (options.flag('ending')) {
-    const others = ['unowned', 'olderThan', 'unreadFor', 'endsWithin', 'limit', 'all'];
+    const others = ['unowned', 'older-than', 'unread-for', 'ends-within', 'limit', 'all'];
     if (others.some((name) => options.has(name)))
-      throw new StrongroomError('cli.usage', 'Use --ending alone, or with a path');
+      throw usageError('Use --ending alone, or with a path');
     return await ending(cli, path);
   }
   if (options.flag('all') && options.has('limit'))
-    throw new StrongroomError('cli.usage', 'Use --all or --limit, not both');
+    throw usageError('Use --all or --limit, not both');
   const limit = options.flag('all') ? ITEMS_MAX : (options.number('limit') ?? LISTED) || LISTED;
   const request = {
     below: path,
     order: orderOf(cli),
     unowned: options.flag('unowned'),
-    olderThanMs: options.number('olderThan') ?? 0,
-    unreadForMs: options.number('unreadFor') ?? 0,
-    endsWithinMs: options.number('endsWithin') ?? 0,
+    olderThanMs: options.number('older-than') ?? 0,
+    unreadForMs: options.number('unread-for') ?? 0,
+    endsWithinMs: options.number('ends-within') ?? 0,
   };
   const secrets: messages.InventorySecret[] = [];
   let answer: ResponseOf<'inventory.list'>;
@@ -86,7 +81,7 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
 
 function orderOf({ options }: Cli): string {
   if (options.flag('all')) return 'path';
-  return options.has('endsWithin') ? 'end' : 'problems';
+  return options.has('ends-within') ? 'end' : 'problems';
 }
 
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -116,8 +111,9 @@ function readText(one: messages.InventorySecret, ago: (ms: number) => string): s
   const read = reader === '' ? `${when} ago` : `${when} ago by ${reader}`;
   const { users } = one;
   if (users.length === 0) return read;
-  const more = users.length > USERS_SHOWN ? ` and ${users.length - USERS_SHOWN} more` : '';
-  return `${read}; used by ${safeForTerminal(users.slice(0, USERS_SHOWN).join(', '))}${more}`;
+  const more =
+    users.length > USERS_PRINTED_MAX ? ` and ${users.length - USERS_PRINTED_MAX} more` : '';
+  return `${read}; used by ${safeForTerminal(users.slice(0, USERS_PRINTED_MAX).join(', '))}${more}`;
 }
 
 function problemsText({ problems }: messages.InventorySecret): string {

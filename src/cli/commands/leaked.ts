@@ -9,7 +9,8 @@ import {
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { parseCount, parseDuration } from '../input/durations.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { changeByHand, changePlainSecret } from '../leaked/change-by-hand.ts';
@@ -37,15 +38,12 @@ export const leakedCommand: CommandTable = {
         'new values for a secret that nothing here changes by itself: key=value, key=-, ...',
     },
     flags: {
-      '--wait <duration>': {
-        about: 'how long to wait for programs to read the new one',
-        parse: parseDuration,
+      '--wait <duration>': flag.duration('how long to wait for programs to read the new one', {
         preset: '30s',
-      },
-      '--version <number>': {
-        about: 'which version of a secret leaked; nothing is changed if there is a newer one',
-        parse: parseCount,
-      },
+      }),
+      '--version <number>': flag.count(
+        'which version of a secret leaked; nothing is changed if there is a newer one',
+      ),
     },
     run: leaked,
   },
@@ -125,8 +123,7 @@ export async function remedyOf(
     if (stored === undefined) {
       const remedy = await revokeToken(cli, text);
       if (isOurToken(text) || remedy.hadEnded !== true) return remedy;
-      throw new StrongroomError(
-        'cli.usage',
+      throw usageError(
         'Cannot find what leaked: it is no token, and no value that the vault recognises. If you know the secret, name its path',
       );
     }
@@ -259,7 +256,7 @@ async function revokeLeases(cli: Cli, path: string): Promise<Remedy> {
     const answer = await cli.call('lease.revokePrefix', { prefix: path });
     const [nothing] = answer.warnings;
     // Revoking nothing is an error, because after a mistyped path the leaked secret still works.
-    if (nothing !== undefined) throw new StrongroomError('cli.usage', nothing);
+    if (nothing !== undefined) throw usageError(nothing);
     await reportLeak(cli, { path, sinceMs, ended: true });
     return { done: `Revoked all that was issued below ${safeForTerminal(path)}` };
   }
@@ -282,16 +279,14 @@ async function remedyOfName(cli: Cli, name: string): Promise<Remedy> {
   const [account, another] = await inEach(namespaces, (one) => accountsOf(one, name));
   if (another !== undefined) {
     const locations = [account, another].map((one) => one && locationText(one)).join(', ');
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Several accounts are called ${JSON.stringify(name)}. Give the path of the one that leaked: ${locations}, ...`,
     );
   }
   if (account !== undefined) return await rotateRole(account);
   const answer = await cli.call('token.revoke', { accessor: name });
   if (!answer.hadEnded) return { done: 'Revoked the token' };
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot find what leaked: there is no login, account or token of this name. Name a secret with its mount, such as secret/app/db',
   );
 }

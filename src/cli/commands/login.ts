@@ -1,12 +1,17 @@
-import { type Payload, StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import { type Payload, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readSecretText, readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 import { loginWith, methods } from '../logins.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import { resolveTarget, tokenFile } from '../target.ts';
+import { printed } from '../vault/flags.ts';
+import { vaultForm } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 /** Stores a token for later commands: an existing one, or a new one from a login. */
 export const loginCommand: CommandTable = {
@@ -23,6 +28,21 @@ export const loginCommand: CommandTable = {
       '--client-key <file>': 'its private key (PEM)',
     },
     run: login,
+    vault: vaultForm({
+      about: 'log in, and store the token for later commands',
+      args: ['[data...]'],
+      flags: {
+        ...printed,
+        method: flag.text('the auth method: token, userpass, ldap, oidc ...'),
+        path: flag.text('the mount path of the auth method'),
+        'no-store': flag.switch('do not store the token'),
+        'no-print': flag.switch('do not print the token'),
+        'token-only': flag.switch('print only the token, and do not store it'),
+      },
+      modes: { 'no-print': ['method', 'path'], 'token-only': ['method', 'path', 'no-store'] },
+      run: onDemand('login'),
+      failure: 'authenticating',
+    }),
   },
 };
 
@@ -30,8 +50,7 @@ async function login(cli: Cli, ...fields: string[]): Promise<void> {
   const { io, options } = cli;
   const file = tokenFile(io);
   if (file === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       'Cannot store the token: this user has no home folder; set HOME, or give the token to commands as STRONGROOM_TOKEN',
     );
   }
@@ -42,7 +61,7 @@ async function login(cli: Cli, ...fields: string[]): Promise<void> {
       : await loginWith(io, targetOf(cli), {
           method,
           path: options.text('path') ?? method,
-          given: fields,
+          args: fields,
         });
   // The token is written to a new file, because a previous one may be readable by others.
   const to = { ...destinationOf(file), before: undefined };
@@ -60,26 +79,26 @@ async function checked(
   [from, ...more]: readonly string[],
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const { io } = cli;
-  if (more.length > 0) throw new StrongroomError('cli.usage', 'Cannot use more than one token');
+  if (more.length > 0) throw usageError('Cannot use more than one token');
   const token = await readSecretText(io, from, 'token');
-  await using client = await io.connect(asNobody(io, cli, token));
+  await using client = await io.connect(targetWithToken(io, cli, token));
   const { token: _, ...answer } = await client.call('token.lookupSelf', {}, { signal: io.signal });
   return { token, answer };
 }
 
 /** Returns the target of a login, ignoring the token file, which may be invalid and is about to be replaced. */
-function asNobody(io: CliIo, { options }: Cli, token: string): Target {
+function targetWithToken(io: CliIo, { options }: Cli, token: string): Target {
   return resolveTarget({ ...io, env: { ...io.env, STRONGROOM_TOKEN: token } }, options);
 }
 
 function targetOf(cli: Cli): Target {
   const { io, options } = cli;
-  const [cert, key] = [options.text('clientCert'), options.text('clientKey')];
+  const [cert, key] = [options.text('client-cert'), options.text('client-key')];
   if ((cert === undefined) !== (key === undefined))
-    throw new StrongroomError('cli.usage', 'Give both --client-cert and --client-key');
+    throw usageError('Give both --client-cert and --client-key');
   const client =
     cert === undefined || key === undefined
       ? {}
       : { client: { certificate: readTextFile(cert), privateKey: readTextFile(key) } };
-  return { ...asNobody(io, cli, 'none'), token: undefined, ...client };
+  return { ...targetWithToken(io, cli, 'none'), token: undefined, ...client };
 }

@@ -1,6 +1,8 @@
-import { StrongroomError } from '../../lib/index.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
+import { printValue } from '../output/print-value.ts';
 import { resolveTarget } from '../target.ts';
+import { vaultForm } from '../vault/form.ts';
 
 export const printCommands: CommandTable = {
   print: { about: 'print what commands use by default' },
@@ -9,12 +11,16 @@ export const printCommands: CommandTable = {
     run: async ({ io, options }) => {
       const { token } = resolveTarget(io, options);
       if (token === undefined || token === '') {
-        throw new StrongroomError(
-          'cli.usage',
+        throw usageError(
           'Cannot print a token: there is none; set STRONGROOM_TOKEN or run "strongroom login -"',
         );
       }
-      io.out(`${token}${io.isTerminal ? '\n' : ''}`);
+      printValue(io, token);
     },
+    isLocal: true,
+    vault: vaultForm({
+      about: 'print the token that commands use',
+      run: async (c) => c.out.line(c.api.token ?? ''),
+    }),
   },
 };

@@ -1,18 +1,21 @@
-import { bytesOfBase64, StrongroomError } from '../../lib/index.ts';
+import { bytesOfBase64 } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
-import { parseDuration } from '../input/durations.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
 import { readMessage } from '../input/message-bytes.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { wrappedKey } from '../input/wrapped-key.ts';
 import { textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { vaultForm, vaultOnly } from '../vault/form.ts';
+import { onDemand } from '../vault/on-demand.ts';
 
 const key = { '<key>': 'its name' };
 const message = { '[message]': '@FILE, or standard input' };
 const mount = {
-  '-m, --mount <mount>': { about: 'where the engine is mounted', preset: 'transit' },
+  '-m, --mount <mount>': flag.text('where the engine is mounted', { preset: 'transit' }),
 };
 const by = {
   ...mount,
@@ -22,7 +25,7 @@ const sealed = {
   ...by,
   '--associated-data <text>': 'what is authenticated with the message, and not encrypted',
 };
-const made = {
+const newKeyFlags = {
   ...mount,
   '--type <type>': 'such as aes256-gcm96 (the default), ed25519 or rsa-2048',
   '--derived': 'each context has a key of its own',
@@ -35,27 +38,36 @@ export const transitCommands: CommandTable = {
     about: 'make a key',
     args: key,
     flags: {
-      ...made,
+      ...newKeyFlags,
       '--convergent': 'with --derived: the same message becomes the same ciphertext',
-      '--auto-rotate <duration>': {
-        about: 'rotate the key automatically after this time, such as 30d',
-        parse: parseDuration,
-      },
+      '--auto-rotate <duration>': flag.duration(
+        'rotate the key automatically after this time, such as 30d',
+      ),
     },
     operation: 'transit.createKey',
     request: (cli, name) => ({
-      ...keyMade(cli, name),
+      ...newKey(cli, name),
       convergentEncryption: cli.options.flag('convergent'),
-      autoRotatePeriodMs: cli.options.number('autoRotate') ?? 0,
+      autoRotatePeriodMs: cli.options.number('auto-rotate') ?? 0,
     }),
     print: printKey,
   },
   'transit import': {
     about: 'import a key',
     args: { ...key, '<material>': '@FILE or "-": the key in base 64, a private key as PKCS#8' },
-    flags: made,
+    flags: newKeyFlags,
     run: importKey,
+    vault: vaultForm({
+      about: 'import a key as MOUNT/keys/NAME',
+      args: ['<path>', '<key>', '[data...]'],
+      run: onDemand('importKey'),
+    }),
   },
+  'transit import-version': vaultOnly({
+    about: 'import the next version of such a key',
+    args: ['<path>', '<key>', '[data...]'],
+    run: onDemand('importVersion'),
+  }),
   'transit show': {
     about: 'show the settings and versions of a key',
     args: key,
@@ -128,7 +140,7 @@ function keyOf({ options }: Cli, name: string) {
   return { mount: options.text('mount'), name };
 }
 
-function keyMade(cli: Cli, name: string) {
+function newKey(cli: Cli, name: string) {
   const { options } = cli;
   return {
     ...keyOf(cli, name),
@@ -143,7 +155,7 @@ function contextOf(cli: Cli, name: string) {
 }
 
 function sealedBy(cli: Cli, name: string) {
-  const associatedData = Buffer.from(cli.options.text('associatedData') ?? '');
+  const associatedData = Buffer.from(cli.options.text('associated-data') ?? '');
   return { ...contextOf(cli, name), associatedData };
 }
 
@@ -190,13 +202,12 @@ async function verify(cli: Cli, name = '', claim = '', from?: string): Promise<n
 
 async function importKey(cli: Cli, name = '', from = ''): Promise<void> {
   const bytes = bytesOfBase64(await readSecretText(cli.io, from, 'key'));
-  if (bytes === undefined)
-    throw new StrongroomError('cli.usage', 'Cannot import the key: it is not in base 64');
+  if (bytes === undefined) throw usageError('Cannot import the key: it is not in base 64');
   const where = { mount: cli.options.text('mount') };
   // The engine's wrapping key may have to be created first, so the call gets a longer timeout.
   const { publicKey } = await cli.makeKeys('transit.getWrappingKey', where);
   const ciphertext = wrappedKey(String(publicKey), bytes);
   bytes.fill(0);
-  const answer = await cli.call('transit.importKey', { ...keyMade(cli, name), ciphertext });
+  const answer = await cli.call('transit.importKey', { ...newKey(cli, name), ciphertext });
   cli.printDone('Imported', answer);
 }

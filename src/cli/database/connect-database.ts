@@ -1,8 +1,9 @@
 import { type DatabaseAddress, parseDatabaseAddress } from '../../database-setup/index.ts';
-import { hasCode, StrongroomError } from '../../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { CallOperation } from '../../wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 
-interface Wanted {
+interface ConnectionSettings {
   readonly mount: string;
   readonly name: string;
   /** The account's password. If undefined, that of another connection to this server with the same account is used. */
@@ -21,7 +22,7 @@ interface Wanted {
  */
 export async function connectDatabase(
   call: CallOperation,
-  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: Wanted,
+  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: ConnectionSettings,
 ): Promise<{ readonly roles: readonly string[]; readonly warnings: readonly string[] }> {
   await mounted(call, mount);
   const roles = [`${name}-read`, `${name}-write`];
@@ -51,8 +52,7 @@ export async function connectDatabase(
 /** @throws StrongroomError `cli.usage` */
 export function addressOf(text: string): DatabaseAddress {
   const server = parseDatabaseAddress(text);
-  if ('problem' in server)
-    throw new StrongroomError('cli.usage', `Cannot use the address: ${server.problem}`);
+  if ('problem' in server) throw usageError(`Cannot use the address: ${server.problem}`);
   return server;
 }
 

@@ -1,9 +1,9 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
 import type { Check } from './check.ts';
 
 const TIMEOUT_MS = 10_000;
 /** One alert from each file of Prometheus rules, to check that all files are loaded. */
-const WANTED = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
+const EXPECTED_ALERTS = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
 
 export const alertCheck: Check = {
   id: 'alerts',
@@ -15,7 +15,7 @@ export const alertCheck: Check = {
     const server = cli.options.text('prometheus');
     if (server === undefined) return 'skipped';
     const known = await rulesOf(server);
-    const missing = WANTED.filter((name) => !known.has(name));
+    const missing = EXPECTED_ALERTS.filter((name) => !known.has(name));
     if (missing.length === 0) return [];
     return [
       {
@@ -37,12 +37,8 @@ async function rulesOf(server: string): Promise<ReadonlySet<string>> {
     };
     return new Set(data.groups.flatMap(({ rules }) => rules.map(({ name }) => name)));
   } catch (error) {
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot query Prometheus: that address returns no list of rules',
-      {
-        cause: error,
-      },
-    );
+    throw usageError('Cannot query Prometheus: that address returns no list of rules', {
+      cause: error,
+    });
   }
 }

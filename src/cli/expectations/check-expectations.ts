@@ -1,6 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Capability, PolicyVerdict } from '../../vault/index.ts';
 import { capabilities } from '../capabilities.ts';
+import { usageError } from '../errors/usage.ts';
 import { policyRules, policyWarningsOf } from '../show-policy.ts';
 import type { Expectation } from './read-expectations.ts';
 
@@ -83,14 +84,11 @@ async function permissionsOf(expectation: Expectation): Promise<readonly Permiss
   const secret = { mount, path: inside.join('/') };
   const rule = policyRuleFor(what, { ...secret, name: bare, ...expectation.with });
   if (rule === undefined) throw usage(expectation, `${what} needs no policy`);
-  const wanted = rule.capabilities.filter((one) => one !== 'sudo') as readonly Capability[];
+  const required = rule.capabilities.filter((one) => one !== 'sudo') as readonly Capability[];
   const sudo = rule.capabilities.includes('sudo');
-  return wanted.map((capability) => ({ path: rule.path, capability, sudo }));
+  return required.map((capability) => ({ path: rule.path, capability, sudo }));
 }
 
 function usage({ file, line }: Expectation, why: string): StrongroomError {
-  return new StrongroomError(
-    'cli.usage',
-    `Cannot check what ${file}, line ${line}, expects: ${why}`,
-  );
+  return usageError(`Cannot check what ${file}, line ${line}, expects: ${why}`);
 }

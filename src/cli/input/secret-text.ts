@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { encodingFault, homePath, StrongroomError, savedText } from '../../lib/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 
 const MARK = '\ufeff';
@@ -22,8 +23,15 @@ export async function readSecretText(
 ): Promise<string> {
   const text = await readFrom(io, from, what, flag);
   const trimmed = text.trim();
-  if (trimmed === '') throw new StrongroomError('cli.usage', `The ${what} is empty`);
+  if (trimmed === '') throw usageError(`The ${what} is empty`);
   return trimmed;
+}
+
+/** Reads key shares, one from each source. */
+export async function readShares(io: CliIo, sources: readonly string[]): Promise<string[]> {
+  const shares: string[] = [];
+  for (const from of sources) shares.push(await readSecretText(io, from, 'share'));
+  return shares;
 }
 
 async function readFrom(
@@ -37,15 +45,13 @@ async function readFrom(
   if (from?.startsWith('@') === true) return readTextFile(from.slice(1));
   if (from?.startsWith('env:') === true) return variable(io, from.slice('env:'.length), what);
   if (from !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot accept a ${what} as an argument, where other users of this machine can see it: give "-" and write it to standard input, or name a file as @FILE`,
     );
   }
   const typed = await io.askHidden(question);
   if (typed !== undefined) return typed;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot ask for the ${what}, there is no terminal: give "${flag === undefined ? '' : `${flag} `}-" and write it to standard input, or name a file as @FILE`,
   );
 }
@@ -62,7 +68,7 @@ export async function readTyped(
 function variable(io: CliIo, name: string, what: string): string {
   const value = io.env[name] ?? '';
   if (value !== '') return value;
-  throw new StrongroomError('cli.usage', `Cannot read the ${what}: there is no variable ${name}`);
+  throw usageError(`Cannot read the ${what}: there is no variable ${name}`);
 }
 
 /**
@@ -85,6 +91,16 @@ export function readTextFile(file: string, onNote?: (note: string) => void): str
     if (!text.startsWith(MARK)) return text;
     onNote?.(`${path} begins with a byte order mark, which is left out`);
     return text.slice(MARK.length);
+  } catch (error) {
+    throw unreadable(path, error);
+  }
+}
+
+/** Reads the exact bytes of a file. @throws StrongroomError `cli.file-unreadable` */
+export function readFileBytes(file: string): Buffer {
+  const path = homePath(file);
+  try {
+    return readFileSync(path);
   } catch (error) {
     throw unreadable(path, error);
   }

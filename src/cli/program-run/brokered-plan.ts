@@ -1,6 +1,6 @@
 import type { OtherHosts } from '../../broker/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import type { Options } from '../options.ts';
 import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
 
@@ -19,30 +19,30 @@ export interface BrokeredPlan extends ProgramPlan {
 }
 
 /** The flags that give a program secrets, which contradict `--broker`. */
-const ofSecrets = {
-  from: '--from',
-  variable: '--variable',
-  prefix: '--prefix',
-  upperCase: '--upper-case',
-  watch: '--watch',
-  mask: '--mask',
-  onlySecrets: '--only-secrets',
-  keepEnv: '--keep-env',
-  offline: '--offline',
-  offlineKey: '--offline-key',
-};
-const ofBroker = {
-  brokerAddress: '--broker-address',
-  only: '--only',
-  allowHost: '--allow-host',
-  allowOthers: '--allow-others',
-  allowRead: '--allow-read',
-  allowWrite: '--allow-write',
-  passEnv: '--pass-env',
-};
+const ofSecrets = [
+  'from',
+  'variable',
+  'prefix',
+  'upper-case',
+  'watch',
+  'mask',
+  'only-secrets',
+  'keep-env',
+  'offline',
+  'offline-key',
+];
+const ofBroker = [
+  'broker-address',
+  'only',
+  'allow-host',
+  'allow-others',
+  'allow-read',
+  'allow-write',
+  'pass-env',
+];
 
 /** Flags that a shared broker ignores. */
-const ofOwnBroker = { only: '--only', allowHost: '--allow-host', allowOthers: '--allow-others' };
+const ofOwnBroker = ['only', 'allow-host', 'allow-others'];
 
 /**
  * Reads the settings of `run --broker`.
@@ -52,8 +52,7 @@ export function brokeredPlan(cli: Cli, words: readonly string[]): BrokeredPlan {
   const { io, options } = cli;
   const secret = firstOf(options, ofSecrets);
   if (secret !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot use ${secret} with --broker, which is for programs that get no secrets`,
     );
   }
@@ -62,23 +61,22 @@ export function brokeredPlan(cli: Cli, words: readonly string[]): BrokeredPlan {
   return {
     ...programPlan(cli, words, settingsOf(io, options)),
     only: only.length > 0 ? only : undefined,
-    otherHosts: options.flag('allowOthers') ? 'pass' : options.list('allowHost'),
+    otherHosts: options.flag('allow-others') ? 'pass' : options.list('allow-host'),
     sharedBroker,
-    readable: options.list('allowRead'),
-    writable: options.list('allowWrite'),
-    variables: options.list('passEnv'),
-    passesToken: options.flag('passToken'),
+    readable: options.list('allow-read'),
+    writable: options.list('allow-write'),
+    variables: options.list('pass-env'),
+    passesToken: options.flag('pass-token'),
   };
 }
 
 /** The address in `--broker-address`. @throws StrongroomError `cli.usage` */
 export function sharedBrokerOf(options: Options): URL | undefined {
-  const text = options.text('brokerAddress');
+  const text = options.text('broker-address');
   if (text === undefined) return undefined;
   const own = firstOf(options, ofOwnBroker);
   if (own === undefined) return brokerAddress(text, options);
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     `Cannot use ${own} with --broker-address, because the broker there decides what the program reaches`,
   );
 }
@@ -87,10 +85,9 @@ export function sharedBrokerOf(options: Options): URL | undefined {
 function brokerAddress(text: string, options: Options): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isOwn = url !== undefined && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(url.hostname);
-  const isPlain = url?.protocol === 'http:' && (isOwn || options.flag('insecurePlaintext'));
+  const isPlain = url?.protocol === 'http:' && (isOwn || options.flag('insecure-plaintext'));
   if (url !== undefined && (url.protocol === 'https:' || isPlain)) return url;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Cannot use --broker-address: write https://HOST:PORT, because your token is sent there',
   );
 }
@@ -98,10 +95,10 @@ function brokerAddress(text: string, options: Options): URL {
 /** @throws StrongroomError `cli.usage` for flags that only make sense with a broker. */
 export function requireNoBroker(options: Options): void {
   const flag = firstOf(options, ofBroker);
-  if (flag !== undefined)
-    throw new StrongroomError('cli.usage', `Cannot use ${flag} without --broker`);
+  if (flag !== undefined) throw usageError(`Cannot use ${flag} without --broker`);
 }
 
-function firstOf(options: Options, flags: Readonly<Record<string, string>>): string | undefined {
-  return Object.entries(flags).find(([name]) => options.has(name))?.[1];
+function firstOf(options: Options, flags: readonly string[]): string | undefined {
+  const found = flags.find((name) => options.has(name));
+  return found && `--${found}`;
 }

@@ -19,6 +19,7 @@ import {
   stopLocalPostgres,
 } from '../../local-cluster/index.ts';
 import { formatOf } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
 import { openBackup } from '../open-backup.ts';
 import { Options } from '../options.ts';
@@ -49,29 +50,28 @@ export interface UpFlags {
 
 /** Starts the cluster, or its missing nodes, and shows it until the command is stopped. */
 export async function up(io: CliIo, flags: UpFlags): Promise<void> {
-  const say = (text: string) => io.err(`${text}\n`);
-  const options = localOptions(flags, say);
+  const notify = (text: string) => io.err(`${text}\n`);
+  const options = localOptions(flags, notify);
   if (flags.restore !== undefined && foundedCluster(options.data) !== undefined) {
-    throw new StrongroomError(
-      'cli.usage',
+    throw usageError(
       `Cannot restore into ${options.data}: a cluster is there already; name another folder with --data`,
     );
   }
   // The path by which this program was called.
   const script = process.argv[1] ?? '';
   const stop = stopSignal(io);
-  const parts = { program: nodeProgram(script), say, signal: stop };
+  const parts = { program: nodeProgram(script), say: notify, signal: stop };
   const started = await startCluster(options, parts);
   const { cluster, document, unsettled } = started;
-  const tried = await equip(io, started, flags, say);
+  const tried = await equip(io, started, flags, notify);
   const format = formatOf(io, new Options({ ...flags }));
   if (format !== 'table') {
     const render = await rendererOf(format);
     io.out(render({ document, table: () => '' }));
   }
-  say(`\n${stateInWords(started)}`);
-  say(nextSteps(started, missingCommandFolder(script, io.env['PATH'] ?? '')));
-  if (tried !== '') say(tried);
+  notify(`\n${stateInWords(started)}`);
+  notify(nextSteps(started, missingCommandFolder(script, io.env['PATH'] ?? '')));
+  if (tried !== '') notify(tried);
   if (flags.detach) {
     if (unsettled === '') return;
     throw new StrongroomError(
@@ -96,11 +96,11 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
     await showLiveTable(reader.read, out, processes, stop);
   }
   if (!stop.aborted) {
-    say('\nAll nodes were stopped elsewhere; the next start finds everything again');
+    notify('\nAll nodes were stopped elsewhere; the next start finds everything again');
     await stopLocalPostgres(options.data, 'fast', isAnyLeft);
     return;
   }
-  say('\nStopping the nodes; the next start finds everything again');
+  notify('\nStopping the nodes; the next start finds everything again');
   await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(options.data)]);
 }
 
@@ -108,9 +108,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
 export async function down(io: CliIo, folder: string): Promise<void> {
   const data = resolve(homePath(folder));
   const cluster = readLocalCluster(data);
-  if (cluster === undefined) {
-    throw new StrongroomError('cli.usage', `There is no local cluster in ${data}`);
-  }
+  if (cluster === undefined) throw usageError(`There is no local cluster in ${data}`);
   const [stopped] = await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(data)]);
   io.err(
     stopped === 0
@@ -138,15 +136,15 @@ async function equip(
   io: CliIo,
   { cluster, undo }: StartedCluster,
   flags: UpFlags,
-  say: (text: string) => void,
+  notify: (text: string) => void,
 ): Promise<string> {
   const { data } = cluster.options;
   try {
     if (flags.restore !== undefined) {
-      say(`Restoring ${flags.restore}`);
+      notify(`Restoring ${flags.restore}`);
       await openBackup(io, cluster, flags.restore, flags.sharesFrom ?? []);
     }
-    return await withPostgres(cluster, flags.with === 'postgres', say);
+    return await withPostgres(cluster, flags.with === 'postgres', notify);
   } catch (error) {
     await undo();
     if (flags.restore !== undefined) {
@@ -184,7 +182,7 @@ function foundedCluster(data: string): LocalCluster | undefined {
   return cluster !== undefined && isFounded(cluster) ? cluster : undefined;
 }
 
-function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions {
+function localOptions(flags: UpFlags, notify: (text: string) => void): LocalOptions {
   const data = resolve(homePath(flags.data));
   const requested = optionsOfFlags(flags);
   const before = readLocalCluster(data);
@@ -195,7 +193,7 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
           replicas: requested.replicas ?? ['eu-west', 'us-east'],
           basePort: requested.basePort ?? BASE_PORT,
           data,
-          seal: requested.seal ?? defaultSeal(say),
+          seal: requested.seal ?? defaultSeal(notify),
           insecurePlaintext: requested.insecurePlaintext ?? false,
           tickMs: requested.tickMs,
         }
@@ -203,9 +201,8 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
         ? mergeOptions({ ...before.options, data }, requested)
         : // The cluster is still empty, so every flag can be applied.
           { ...before.options, data, ...requested };
-  if (options.voters + options.replicas.length > NODES_MAX) {
-    throw new StrongroomError('cli.usage', `A local cluster has at most ${NODES_MAX} nodes`);
-  }
+  if (options.voters + options.replicas.length > NODES_MAX)
+    throw usageError(`A local cluster has at most ${NODES_MAX} nodes`);
   return options;
 }
 
@@ -223,30 +220,23 @@ function optionsOfFlags(flags: UpFlags): FlagOptions {
   };
 }
 
-function defaultSeal(say: (text: string) => void): LocalOptions['seal'] {
+function defaultSeal(notify: (text: string) => void): LocalOptions['seal'] {
   const missing = missingForToken();
   if (missing === undefined) return 'pkcs11';
-  say(`The development seal is used, which protects NOTHING: ${missing.why}.`);
-  say(`For a real seal, ${missing.remedy}, and begin with another folder (--data).`);
+  notify(`The development seal is used, which protects NOTHING: ${missing.why}.`);
+  notify(`For a real seal, ${missing.remedy}, and begin with another folder (--data).`);
   return 'dev';
 }
 
 function sealOf(typed: string): LocalOptions['seal'] {
   if (typed === 'pkcs11' || typed === 'shamir' || typed === 'dev') return typed;
-  throw new StrongroomError(
-    'cli.usage',
-    `Cannot seal with "${typed}": choose pkcs11, shamir or dev`,
-  );
+  throw usageError(`Cannot seal with "${typed}": choose pkcs11, shamir or dev`);
 }
 
 /** Parses the regions of replicas. "eu-west=2" returns that region twice. */
 function regionsOf(text: string): readonly string[] {
   const [, region = '', number = ''] = /^([a-z0-9][a-z0-9.-]{0,31})=(\d{1,2})$/.exec(text) ?? [];
-  if (region === '') {
-    throw new StrongroomError(
-      'cli.usage',
-      `Cannot understand --replica ${text}: write REGION=COUNT, such as eu-west=1`,
-    );
-  }
+  if (region === '')
+    throw usageError(`Cannot understand --replica ${text}: write REGION=COUNT, such as eu-west=1`);
   return Array.from({ length: Number(number) }, () => region);
 }

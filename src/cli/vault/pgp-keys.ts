@@ -1,39 +1,28 @@
-import { readFileSync } from 'node:fs';
-import { homePath, savedText } from '../../lib/index.ts';
-import { unreadable } from '../errors/file-trouble.ts';
-import { CommandEnd } from './command-end.ts';
-import { list, text } from './flags.ts';
+import { savedText } from '../../lib/index.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
+import { readFileBytes } from '../input/secret-text.ts';
 
-const HOLDERS =
-  'files with the public keys of the holders: each gets a share that only they can read';
+export const pgpKeys = flag.list(
+  'files with the public keys of the holders: each gets a share that only they can read',
+);
+export const pgpKey = flag.text('a file with the PGP public key that the token is encrypted for');
 
-export const pgpKeys = list(HOLDERS);
-export const pgpKey = text('a file with the PGP public key that the token is encrypted for');
-
-/** Returns public keys in the server's format. Undefined if there are none. @throws CommandEnd */
-export function pgpKeysIn(files: readonly string[] | undefined): readonly string[] | undefined {
-  return files?.flatMap((one) => one.split(',')).map(pgpKeyIn);
+/** Returns public keys in the server's format. Undefined if there are none. @throws StrongroomError `cli.usage` */
+export function pgpKeysIn(files: readonly string[]): readonly string[] | undefined {
+  return files.length === 0 ? undefined : files.flatMap((one) => one.split(',')).map(pgpKeyIn);
 }
 
-/** @throws CommandEnd */
+/** @throws StrongroomError `cli.usage` */
 export function pgpKeyIn(file: string): string {
   if (file.startsWith('keybase:'))
-    throw new CommandEnd(
-      1,
+    throw usageError(
       `Cannot fetch from Keybase the key of ${file}: save it to a file, and name that`,
     );
-  const bytes = bytesOf(homePath(file));
+  const bytes = readFileBytes(file);
   const text = savedText(bytes);
   if (text === undefined) return bytes.toString('base64');
   // A file may also hold the PGP key as base64, which is how Vault's manual exports keys.
   const joined = text.replace(/\s/g, '');
   return /^[A-Za-z0-9+/]+={0,2}$/.test(joined) ? joined : Buffer.from(text).toString('base64');
-}
-
-function bytesOf(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
 }

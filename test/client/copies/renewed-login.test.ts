@@ -88,34 +88,34 @@ const shutOut = (login: Login) =>
     expect(await isLetIn(login)).toBe(false);
   });
 
-describe.runIf(hasRedis)('a login that a program keeps', () => {
-  it('is one for all who ask, lives as long as it may, and is replaced while it still counts', async () => {
+describe.runIf(hasRedis)('a renewed login', () => {
+  it('is shared by all callers, lives as long as it may, and is replaced before it expires', async () => {
     const stored = keep('database/creds/reader');
     const both = await Promise.all([stored.get(), stored.get()]);
     expect(both[0]).toBe(both[1]);
     const seen = new Set<string>();
-    let former = both[0];
+    let previous = both[0];
     await pass(9 * TTL_MS, async () => {
       const login = await stored.get();
       // The previous login still works, so that its connections can be closed without errors.
-      expect(await Promise.all([login, former].map(isLetIn))).toEqual([true, true]);
-      former = login;
+      expect(await Promise.all([login, previous].map(isLetIn))).toEqual([true, true]);
+      previous = login;
       seen.add(login.username);
     });
     expect(seen.size).toBe(3);
     await stored.close();
-    await shutOut(former);
+    await shutOut(previous);
   });
 
-  it('is told to those who follow it, and has no successor where nobody needs one', async () => {
+  it('is sent to its subscribers, and is not replaced if it has none', async () => {
     const followed = keep('database/creds/reader');
     let left = 0;
     const unused = keep('database/creds/reader', () => void left++);
-    const shown: string[] = [];
+    const seen: string[] = [];
     const logins = [await followed.get(), await unused.get()];
-    followed.listen(({ username }) => shown.push(username));
+    followed.listen(({ username }) => seen.push(username));
     await pass(4 * TTL_MS);
-    expect([shown.length, left]).toEqual([1, 1]);
+    expect([seen.length, left]).toEqual([1, 1]);
     expect([followed.isIdle, unused.isIdle]).toEqual([false, true]);
     for (const login of logins) await shutOut(login);
     expect(await isLetIn(await unused.get())).toBe(true);
@@ -124,7 +124,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await unused.close();
   });
 
-  it('is another once somebody has ended it', async () => {
+  it('is replaced after it was revoked', async () => {
     const stored = keep('database/creds/reader');
     const first = await stored.get();
     await v.call('lease.revokePrefix', { prefix: 'database/creds' });
@@ -135,7 +135,7 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await stored.close();
   });
 
-  it('counts on while the vault is away, and no longer than it was given for', async () => {
+  it('stays in use while the vault is unreachable, but not after its expiry', async () => {
     const stored = keep('database/creds/reader');
     const login = await stored.get();
     isAway = true;
@@ -148,23 +148,23 @@ describe.runIf(hasRedis)('a login that a program keeps', () => {
     await stored.close();
   });
 
-  it('has the new password at once, where it stays and its password changes', async () => {
+  it('gets the new password of a static account at once', async () => {
     await redis.send('ACL', 'SETUSER', 'billing', 'on', '>first', '~*', '+@read');
     const role = { name: 'billing', dbName: 'cache', username: 'billing' };
     await v.call('database.putStaticRole', { mount, ...role, rotationPeriodMs: 24 * TTL_MS });
     const stored = keep('database/static-creds/billing');
     const first = await stored.get();
     expect(await isLetIn(first)).toBe(true);
-    const shown = new Promise<Login>((resolve) => stored.listen(resolve));
+    const changed = new Promise<Login>((resolve) => stored.listen(resolve));
     await v.call('database.rotateRole', { mount, name: 'billing' });
     changes.get('billing')?.();
-    const second = await shown;
+    const second = await changed;
     expect(second.password).not.toBe(first.password);
     expect(await stored.get()).toBe(second);
     await stored.close();
   });
 
-  it('is refused with what to write where no engine gives any', async () => {
+  it('is refused with a hint if no engine issues logins at the path', async () => {
     await expect(keep('secret/creds/reader').get()).rejects.toThrow(/such as database\/creds/);
   });
 });

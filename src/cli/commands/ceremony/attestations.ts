@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   type AttestationFindings,
   type AttestedKey,
@@ -9,8 +8,8 @@ import {
 } from '../../../ceremony/index.ts';
 import { homePath, StrongroomError } from '../../../lib/index.ts';
 import type { Cli } from '../../cli.ts';
-import { unreadable } from '../../errors/file-trouble.ts';
-import { readTextFile } from '../../input/secret-text.ts';
+import { usageError } from '../../errors/usage.ts';
+import { readFileBytes, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
 import { writeTo } from '../../output/write-file.ts';
 
@@ -42,9 +41,8 @@ export async function takeOut(cli: Cli, file: string): Promise<void> {
   const out = cli.options.text('out') ?? '';
   const keys = attestedKeys(readTranscript(readTextFile(file), file));
   const found = keys.findLast((key) => key.slot === slot)?.attestation;
-  if (found === undefined || found === null) {
-    throw new StrongroomError('cli.usage', `There is no attestation of slot "${slot}" in ${file}`);
-  }
+  if (found === undefined || found === null)
+    throw usageError(`There is no attestation of slot "${slot}" in ${file}`);
   await writeTo(cli.io, destinationOf(out), [Buffer.from(found.base64, 'base64')]);
   if (out !== '-') cli.printDone(`Written to ${out}`, { file: out, sha256: found.sha256 });
 }
@@ -65,12 +63,7 @@ function attestedKeys(records: readonly CeremonyRecord[]): readonly AttestedKey[
 
 function rootsFrom(file: string) {
   const path = homePath(file);
-  let bytes: Buffer;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
+  const bytes = readFileBytes(path);
   const roots = certificatesIn(bytes);
   if (roots.length > 0) return roots;
   throw new StrongroomError('cli.file-unreadable', `There is no X.509 certificate in ${path}`);

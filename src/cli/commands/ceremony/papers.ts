@@ -26,6 +26,7 @@ import { fromHex, StrongroomError, SystemRandom, utf8Bytes, utf8Text } from '../
 import type { Cli } from '../../cli.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readSecretText, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
 import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
@@ -37,20 +38,18 @@ export async function identity(cli: Cli, name: string): Promise<void> {
   const { io, options } = cli;
   const out = options.text('out') ?? '';
   newDestination(out);
-  const from = options.text('passphraseFrom');
+  const from = options.text('passphrase-from');
   const passphrase = await readSecretText(io, from, 'passphrase');
   if (from === undefined) {
     const again = await readSecretText(io, undefined, 'passphrase, once more');
-    if (again !== passphrase) {
-      throw new StrongroomError('cli.usage', 'The two passphrases differ: begin again');
-    }
+    if (again !== passphrase) throw usageError('The two passphrases differ: begin again');
   }
-  const made = await makeIdentity(name, passphrase, new SystemRandom(), io.nowMs());
-  await writeNewSecret(io, out, identityText(made));
-  const aloud = spoken(made.key);
+  const created = await makeIdentity(name, passphrase, new SystemRandom(), io.nowMs());
+  await writeNewSecret(io, out, identityText(created));
+  const aloud = spoken(created.key);
   cli.print({
-    document: { name: made.name, key: made.key, box: made.box, aloud, file: out },
-    table: () => renderKeyValues({ written_to: out, key: grouped(made.key), aloud }),
+    document: { name: created.name, key: created.key, box: created.box, aloud, file: out },
+    table: () => renderKeyValues({ written_to: out, key: grouped(created.key), aloud }),
   });
 }
 
@@ -66,12 +65,8 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
     return;
   }
   const text = shippedScript(kind);
-  if (text === undefined) {
-    throw new StrongroomError(
-      'cli.usage',
-      `There is no script "${kind}": there are ${kindNames.join(', ')}`,
-    );
-  }
+  if (text === undefined)
+    throw usageError(`There is no script "${kind}": there are ${kindNames.join(', ')}`);
   cli.io.out(text);
 }
 
@@ -92,7 +87,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
     known: roster === undefined ? undefined : parseRoster(readTextFile(roster), roster),
     script: agreed === undefined ? undefined : readTextFile(agreed),
   });
-  const attestations = attestationsIn(records, options.text('attestationRoot'));
+  const attestations = attestationsIn(records, options.text('attestation-root'));
   const certificate = options.text('certificate');
   const certificates = certificate === undefined ? undefined : certificatesOf(records, certificate);
   const faults = [
@@ -207,10 +202,8 @@ export async function open(cli: Cli, folder: string): Promise<void> {
   const file = options.text('identity') ?? '';
   const locked = parseIdentity(readTextFile(file), file);
   const box = boxesIn(folder).find(({ name }) => name === locked.name);
-  if (box === undefined) {
-    throw new StrongroomError('cli.usage', `There is nothing for ${locked.name} in ${folder}`);
-  }
-  const passphrase = await readSecretText(io, options.text('passphraseFrom'), 'passphrase');
+  if (box === undefined) throw usageError(`There is nothing for ${locked.name} in ${folder}`);
+  const passphrase = await readSecretText(io, options.text('passphrase-from'), 'passphrase');
   using own = await unlockIdentity(locked, passphrase);
   using secret = own.open(fromHex(box.sealed));
   const text = `${utf8Text(secret.reveal())}\n`;

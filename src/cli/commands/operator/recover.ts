@@ -3,6 +3,8 @@ import { StrongroomError } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
+import { flag } from '../../flag.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { ApiClient } from '../../io.ts';
 import { renderTable } from '../../output/table.ts';
@@ -18,10 +20,9 @@ export const recoverCommand: CommandTable = {
   'operator recover': {
     about: 'continue after the permanent loss of most voters; run it on a remaining voter',
     flags: {
-      '-c, --config <file>': {
-        about: 'configuration of the node on this machine',
+      '-c, --config <file>': flag.text('configuration of the node on this machine', {
         isRequired: true,
-      },
+      }),
       '--yes': "don't ask for confirmation; data that only the lost voters had is lost",
     },
     run: recover,
@@ -89,10 +90,10 @@ async function withOwnNode<T>(
     addresses: isNamed ? target.addresses : [own.address],
     caPem: own.insecurePlaintext
       ? undefined
-      : options.has('caCert')
+      : options.has('ca-cert')
         ? target.caPem
         : readTextFile(own.caFile),
-    insecurePlaintext: options.flag('insecurePlaintext') || own.insecurePlaintext,
+    insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,
     token: undefined,
   });
   return await use(client, controlKey);
@@ -109,8 +110,7 @@ async function confirm(
   );
   const named = new Set((typed ?? '').split(/[\s,]+/).filter((name) => name !== ''));
   if (named.size === lost.length && lost.every((voter) => named.has(voter.name))) return;
-  throw new StrongroomError(
-    'cli.usage',
+  throw usageError(
     'Nothing was changed: the names were not typed; without a terminal --yes says the same',
   );
 }

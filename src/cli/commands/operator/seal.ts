@@ -1,35 +1,58 @@
-import { StrongroomError } from '../../../lib/index.ts';
 import type { ResponseOf } from '../../../wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
-import { parseCount } from '../../input/durations.ts';
+import { usageError } from '../../errors/usage.ts';
+import { flag } from '../../flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
+import { printed } from '../../vault/flags.ts';
+import { vaultForm } from '../../vault/form.ts';
+import { pgpKey, pgpKeys } from '../../vault/pgp-keys.ts';
+import { vaultInit, vaultUnseal } from '../../vault/seal.ts';
 import { printSealStatus } from '../status.ts';
 
 export const sealCommands: CommandTable = {
   'operator init': {
     about: 'initialise a new vault; shows the root token and the key shares once',
     flags: {
-      '-n, --key-shares <count>': {
-        about: 'number of key shares of a shamir slot',
-        parse: parseCount,
-      },
-      '-t, --key-threshold <count>': {
-        about: 'number of shares needed to unseal',
-        parse: parseCount,
-      },
+      '-n, --key-shares <count>': flag.count('number of key shares of a shamir slot'),
+      '-t, --key-threshold <count>': flag.count('number of shares needed to unseal'),
       '--out <file>': 'write them to a new file (mode 0600) as JSON instead',
       '--status': 'only check whether it is initialised (exit status 0) or not (2)',
     },
     run: init,
+    vault: vaultForm({
+      flags: {
+        format: printed.format,
+        status: flag.switch('only check whether the vault is initialised (exit status 2: not yet)'),
+        'key-shares': flag.count('the number of key shares; default: 5', { short: 'n' }),
+        'key-threshold': flag.count('the number of shares needed to unseal; default: 3', {
+          short: 't',
+        }),
+        'recovery-shares': flag.count(
+          'the number of recovery shares, for a vault that an HSM unseals',
+        ),
+        'recovery-threshold': flag.count('the number of recovery shares needed'),
+        'pgp-keys': pgpKeys,
+        'recovery-pgp-keys': pgpKeys,
+        'root-token-pgp-key': pgpKey,
+      },
+      modes: { status: [] },
+      run: vaultInit,
+    }),
   },
   'operator seal': {
     about: 'seal all nodes; they stay sealed until you unseal them, also after a restart',
     operation: 'seal.seal',
     print: printSealStatus,
+    vault: vaultForm({
+      about: 'seal the server; it refuses all requests until it is unsealed',
+      request: () => ['PUT', 'sys/seal'],
+      done: () => 'Success! Vault is sealed.',
+      failure: 'sealing',
+    }),
   },
   'operator unseal': {
     about: 'enter one key share, or undo "operator seal"',
@@ -42,6 +65,18 @@ export const sealCommands: CommandTable = {
     request: unsealing,
     // An accepted share is a success, even if more are needed.
     print: printSealStatus,
+    vault: vaultForm({
+      about: 'enter one key share; without it, the terminal asks',
+      flags: {
+        ...printed,
+        reset: flag.switch('discard the shares entered so far'),
+        migrate: flag.switch('migrate to another seal', {
+          refused: 'what opens the vault is changed with "strongroom operator slot"',
+        }),
+      },
+      run: vaultUnseal,
+      failure: 'unsealing',
+    }),
   },
 };
 
@@ -51,8 +86,8 @@ async function init(cli: Cli): Promise<number> {
   const out = options.text('out');
   if (out !== undefined) newDestination(out);
   const answer = await cli.makeKeys('seal.init', {
-    shares: options.number('keyShares') ?? 0,
-    threshold: options.number('keyThreshold') ?? 0,
+    shares: options.number('key-shares') ?? 0,
+    threshold: options.number('key-threshold') ?? 0,
   });
   await printOnce(cli, answer, out);
   return exitStatus.ok;
@@ -60,17 +95,17 @@ async function init(cli: Cli): Promise<number> {
 
 async function initStatus(cli: Cli): Promise<number> {
   const { initialized } = await cli.call('seal.status', {});
-  const isBegun = initialized === true;
-  cli.printDone(isBegun ? 'Initialized' : 'Not initialized', { initialized: isBegun });
-  return isBegun ? exitStatus.ok : exitStatus.server;
+  const isInitialized = initialized === true;
+  cli.printDone(isInitialized ? 'Initialized' : 'Not initialized', { initialized: isInitialized });
+  return isInitialized ? exitStatus.ok : exitStatus.server;
 }
 
-type ShownOnce = Partial<ResponseOf<'seal.init'>>;
+type OneTimeSecrets = Partial<ResponseOf<'seal.init'>>;
 
 /** Shows secrets that are returned only once, or writes them to a file. If that fails, they are shown. */
 export async function printOnce(
   cli: Cli,
-  answer: ShownOnce,
+  answer: OneTimeSecrets,
   out: string | undefined,
 ): Promise<void> {
   if (out !== undefined) {
@@ -98,9 +133,7 @@ export async function printOnce(
 
 async function unsealing({ io, options }: Cli, from?: string) {
   const [auto, reset] = [options.flag('auto'), options.flag('reset')];
-  if (auto && from !== undefined) {
-    throw new StrongroomError('cli.usage', 'Cannot use a share with --auto');
-  }
+  if (auto && from !== undefined) throw usageError('Cannot use a share with --auto');
   const isBare = auto || (reset && from === undefined);
   return { share: isBare ? '' : await readSecretText(io, from, 'share'), reset, auto };
 }

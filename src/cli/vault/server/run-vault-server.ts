@@ -3,14 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programVersion, VAULT_SPOKEN } from '../../../lib/index.ts';
 import { parseNodeConfig } from '../../../server/config/index.ts';
-import type { DevFlags } from '../../commands/dev-server.ts';
-import { runDevServer, runServer } from '../../commands/server.ts';
+import type { Invocation } from '../../cli.ts';
+import { devFlagsOf } from '../../commands/dev-server.ts';
 import { exitStatusOf } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
+import { usageError } from '../../errors/usage.ts';
 import { readTextFile } from '../../input/secret-text.ts';
-import type { CommandCall } from '../command.ts';
-import { CommandEnd } from '../command-end.ts';
-import type { FlagValues } from '../typed-command.ts';
+import { runDevServer, runServer } from '../../run-server.ts';
 import { devSettingsOf } from './dev-settings.ts';
 import type { serverFlags } from './flags.ts';
 import { logLevelOf } from './log-level.ts';
@@ -18,7 +17,7 @@ import { nodeConfigOf, type Translated } from './node-config.ts';
 import { parseSettings, Settings } from './settings.ts';
 
 /** Prefix of the folders for `storage "inmem"`. */
-const PASSING = 'strongroom-inmem-';
+const FOLDER_PREFIX = 'strongroom-inmem-';
 /** Each of these flags starts a development server. */
 const DEVELOPMENT = ['dev', 'dev-tls', 'dev-kv-v1'] as const;
 
@@ -30,19 +29,19 @@ const DEVELOPMENT = ['dev', 'dev-tls', 'dev-kv-v1'] as const;
  * @returns the exit status.
  */
 export async function runVaultServer({
-  flags,
   io,
-}: Pick<CommandCall<keyof typeof serverFlags>, 'flags' | 'io'>): Promise<number> {
-  const paths = flags.all('config') ?? [];
-  const level = flags.text('log-level');
-  const isDev = DEVELOPMENT.some((flag) => flags.flag(flag) === true);
+  options,
+}: Invocation<keyof typeof serverFlags>): Promise<number> {
+  const paths = options.list('config');
+  const level = options.text('log-level');
+  const isDev = DEVELOPMENT.some((flag) => options.flag(flag));
   if (!isDev && paths.length === 0)
-    throw new CommandEnd(1, 'Must specify at least one config path using -config');
-  using passing = passingFolder();
+    throw usageError('Must specify at least one config path using -config');
+  using inMemoryData = temporaryFolder();
   const env = level === undefined ? io.env : { ...io.env, VAULT_LOG_LEVEL: level };
   const settings = () =>
     new Settings(paths.flatMap(filesAt).map((file) => parseSettings(readTextFile(file), file)));
-  const translate = () => nodeConfigOf(settings(), { env, passingFolder: passing.path });
+  const translate = () => nodeConfigOf(settings(), { env, temporaryFolder: inMemoryData.path });
   const warn = (notes: readonly string[]) => {
     for (const note of notes) io.err(`WARNING! ${note}.\n`);
   };
@@ -50,11 +49,12 @@ export async function runVaultServer({
     if (isDev) {
       const { config, notes } = devSettingsOf(settings());
       warn(notes);
-      return await runDevServer(io, devFlagsOf(flags), config);
+      const logLevel = level === undefined ? undefined : logLevelOf(level);
+      return await runDevServer(io, { ...devFlagsOf(options), logLevel }, config);
     }
     warn(
       (['dev-root-token-id', 'dev-listen-address'] as const)
-        .filter((flag) => flags.text(flag))
+        .filter((flag) => options.text(flag))
         .map((flag) => `The flag -${flag} has no effect without -dev`),
     );
     const first = translate();
@@ -62,28 +62,12 @@ export async function runVaultServer({
     const read = () => parseNodeConfig(JSON.stringify(translate().config), paths.join(', '));
     return await runServer(read, io, {
       greet: async () => io.out(greeting(first)),
-      ...(first.storage === 'inmem' ? { foldersBegin: PASSING } : {}),
+      ...(first.storage === 'inmem' ? { foldersBegin: FOLDER_PREFIX } : {}),
     });
   } catch (error) {
     io.err(explainFailure(error, 'table'));
     return exitStatusOf(error);
   }
-}
-
-function devFlagsOf(flags: FlagValues<keyof typeof serverFlags>): DevFlags {
-  const token = flags.text('dev-root-token-id');
-  const listen = flags.text('dev-listen-address');
-  const certDir = flags.text('dev-tls-cert-dir');
-  const level = flags.text('log-level');
-  return {
-    ...(token === undefined ? {} : { devRootTokenId: token }),
-    ...(listen === undefined ? {} : { devListenAddress: listen }),
-    ...(certDir === undefined ? {} : { devTlsCertDir: certDir }),
-    ...(level === undefined ? {} : { logLevel: logLevelOf(level) }),
-    devTls: flags.flag('dev-tls') === true,
-    devKvV1: flags.flag('dev-kv-v1') === true,
-    devNoStoreToken: flags.flag('dev-no-store-token') === true,
-  };
 }
 
 /** Returns the file, or the configuration files in a folder. */
@@ -94,11 +78,11 @@ function filesAt(path: string): readonly string[] {
 }
 
 /** A temporary folder that is created on demand and removed with the server. */
-function passingFolder(): Disposable & { readonly path: () => string } {
+function temporaryFolder(): Disposable & { readonly path: () => string } {
   let folder: string | undefined;
   return {
     path() {
-      folder ??= mkdtempSync(join(tmpdir(), PASSING));
+      folder ??= mkdtempSync(join(tmpdir(), FOLDER_PREFIX));
       return join(folder, 'data');
     },
     [Symbol.dispose]() {

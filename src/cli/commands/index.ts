@@ -1,0 +1,145 @@
+import type { CommandTable, StrongroomRow } from '../command-table.ts';
+import { completionScript } from '../completion.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../flag.ts';
+import { everyFormat } from '../output/document.ts';
+import { agentCommand } from './agent.ts';
+import { approvalCommands } from './approval.ts';
+import { auditCommands } from './audit.ts';
+import { brokerCommands } from './broker.ts';
+import { ceremonyCommands } from './ceremony/index.ts';
+import { chaosCommands } from './chaos.ts';
+import { databaseCommands } from './database.ts';
+import { doctorCommand } from './doctor.ts';
+import { driftCommands } from './drift.ts';
+import { emergencyCommands } from './emergency.ts';
+import { identityCommands } from './identity.ts';
+import { importCommands } from './import.ts';
+import { inventoryCommand } from './inventory.ts';
+import { kubernetesCommands } from './kubernetes.ts';
+import { kvCommands } from './kv.ts';
+import { lambdaLayerCommands } from './lambda-layer.ts';
+import { leakedCommand } from './leaked.ts';
+import { leaseCommands } from './lease.ts';
+import { leaverCommand } from './leaver.ts';
+import { loginCommand } from './login.ts';
+import { mcpCommand } from './mcp.ts';
+import { authCommands, secretsCommands } from './mounts.ts';
+import { namespaceCommands } from './namespace.ts';
+import { operatorCommands } from './operator/index.ts';
+import { pathCommands } from './path.ts';
+import { pkiCommands } from './pki.ts';
+import { policyCommands } from './policy.ts';
+import { printCommands } from './print.ts';
+import { rotationCommands } from './rotation.ts';
+import { runCommand } from './run.ts';
+import { scanCommand } from './scan.ts';
+import { searchCommand } from './search.ts';
+import { serverCommand } from './server.ts';
+import { sshCommands } from './ssh.ts';
+import { statusCommand } from './status.ts';
+import { tokenCommands } from './token.ts';
+import { topCommand } from './top.ts';
+import { transitCommands } from './transit.ts';
+import { unsupportedCommands } from './unsupported.ts';
+import { upCommands } from './up.ts';
+import { versionCommand } from './version.ts';
+import { watchCommand } from './watch.ts';
+
+const programCommands: CommandTable = {
+  // `../run.ts` starts `strongroom vault` before commander, because it parses flags differently.
+  vault: {
+    about: "a drop-in replacement for Vault's command line, for scripts",
+    args: { '[words...]': '' },
+    passesOn: true,
+    start: async () => {
+      throw usageError(
+        'Cannot read flags before "vault": write them after it, as strongroom vault -address=URL ...',
+      );
+    },
+  },
+  completion: {
+    about: 'print a completion script: source <(strongroom completion bash)',
+    args: { '<shell>': flag.text('', { choices: ['bash', 'zsh', 'fish'] }) },
+    isLocal: true,
+    async run({ io }, shell) {
+      io.out(completionScript(shell, programRow, strongroomCommands));
+    },
+  },
+};
+
+/** The parts of the table, below the headings of the help. Everyday commands come first. */
+const sections: Readonly<Record<string, readonly CommandTable[]>> = {
+  'Every day:': [loginCommand, kvCommands, runCommand, searchCommand, statusCommand],
+  'Try it on this machine:': [upCommands],
+  'Logins, keys and certificates:': [
+    databaseCommands,
+    pkiCommands,
+    sshCommands,
+    transitCommands,
+    rotationCommands,
+  ],
+  'Any path of the API:': [pathCommands],
+  'Secrets for programs:': [
+    agentCommand,
+    brokerCommands,
+    mcpCommand,
+    kubernetesCommands,
+    lambdaLayerCommands,
+    watchCommand,
+    driftCommands,
+  ],
+  'Owners and leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
+  'Permissions:': [
+    policyCommands,
+    tokenCommands,
+    leaseCommands,
+    authCommands,
+    identityCommands,
+    approvalCommands,
+    emergencyCommands,
+  ],
+  'The cluster:': [
+    operatorCommands,
+    doctorCommand,
+    topCommand,
+    auditCommands,
+    secretsCommands,
+    namespaceCommands,
+    importCommands,
+    serverCommand,
+    ceremonyCommands,
+    chaosCommands,
+  ],
+  'This program:': [printCommands, programCommands, versionCommand, unsupportedCommands],
+};
+
+/** The rows of all commands, for both command lines. */
+export const commands = Object.values(sections)
+  .flat()
+  .flatMap((table) => Object.entries(table));
+
+/** The rows that `strongroom` has. */
+export const strongroomCommands: ReadonlyMap<string, StrongroomRow> = new Map(
+  commands.filter((one): one is [string, StrongroomRow] => 'about' in one[1]),
+);
+
+/** Returns the heading above a command or group in the program's help. */
+export function headingOf(name: string): string {
+  return Object.keys(sections).find((one) => sections[one]?.some((table) => name in table)) ?? '';
+}
+
+/** The program itself, with the flags that all its commands have. */
+export const programRow: StrongroomRow = {
+  about: 'Strongroom: a distributed secrets vault',
+  flags: {
+    '-a, --address <host:port>': 'nodes, separated by commas (STRONGROOM_ADDR)',
+    '--ca-cert <file>': "the cluster's CA (STRONGROOM_CACERT)",
+    '--namespace <path>': 'the namespace to work in (STRONGROOM_NAMESPACE)',
+    '--region <region>': 'prefer nodes of this region (STRONGROOM_REGION)',
+    '--timeout <duration>': 'how long a call may take (STRONGROOM_TIMEOUT; 30s)',
+    '--insecure-plaintext': 'use no TLS; for development only',
+    '--show-policy': 'print the policy that the command needs, and do nothing else',
+    '--format <format>': flag.text('STRONGROOM_FORMAT', { choices: everyFormat }),
+  },
+};
