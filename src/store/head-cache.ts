@@ -50,6 +50,11 @@ export class HeadCache {
     this.#table = new KeyTable(bytesMax);
   }
 
+  /** Whether the heads of this many keys fit. */
+  canHold(keys: number): boolean {
+    return keys <= this.#table.entriesMax;
+  }
+
   get(key: Uint8Array): Head | undefined {
     if (this.#table.isNone) return undefined;
     this.#hash.take(key);

@@ -35,7 +35,7 @@ interface StoredBlock {
 const BLOCK_BYTES = 64 * 1024;
 
 /** The history is loaded in large pages, because a starting node reads nothing else meanwhile. */
-const PAGE = { pageSize: 256, pageBytes: 1024 * 1024 };
+const PAGE = { pageSize: 256, pageBytes: 1024 * 1024, readsAhead: true };
 
 /** Dropped entries at the front of a list are removed when there are this many. */
 const SLACK = 4096;

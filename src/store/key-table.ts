@@ -19,12 +19,14 @@ const SHARDS = 512;
  */
 export class KeyTable {
   readonly #shards: readonly Shard[];
+  readonly entriesMax: number;
   /** The numbers of the last key that `find` found. */
   first = 0;
   second = 0;
 
   constructor(bytesMax: number) {
     const bucketsMax = Math.floor(bytesMax / (WAYS * ENTRY_BYTES));
+    this.entriesMax = bucketsMax * WAYS;
     const shards = bucketsMax < SHARDS ? Math.min(1, bucketsMax) : SHARDS;
     this.#shards = Array.from({ length: shards }, () => new Shard(bucketsMax / shards));
   }
@@ -157,8 +159,10 @@ class Shard {
     for (let at = 0; at * 2 < numbers.length; at++) {
       if (numbers[at * 2] === 0) continue;
       const slot = this.#slotFor(marks[at * 4] ?? 0, marks[at * 4 + 2] ?? 0);
-      this.#marks.set(marks.subarray(at * 4, at * 4 + 4), slot * 4);
-      this.#numbers.set(numbers.subarray(at * 2, at * 2 + 2), slot * 2);
+      // Copies number by number, because a `subarray` for each entry takes ten times as long.
+      for (let word = 0; word < 4; word++) this.#marks[slot * 4 + word] = marks[at * 4 + word] ?? 0;
+      this.#numbers[slot * 2] = numbers[at * 2] ?? 0;
+      this.#numbers[slot * 2 + 1] = numbers[at * 2 + 1] ?? 0;
     }
   }
 }

@@ -26,7 +26,7 @@ interface KnownKeysOptions {
   readonly onFailed: (error: unknown) => void;
 }
 
-/** Keys are read in large pages, because each page needs a turn of the event loop. */
+/** A page takes about a millisecond. It is not read ahead, because that time would count as a pause. */
 const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
 /** The pause between two pages, as a multiple of the time for one, because a starting node has urgent work. */
 const REST = 3;
@@ -41,7 +41,8 @@ const FIRST_REST_MS_MAX = 3_000;
  *
  * The filter is filled in the background after opening, and again when so many keys were added that it would often be
  * wrong. Deleted keys remain in it until then. The first time, the cache of heads learns all records, because
- * otherwise, after a restart, each put would read one from the disk on every node.
+ * otherwise, after a restart, each put would read one from the disk on every node. If they don't fit, most puts read the
+ * disk anyway, so only the keys are read.
  */
 export class KnownKeys {
   readonly #options: KnownKeysOptions;
@@ -133,19 +134,20 @@ export class KnownKeys {
     this.#capacity = added;
     this.#filling = filter;
     // Only the first pass fills the cache of heads, because later records are cached as they are written.
-    const learns = this.#whole === undefined;
+    const isFirst = this.#whole === undefined;
+    const learns = isFirst && heads.canHold(records());
     if (learns) heads.beginLearning();
     try {
       using view = open();
-      if (learns) counts.begin();
+      if (isFirst) counts.begin();
       let startMs = clock.monotonicMs();
-      for await (const page of view.pages({ ...wholeKeySpace(keySpaces.data), ...PAGE })) {
+      const range = { ...wholeKeySpace(keySpaces.data), ...PAGE, keysOnly: !learns };
+      for await (const page of view.pages(range)) {
         for (const entry of page) {
           const key = entry.key.subarray(1);
           this.#addTo(filter, key);
-          if (!learns) continue;
-          this.#learn(key, entry);
-          counts.add(key, 1);
+          if (learns) this.#learn(key, entry);
+          if (isFirst) counts.add(key, 1);
         }
         await this.#rest(REST * (clock.monotonicMs() - startMs));
         if (this.#stopped) return;
@@ -153,7 +155,7 @@ export class KnownKeys {
       }
       this.#whole = filter;
       this.#wholeSince = view.revision;
-      if (learns) counts.end();
+      if (isFirst) counts.end();
     } catch (error) {
       onFailed(error);
     } finally {

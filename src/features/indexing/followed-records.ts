@@ -15,8 +15,10 @@ import { SearchPauses } from './search-pauses.ts';
 
 /** Maximum number of waiting changes. Beyond it, everything is read again. */
 const PENDING_MAX = 65_536;
-/** Number of records that are decrypted between two turns of the event loop, usually in one to two milliseconds. */
+/** Number of changes that one step takes. */
 const STEP_RECORDS = 128;
+/** How long records are decrypted between two turns of the event loop. A request may wait for several turns. */
+const SLICE_MS = 0.5;
 /** Once the index has shrunk to this share of its capacity, the missing records are read again. */
 const RESUME_AT_SHARE = 0.9;
 /** Number of records that are read from the store at once, and then decrypted in several steps. */
@@ -215,7 +217,7 @@ export class FollowedRecords<Area> implements Disposable {
   async #indexChanged(keys: readonly string[], barrier: Barrier): Promise<void> {
     // Later changes are processed again.
     using view = this.#backend.store.view();
-    const pauses = new SearchPauses();
+    const pauses = new SearchPauses(SLICE_MS);
     for (const text of keys) {
       if (pauses.isOver) await pauses.next();
       const key = new Uint8Array(Buffer.from(text, 'latin1'));
@@ -253,9 +255,9 @@ export class FollowedRecords<Area> implements Disposable {
       bytesMax: READ_BYTES,
       keysOnly: this.#follower.isNameEnough(area),
     });
-    const pauses = new SearchPauses();
-    for (const [at, { key, value }] of entries.entries()) {
-      if (at % STEP_RECORDS === STEP_RECORDS - 1 || pauses.isOver) await pauses.next();
+    const pauses = new SearchPauses(SLICE_MS);
+    for (const { key, value } of entries) {
+      if (pauses.isOver) await pauses.next();
       const found = opened(() => barrier.openLocation(key));
       if (found !== undefined)
         this.#follower.take(area, { key: latin1Text(key), place: found, value }, barrier);

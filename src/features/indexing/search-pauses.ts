@@ -3,7 +3,13 @@ const TIME_SLICE_MS = 4;
 
 /** Lets other requests run between the parts of a long search. */
 export class SearchPauses {
-  #endsAt = performance.now() + TIME_SLICE_MS;
+  readonly #sliceMs: number;
+  #endsAt: number;
+
+  constructor(sliceMs = TIME_SLICE_MS) {
+    this.#sliceMs = sliceMs;
+    this.#endsAt = performance.now() + sliceMs;
+  }
 
   /** Whether the time slice is used up. Checking this is cheaper than awaiting a promise after each part. */
   get isOver(): boolean {
@@ -12,6 +18,6 @@ export class SearchPauses {
 
   async next(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
-    this.#endsAt = performance.now() + TIME_SLICE_MS;
+    this.#endsAt = performance.now() + this.#sliceMs;
   }
 }

@@ -33,6 +33,7 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 const UNSORTED_MAX = 2 * 1024 * 1024;
 /** A key after all others. Compacting at this key makes LevelDB sort its write buffer without touching any table. */
 const AFTER_ALL = Buffer.of(0xff);
+const NO_BYTES = Buffer.alloc(0);
 const CACHE_BYTES = 32 * 1024 * 1024;
 /** LevelDB's block size, eight times the default: it writes each block separately, but can read a part. */
 const BLOCK_BYTES = 32 * 1024;
@@ -69,8 +70,12 @@ export interface DiskRange {
   readonly end: Buffer;
   readonly reverse: boolean;
   readonly pageSize: number;
-  /** The byte limit of a page. If set, the caller reads the whole range, so the next page is read ahead. */
+  /** The byte limit of a page. */
   readonly pageBytes?: number | undefined;
+  /** Reads the next page while the caller processes the current one. */
+  readonly readsAhead?: boolean;
+  /** Returns empty values, which halves the cost. */
+  readonly keysOnly?: boolean;
 }
 
 /** A state of the database that stays readable until its last user releases it. */
@@ -262,16 +267,20 @@ class SharedSnapshot implements DiskSnapshot {
       gte: range.start,
       lt: range.end,
       reverse: range.reverse,
+      values: range.keysOnly !== true,
       highWaterMarkBytes: range.pageBytes ?? PAGE_BYTES,
       snapshot: this.#snapshot,
     });
-    const read = () =>
-      iterator.nextv(range.pageSize).catch((error: unknown) => {
-        throw readFailed(range.start, error);
-      });
+    const read: ReadPage = () =>
+      iterator.nextv(range.pageSize).then(
+        (page) => (range.keysOnly === true ? page.map(([key]) => [key, NO_BYTES]) : page),
+        (error: unknown) => {
+          throw readFailed(range.start, error);
+        },
+      );
     let left = PAGES_AN_ITERATOR;
     try {
-      for await (const page of range.pageBytes === undefined ? pagesOf(read) : pagesAhead(read)) {
+      for await (const page of range.readsAhead === true ? pagesAhead(read) : pagesOf(read)) {
         yield page;
         const last = page.at(-1)?.[0];
         if (--left > 0 || last === undefined) continue;

@@ -1,7 +1,7 @@
 import { type DataRecord, decodeCheckedData, decodeData } from '../codec/records.ts';
 import { dataKey, dataText, keySpaces } from './key-spaces.ts';
 import { keyBytes, keyText, type Layer, type Version } from './layer.ts';
-import type { DiskSnapshot } from './level-disk.ts';
+import type { DiskRange, DiskSnapshot } from './level-disk.ts';
 import { inOrder } from './ordered-names.ts';
 import type { ValueCache } from './value-cache.ts';
 
@@ -10,12 +10,8 @@ export interface PhysicalEntry {
   readonly bytes: Uint8Array;
 }
 
-export interface PhysicalRange {
-  readonly start: Buffer;
-  readonly end: Buffer;
+export interface PhysicalRange extends Omit<DiskRange, 'reverse'> {
   readonly reverse?: boolean;
-  readonly pageSize: number;
-  readonly pageBytes?: number;
   /** Reads only the disk, without the layers above it. */
   readonly onDisk?: boolean;
 }
