@@ -137,6 +137,8 @@ export interface RunningVault extends Vault {
   readonly traffic: Pick<Traffic, 'take' | 'join'>;
   /** Whether quotas limit the rate of requests, so that one process has to count all of them. */
   hasRateQuotas(): boolean;
+  /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
+  reportsAllowances(): boolean;
   /** Records which policy rules have allowed a request. */
   readonly ruleUses: {
     /** Returns the rule uses that this node has recorded since the last call. */
@@ -335,7 +337,7 @@ export function createVault<Features extends VaultFeatures>(
     features,
     handle: (request) =>
       // The wish for the leader is checked here, because it is rare and the general path costs each request a promise.
-      request.consistency?.askLeader === undefined
+      request.consistency?.toLeader === undefined
         ? requests.handle(request)
         : handleHereOrAtLeader(request, backend, (one) => requests.handle(one)),
     ruleFor(name, request) {
@@ -353,6 +355,7 @@ export function createVault<Features extends VaultFeatures>(
     signWrapped: (claims) => unlessSealed(() => WrappingKey.of(records.barrier()).sign(claims)),
     cors: () => unlessSealed(() => features.browsers.cors()),
     pageHeaders: () => unlessSealed(() => features.browsers.pageHeaders()),
+    allowanceOf: (signal) => requests.quotas.allowanceOf(signal),
     auditedHeaders: (valueOf) =>
       unlessSealed(() => auditedHeadersOf(records, parts.auditor.hash, valueOf)),
     refused: (request, why) => requests.refused(request, why),
@@ -396,7 +399,8 @@ export function createVault<Features extends VaultFeatures>(
     },
     traffic: requests.traffic,
     appendAudit: (record) => parts.auditor.append(record),
-    hasRateQuotas: () => unlessSealed(() => requests.hasRateQuotas) === true,
+    hasRateQuotas: () => unlessSealed(() => requests.quotas.hasRates) === true,
+    reportsAllowances: () => unlessSealed(() => requests.quotas.reportsAllowances) === true,
     survival: new Survival(new TokenSurvival(records, namespaces, authenticator), storage, plugins),
     authorise: (operation, request, payload = {}) =>
       authoriseStream(parts, operation, request, payload),

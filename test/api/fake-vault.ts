@@ -69,6 +69,10 @@ export class FakeVault implements Vault {
     return undefined;
   }
 
+  allowanceOf(): undefined {
+    return undefined;
+  }
+
   pageHeaders(): undefined {
     return undefined;
   }

@@ -15,7 +15,7 @@ function ask(
   method: string,
   path: string,
   { token = cluster.rootToken, body = undefined as object | undefined, wrap = '' } = {},
-): Promise<{ status: number; body: ReturnType<typeof JSON.parse> }> {
+): Promise<{ status: number; remaining: unknown; body: ReturnType<typeof JSON.parse> }> {
   const [host, port] = cluster.node(1).ready.apiAddress.split(':');
   return new Promise((resolve, reject) => {
     const headers = { 'x-vault-token': token, ...(wrap && { 'x-vault-wrap-ttl': wrap }) };
@@ -37,6 +37,7 @@ function ask(
           const text = Buffer.concat(pieces).toString();
           resolve({
             status: answer.statusCode ?? 0,
+            remaining: answer.headers['x-ratelimit-remaining'],
             body: /^[{[]/.test(text) ? JSON.parse(text) : text,
           });
         });
@@ -211,6 +212,18 @@ test('a quota counts what a client sends, though the node needs several steps fo
   const asked = await times(8, () => ask('GET', 'secret/data/counter', { wrap: '60' }));
   await ask('DELETE', 'sys/quotas/rate-limit/six');
   expect(asked.filter(({ status }) => status === 200)).toHaveLength(6);
+});
+
+test('every answer says what is left of a quota, if that is configured', async () => {
+  const configure = (isOn: boolean) =>
+    ask('POST', 'sys/quotas/config', { body: { enable_rate_limit_response_headers: isOn } });
+  await configure(true);
+  const quota = { rate: 7, interval: '1h', path: 'secret/' };
+  await ask('POST', 'sys/quotas/rate-limit/seven', { body: quota });
+  const answers = await times(6, () => ask('GET', 'secret/data/counter'));
+  await ask('DELETE', 'sys/quotas/rate-limit/seven');
+  await configure(false);
+  expect(answers.map(({ remaining }) => remaining).sort()).toEqual(['1', '2', '3', '4', '5', '6']);
 });
 
 test('an answer without content has the same status at every process', async () => {

@@ -7,14 +7,14 @@ import { METHODS } from './request.ts';
 const KNOWN_SECONDS = '300';
 
 /** How requests from pages of other sites are answered (Fetch standard, 3.3). */
-export interface OfPage {
+interface OfPage {
   /** The complete response, for a CORS preflight or an origin that isn't allowed. */
   readonly answer?: HttpAnswer;
   /** The CORS headers that are added to all other responses. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
-export const NO_PAGE: OfPage = { headers: {} };
+const NO_PAGE: OfPage = { headers: {} };
 
 export function ofPage(request: HttpRequest, vault: Pick<Vault, 'cors'>): OfPage {
   const origin = onlyHeader(request, 'origin');

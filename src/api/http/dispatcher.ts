@@ -12,11 +12,18 @@ import { Base64Paths } from './base64-paths.ts';
 import { batchReadRoute } from './batch-read.ts';
 import { consoleRoutes, TO_CONSOLE } from './console/console.ts';
 import { consoleCaller } from './console/session-cookie.ts';
-import { NO_PAGE, type OfPage, ofPage } from './cors.ts';
+import { ofPage } from './cors.ts';
 import { estRoutes } from './devices/est.ts';
 import { scepRoutes } from './devices/scep.ts';
 import { answerOf, envelopeAnswer, isWrappable, withState, wrappedAnswer } from './envelope.ts';
-import { noPath, noRoute, type Refusal, refusalOf, unsupported } from './failure.ts';
+import {
+  allowanceHeaders,
+  noPath,
+  noRoute,
+  type Refusal,
+  refusalOf,
+  unsupported,
+} from './failure.ts';
 import { warningHeaders, withWarnings } from './fields/warnings.ts';
 import { callerOf, namespaceHeader, stateHeader } from './headers.ts';
 import { type DirectRoute, HttpCall, type HttpCallParts } from './http-call.ts';
@@ -74,6 +81,11 @@ export interface HttpParts {
 
 type AnyRoute = Route | DirectRoute;
 
+/** Headers that a response gets, whether the request succeeds or fails. */
+interface AddedHeaders {
+  headers: HttpAnswer['headers'] | undefined;
+}
+
 /** The vault over HTTP, in the form of HashiCorp Vault's API, version 1. */
 export class HttpDispatcher implements HttpAnswerer {
   readonly #parts: HttpParts;
@@ -115,13 +127,16 @@ export class HttpDispatcher implements HttpAnswerer {
   /** Answers an HTTP request. The promise never rejects. @param gone fires when the client has disconnected. */
   async answer(request: HttpRequest, peer: string, gone: Cancellation): Promise<HttpAnswer> {
     const requestId = randomUUID();
-    let page = NO_PAGE;
+    const added: AddedHeaders = { headers: undefined };
     try {
-      if (request.headers.has('origin')) page = ofPage(request, this.#parts.runner.parts.vault);
-      if (page.answer !== undefined) return page.answer;
-      return withHeaders(await this.#dispatch(request, requestId, peer, gone), page);
+      if (request.headers.has('origin')) {
+        const page = ofPage(request, this.#parts.runner.parts.vault);
+        if (page.answer !== undefined) return page.answer;
+        added.headers = page.headers;
+      }
+      return withHeaders(await this.#dispatch(request, { requestId, peer, gone }, added), added);
     } catch (error) {
-      return withHeaders(this.#failed(error, request, requestId, peer), page);
+      return withHeaders(this.#failed(error, request, requestId, peer), added);
     }
   }
 
@@ -133,9 +148,12 @@ export class HttpDispatcher implements HttpAnswerer {
   /** Every request takes these steps: read it, find its route, and let the route answer it. */
   async #dispatch(
     request: HttpRequest,
-    requestId: string,
-    peer: string,
-    gone: Cancellation,
+    {
+      requestId,
+      peer,
+      gone,
+    }: Pick<HttpCallParts, 'requestId' | 'gone'> & { readonly peer: string },
+    added: AddedHeaders,
   ): Promise<HttpAnswer> {
     const { runner, facts, streams } = this.#parts;
     runner.refuseWhenStopping();
@@ -178,6 +196,9 @@ export class HttpDispatcher implements HttpAnswerer {
       throw call.signal.aborted ? call.signal.reason : error;
     } finally {
       call.end();
+      const allowance = runner.parts.vault.allowanceOf(call.signal);
+      if (allowance !== undefined)
+        added.headers = { ...added.headers, ...allowanceHeaders(allowance) };
     }
   }
 
@@ -395,8 +416,6 @@ function inNamespace(caller: CallHeaders, namespace: string): CallHeaders {
   return caller.namespace === namespace ? caller : { ...caller, namespace };
 }
 
-function withHeaders(answer: HttpAnswer, { headers }: OfPage): HttpAnswer {
-  return headers === NO_PAGE.headers
-    ? answer
-    : { ...answer, headers: { ...answer.headers, ...headers } };
+function withHeaders(answer: HttpAnswer, { headers }: AddedHeaders): HttpAnswer {
+  return headers === undefined ? answer : { ...answer, headers: { ...answer.headers, ...headers } };
 }

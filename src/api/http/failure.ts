@@ -1,4 +1,5 @@
 import { type ErrorCode, StrongroomError } from '../../lib/index.ts';
+import type { Vault } from '../../vault/index.ts';
 import { withHttpNames } from './fields/field-names.ts';
 import type { Json } from './fields/json.ts';
 import { HttpFault } from './message.ts';
@@ -71,16 +72,29 @@ function isTokenInvalid({ code, details }: StrongroomError): boolean {
 
 /** Formats an exceeded quota as Vault does, because clients recognise its message and wait as its headers say. */
 function overQuota({ details }: StrongroomError, path: string): Refusal {
-  const seconds = String(Math.ceil(Number(details['retryAfterMs']) / 1000));
+  const allowance = {
+    limit: Number(details['limit']),
+    left: 0,
+    resetMs: Number(details['retryAfterMs']),
+  };
+  const headers = allowanceHeaders(allowance);
   return {
     status: 429,
     body: { errors: [`request path "${path}": rate limit quota exceeded`] },
-    headers: {
-      'retry-after': seconds,
-      'x-ratelimit-limit': String(details['limit']),
-      'x-ratelimit-remaining': '0',
-      'x-ratelimit-reset': seconds,
-    },
+    headers: { 'retry-after': headers['x-ratelimit-reset'], ...headers },
+  };
+}
+
+/** The headers that say what is left of a rate quota, and in how many seconds it is refilled. */
+export function allowanceHeaders({
+  limit,
+  left,
+  resetMs,
+}: NonNullable<ReturnType<Vault['allowanceOf']>>) {
+  return {
+    'x-ratelimit-limit': String(limit),
+    'x-ratelimit-remaining': String(left),
+    'x-ratelimit-reset': String(Math.ceil(resetMs / 1000)),
   };
 }
 

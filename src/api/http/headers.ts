@@ -107,9 +107,9 @@ function readCaller(
   const revision = wantedRevision(request.headers.get('x-vault-index') ?? [], parts.vault);
   if (revision !== undefined) headers['x-strongroom-consistency'] ??= `revision:${revision}`;
   const caller = callHeadersFrom(headers, peer, parts);
-  const askLeader = leaderWanted(request);
-  if (askLeader === undefined) return caller;
-  return { ...caller, consistency: { ...(caller.consistency ?? LINEARIZABLE), askLeader } };
+  const toLeader = leaderWanted(request);
+  if (toLeader === undefined) return caller;
+  return { ...caller, consistency: { ...(caller.consistency ?? LINEARIZABLE), toLeader } };
 }
 
 /** The name and password of basic authentication. @throws HttpFault */
@@ -128,7 +128,7 @@ const LINEARIZABLE = { kind: 'linearizable' } as const;
 const ACTIVE = 'active-node';
 
 /** Whether the client wants the leader to answer: always, or if this node is behind. */
-function leaderWanted({ headers }: HttpRequest): Consistency['askLeader'] {
+function leaderWanted({ headers }: HttpRequest): Consistency['toLeader'] {
   if (headers.get('x-vault-forward')?.includes(ACTIVE) === true) return 'always';
   const inconsistent = headers.get('x-vault-inconsistent');
   return inconsistent?.some((one) =>

@@ -26,7 +26,7 @@ export interface MainPortParts {
   readonly node: number;
   readonly vault: Pick<
     RunningVault,
-    'handle' | 'refused' | 'watch' | 'appendAudit' | 'ruleUses' | 'traffic'
+    'handle' | 'refused' | 'watch' | 'appendAudit' | 'ruleUses' | 'traffic' | 'reportsAllowances'
   >;
   readonly deliveries: Pick<Deliveries, 'requeue'>;
   readonly snapshots: SnapshotControls;

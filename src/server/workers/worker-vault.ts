@@ -49,7 +49,7 @@ export function workerVault(
     const isOwn =
       !isTraced &&
       declared?.engine !== undefined &&
-      consistency?.askLeader === undefined &&
+      consistency?.toLeader === undefined &&
       needsWrite !== true &&
       !own.hasRateQuotas();
     return isOwn ? declared.run : undefined;

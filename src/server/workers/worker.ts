@@ -204,7 +204,11 @@ export class Worker {
     new BackgroundJob(jobs, {
       name: 'worker-alive',
       everyMs: ALIVE_MS,
-      run: () => parts.sendToMain({ kind: 'alive' }),
+      run() {
+        parts.sendToMain({ kind: 'alive' });
+        // The clients reconnect, and the main process keeps them.
+        if (own.reportsAllowances()) api.shed(1);
+      },
     });
     await freshness.renew(new AbortController().signal).catch(() => undefined);
     return new Worker(parts, { api, identity: first.identity, keyring, shown, healthListeners });

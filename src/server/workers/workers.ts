@@ -88,6 +88,7 @@ export class Workers implements AsyncDisposable {
   passOn(client: Socket, gate: ConnectionGate, isPlain: boolean): boolean {
     // People unseal at the main process.
     if (this.#root === undefined || this.#isStopping) return false;
+    if (this.#parts.vault.reportsAllowances()) return false;
     let least: WorkerProcess | undefined;
     let passedOn = 0;
     for (const one of this.#processes.values()) {

@@ -14,7 +14,7 @@ import type { KnownAnswer } from './known-answer.ts';
 /** How fresh a read must be. */
 export type Consistency = KnownConsistency & {
   /** Whether the leader should answer, even if this node could. */
-  readonly askLeader?: 'always' | 'when-behind';
+  readonly toLeader?: 'always' | 'when-behind';
 };
 
 /** A decoded request from the API. Nothing in it has been checked yet. */
@@ -51,6 +51,10 @@ export interface VaultRequest {
    * but nobody has checked yet whether the certificate can be trusted.
    */
   readonly clientCertificates?: readonly Uint8Array[] | undefined;
+  /** What a rate quota has left for the client of this request; undefined unless responses should say so. */
+  allowanceOf(
+    signal: Cancellation,
+  ): { readonly limit: number; readonly left: number; readonly resetMs: number } | undefined;
   /** The request headers for the audit log, already hashed if that is configured. */
   readonly auditedHeaders?: Readonly<Record<string, string>> | undefined;
   /** The path that a client of Vault's API used, if it isn't the operation's own. Policies apply to both. */

@@ -8,9 +8,9 @@ export async function handleHereOrAtLeader(
   backend: Pick<VaultBackend, 'isLeader' | 'forward'>,
   here: (request: VaultRequest) => Promise<VaultAnswer>,
 ): Promise<VaultAnswer> {
-  const asksLeader = request.consistency?.askLeader;
-  if (asksLeader === undefined || backend.isLeader()) return await here(request);
-  if (asksLeader === 'always') return await backend.forward(request);
+  const toLeader = request.consistency?.toLeader;
+  if (toLeader === undefined || backend.isLeader()) return await here(request);
+  if (toLeader === 'always') return await backend.forward(request);
   try {
     return await here(request);
   } catch (error) {

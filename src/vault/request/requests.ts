@@ -46,7 +46,7 @@ export class Requests {
   readonly #uses = new KeyedMutex();
   readonly #moved: MovedRequests;
   readonly #logins: Logins;
-  readonly #quotas: QuotaGate;
+  readonly quotas: QuotaGate;
   /** The requests to this process. */
   readonly traffic: Traffic;
 
@@ -64,7 +64,7 @@ export class Requests {
       moved: this.#moved,
       runner: this.#runner,
     });
-    this.#quotas = new QuotaGate(parts);
+    this.quotas = new QuotaGate(parts);
     this.traffic = new Traffic(parts.clock, parts.authenticator);
   }
 
@@ -94,7 +94,7 @@ export class Requests {
       if (error instanceof Malformed && !isPassedOn) await this.refused(request, failure);
       throw failure;
     } finally {
-      this.#quotas.leave(request);
+      this.quotas.leave(request);
       if (isPassedOn) this.traffic.passOn(visit);
       else {
         const ms = this.traffic.end(visit, payload);
@@ -125,7 +125,7 @@ export class Requests {
   #handle(operation: Operation, request: VaultRequest): Promise<Payload> {
     const payload = checkWellFormed(() => checkMessage(operation.request, request.payload));
     const { run, access, engine } = operation;
-    const refusal = this.#quotas.enter(operation, request, payload);
+    const refusal = this.quotas.enter(operation, request, payload);
     if (refusal !== undefined) return this.#overQuota(request, refusal);
     if (access === 'anonymous' && engine === undefined && run.kind !== 'login')
       return handleOpen(this.#parts, operation, request, payload);
@@ -149,14 +149,9 @@ export class Requests {
       : this.#handleFresh(operation, request, payload, byDefault);
   }
 
-  /** Whether any quota limits the rate of requests. */
-  get hasRateQuotas(): boolean {
-    return this.#quotas.hasRates;
-  }
-
   /** Refuses a request that is over quota. It is audited only if this is configured, so that a flood stays cheap. */
   async #overQuota(request: VaultRequest, refusal: StrongroomError): Promise<never> {
-    if (this.#quotas.audits) await this.refused(request, refusal);
+    if (this.quotas.audits) await this.refused(request, refusal);
     throw refusal;
   }
 
@@ -366,7 +361,7 @@ function acceptsStale({ consistency }: VaultRequest): boolean {
   return (
     consistency !== undefined &&
     consistency.kind !== 'linearizable' &&
-    consistency.askLeader === undefined
+    consistency.toLeader === undefined
   );
 }
 

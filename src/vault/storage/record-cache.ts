@@ -1,12 +1,10 @@
 import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
-import { invariant, latin1Text, StrongroomError } from '../../lib/index.ts';
+import { invariant, latin1Text, oldestKeys, StrongroomError } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
 
 /** Limit on all kinds of entries together. The oldest are removed first. */
 export const CACHE_ENTRIES_MAX = 100_000;
-/** The share of a full cache that stays when it makes space. */
-const REMAINING_SHARE = 0.99;
 
 interface Entry {
   readonly prefix: string;
@@ -135,11 +133,9 @@ export class RecordCache implements Disposable {
 
   #remember(entry: Entry): void {
     if (this.#byStoreKey.size >= this.#entriesMax) {
-      // Many are dropped at once, because finding a map's first entry takes a step for each one that was deleted.
-      const remaining = Math.floor(this.#entriesMax * REMAINING_SHARE);
-      for (const oldest of this.#byStoreKey.values()) {
-        if (this.#byStoreKey.size <= remaining) break;
-        this.#forget(oldest);
+      for (const key of oldestKeys(this.#byStoreKey)) {
+        const oldest = this.#byStoreKey.get(key);
+        if (oldest !== undefined) this.#forget(oldest);
       }
     }
     let sameKind = this.#byPrefix.get(entry.prefix);

@@ -215,6 +215,22 @@ describe('a quota', () => {
     await http.ask('DELETE /v1/sys/quotas/rate-limit/own');
   });
 
+  it('reports the remaining requests in every answer only if that is configured', async () => {
+    const configure = (isOn: boolean) =>
+      http.ask('POST /v1/sys/quotas/config', { enable_rate_limit_response_headers: isOn });
+    const left = async (line: string, body?: object) => {
+      const { status, headers } = await http.ask(line, body);
+      return [status, headers['x-ratelimit-limit'], headers['x-ratelimit-remaining']];
+    };
+    await put('five', { path: 'secret', rate: 5, interval: 600 });
+    expect(await left('GET /v1/secret/data/counted')).toEqual([404, undefined, undefined]);
+    await configure(true);
+    expect(await left('GET /v1/secret/data/counted')).toEqual([404, '5', '3']);
+    expect(await left('POST /v1/secret/data/counted', { data: {} })).toEqual([200, '5', '2']);
+    await configure(false);
+    await http.ask('DELETE /v1/sys/quotas/rate-limit/five');
+  });
+
   it('lets a flood from one address hurt nobody else', async () => {
     await put('flood', { path: 'secret', rate: 3, interval: 60 });
     const flood = await Promise.all(Array.from({ length: 50 }, () => from('192.0.2.66')));

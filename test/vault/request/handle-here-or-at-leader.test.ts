@@ -4,8 +4,8 @@ import type { VaultAnswer, VaultRequest } from '../../../src/vault/index.ts';
 import { handleHereOrAtLeader } from '../../../src/vault/request/handle-here-or-at-leader.ts';
 
 const answer = (by: string): Promise<VaultAnswer> => Promise.resolve({ payload: { by } });
-const asking = (askLeader?: 'always' | 'when-behind') =>
-  ({ consistency: { kind: 'linearizable', ...(askLeader && { askLeader }) } }) as VaultRequest;
+const asking = (toLeader?: 'always' | 'when-behind') =>
+  ({ consistency: { kind: 'linearizable', ...(toLeader && { toLeader }) } }) as VaultRequest;
 
 describe('a replica', () => {
   const replica = { isLeader: () => false, forward: () => answer('leader') };

@@ -89,7 +89,7 @@ it('passwords are always checked by the leader, which counts the wrong ones', as
 it('the leader decides if the client asks for its state', async () => {
   for (const consistency of [
     { kind: 'linearizable' },
-    { kind: 'eventual', askLeader: 'always' },
+    { kind: 'eventual', toLeader: 'always' },
   ] as const) {
     http.vault.forwarded.length = 0;
     await http.vault.call(

@@ -114,13 +114,18 @@ export class QuotaGate {
   }
 
   /** Returns what is left of the caller's allowance, if responses should include it. */
-  leftOf(signal: Cancellation): Allowance | undefined {
+  allowanceOf(signal: Cancellation): Allowance | undefined {
     return this.#admitted.get(signal);
   }
 
   /** Whether any quota limits the rate of requests. */
   get hasRates(): boolean {
     return this.#parts.records.read(kind, '')?.rates.isEmpty === false;
+  }
+
+  /** Whether a rate quota exists, and all responses should say what is left of it. */
+  get reportsAllowances(): boolean {
+    return this.hasRates && this.#parts.records.read(kind, '')?.record.settings.tellsAll === true;
   }
 
   /** Whether refusals are audited. */

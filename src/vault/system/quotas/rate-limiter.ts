@@ -1,7 +1,7 @@
-import type { Clock } from '../../../lib/index.ts';
+import { type Clock, oldestKeys } from '../../../lib/index.ts';
 import type { RateQuota } from '../../records/quota-record.ts';
 
-/** Maximum number of counters over all quotas. Beyond it, the oldest is dropped, so its clients start again. */
+/** Maximum number of counters over all quotas. Beyond it, the oldest are dropped, so their clients start again. */
 const COUNTED_MAX = 100_000;
 
 interface Count {
@@ -42,7 +42,8 @@ export class RateLimiter {
     if (count === undefined || (count.endsAtMs <= nowMs && count.blockedUntilMs <= nowMs)) {
       // The counter is moved to the end, so that the oldest ones are those that aren't used any more.
       this.#counts.delete(key);
-      if (this.#counts.size >= COUNTED_MAX) this.#forgetOldest();
+      if (this.#counts.size >= COUNTED_MAX)
+        for (const oldest of oldestKeys(this.#counts)) this.#counts.delete(oldest);
       count = { endsAtMs: nowMs + quota.intervalMs, left: limit, blockedUntilMs: 0 };
       this.#counts.set(key, count);
     }
@@ -52,12 +53,5 @@ export class RateLimiter {
     else if (!isBlocked && quota.blockMs > 0) count.blockedUntilMs = nowMs + quota.blockMs;
     const resetMs = Math.max(isAllowed ? 0 : count.blockedUntilMs, count.endsAtMs) - nowMs;
     return { quota: quota.name, isAllowed, limit, left: count.left, resetMs };
-  }
-
-  #forgetOldest(): void {
-    for (const key of this.#counts.keys()) {
-      this.#counts.delete(key);
-      break;
-    }
   }
 }
