@@ -36,7 +36,7 @@ export class PartsOfTime {
     const visit = (id: number, caller: string, callers: ReadonlySet<string>) => {
       const node = byId.get(id);
       if (node === undefined || !isBusy(node)) return;
-      const place = this.#placeOf(node.callFrame) ?? caller;
+      const place = this.#locationOf(node.callFrame) ?? caller;
       const stack = callers.has(place) ? callers : new Set([...callers, place]);
       const took = (counts.get(id) ?? 0) * sampled;
       if (took > 0) {
@@ -84,7 +84,7 @@ export class PartsOfTime {
   }
 
   /** Undefined if it counts for the caller. */
-  #placeOf({
+  #locationOf({
     functionName,
     url,
     lineNumber,

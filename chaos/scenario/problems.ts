@@ -18,7 +18,7 @@ export class Problems {
   }
 
   /** Returns the position of the value at `path`, or of its nearest existing parent. */
-  placeOf(path: Path): FilePosition {
+  locationOf(path: Path): FilePosition {
     for (let length = path.length; length > 0; length--) {
       const node = this.#document.getIn(path.slice(0, length), true) as
         | { readonly range?: readonly number[] | null }
@@ -38,7 +38,7 @@ export class Problems {
           return this.placeAt(pair.key.range[0]);
       }
     }
-    return this.placeOf(path);
+    return this.locationOf(path);
   }
 
   placeAt(offset: number): FilePosition {
@@ -47,7 +47,7 @@ export class Problems {
   }
 
   at(path: Path, message: string): void {
-    this.add(this.placeOf(path), message);
+    this.add(this.locationOf(path), message);
   }
 
   add(position: FilePosition, message: string): void {

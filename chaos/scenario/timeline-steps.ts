@@ -30,7 +30,7 @@ export function readTimeline(
     checkEnvironments(step, parameters, raw.grounds, words, path, problems);
     return [
       {
-        position: problems.placeOf([...path, 'fault']),
+        position: problems.locationOf([...path, 'fault']),
         fault: step.fault,
         on: readTarget(step, fault, nodes, path, problems),
         parameters,

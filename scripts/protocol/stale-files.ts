@@ -35,13 +35,13 @@ function groupsOf(plugins: readonly Plugin[]): readonly Group[] {
     const own = plugins.filter(({ type }) => type === name);
     const text = readOrNothing(fileOf(name)) ?? '';
     const order = [...text.matchAll(/^ {2}rpc (\w+)/gm)].map(([, call]) => call);
-    const placeOf = (operation: Operation) => {
+    const locationOf = (operation: Operation) => {
       const at = order.indexOf(callOf(operation));
       return at < 0 ? order.length : at;
     };
     const operations = own
       .flatMap((one) => one.operations)
-      .sort((one, other) => placeOf(one) - placeOf(other));
+      .sort((one, other) => locationOf(one) - locationOf(other));
     return operations.length === 0 ? [] : [{ name, about: own[0]?.about ?? '', operations }];
   });
 }

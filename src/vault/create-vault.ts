@@ -344,7 +344,7 @@ export function createVault<Features extends VaultFeatures>(
       const operation = operations.get(name);
       return operation && neededRule(operation, request);
     },
-    placeOf: (namespace, path) =>
+    locationOf: (namespace, path) =>
       unlessSealed(() => resolvePath({ namespaces, mounts }, namespace, path)) ?? {
         namespace,
         path,

@@ -53,7 +53,7 @@ export class FakeVault implements Vault {
     return undefined;
   }
 
-  placeOf(namespace: string, path: string) {
+  locationOf(namespace: string, path: string) {
     return { namespace, path, mounted: undefined };
   }
 
@@ -132,7 +132,7 @@ export class FakeVault implements Vault {
     const id = requestId === undefined ? undefined : Buffer.from(requestId).toString('hex');
     const earlier = id === undefined ? undefined : this.#results.get(id);
     if (earlier !== undefined) return earlier;
-    const key = placeOf(payload);
+    const key = locationOf(payload);
     const version = (this.#secrets.get(key)?.version ?? 0) + 1;
     if (payload['cas'] !== undefined && payload['cas'] !== version - 1)
       throw new StrongroomError('kv.check-and-set-mismatch', 'The version is another', {
@@ -146,14 +146,14 @@ export class FakeVault implements Vault {
   }
 
   #get({ payload }: VaultRequest): VaultAnswer {
-    const secret = this.#secrets.get(placeOf(payload));
+    const secret = this.#secrets.get(locationOf(payload));
     if (secret === undefined) throw new StrongroomError('kv.not-found', 'There is no such secret');
     const { data, version } = secret;
     return { payload: { revision: this.revision, data, version: { version } } };
   }
 }
 
-function placeOf(payload: VaultRequest['payload']): string {
+function locationOf(payload: VaultRequest['payload']): string {
   return `${String(payload['mount'])}/${String(payload['path'])}`;
 }
 

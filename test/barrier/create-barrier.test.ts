@@ -25,7 +25,7 @@ import {
   codeOf,
   flipBit,
   keyringOf,
-  placeOf,
+  locationOf,
   rootNamespace,
   tenant,
 } from './fixture.ts';
@@ -38,7 +38,7 @@ const placeText = (place: Location) =>
   JSON.stringify([hex(place.namespace), hex(place.mount), place.kind, place.path]);
 
 describe('recalled values', () => {
-  const place = placeOf('team', 'db');
+  const place = locationOf('team', 'db');
   /** Counts decodings. */
   const decoding = () => {
     const made = {
@@ -54,7 +54,7 @@ describe('recalled values', () => {
     const first = barrier.sealValue(place, utf8Bytes('first'));
     const again = barrier.sealValue(place, utf8Bytes('first'));
     expect(barrier.recallValue(place, first, decode).at).toBe(1);
-    expect(barrier.recallValue(placeOf('team', 'db'), first.slice(), decode).at).toBe(1);
+    expect(barrier.recallValue(locationOf('team', 'db'), first.slice(), decode).at).toBe(1);
     expect(barrier.recallValue(place, again, decode)).toEqual({
       text: hex(utf8Bytes('first')),
       at: 2,
@@ -66,7 +66,7 @@ describe('recalled values', () => {
     const { decode } = decoding();
     const sealed = barrier.sealValue(place, utf8Bytes('value'));
     barrier.recallValue(place, sealed, decode);
-    expect(codeOf(() => barrier.recallValue(placeOf('team', 'dc'), sealed, decode))).toBe(
+    expect(codeOf(() => barrier.recallValue(locationOf('team', 'dc'), sealed, decode))).toBe(
       'barrier.tampered',
     );
     using keyring = keyringOf(2);
@@ -87,7 +87,7 @@ describe('recalled values', () => {
     expect(barrier.recalledValue(place, ciphertext, decode)).toBeUndefined();
     barrier.rememberValue(place, { ciphertext, plaintext }, decode);
     const known = { text: hex(plaintext), at: 1 };
-    expect(barrier.recalledValue(placeOf('team', 'db'), ciphertext, decode)).toEqual(known);
+    expect(barrier.recalledValue(locationOf('team', 'db'), ciphertext, decode)).toEqual(known);
     expect(barrier.recallValue(place, ciphertext, decode)).toEqual(known);
     const again = barrier.sealValue(place, plaintext);
     expect(barrier.recalledValue(place, again, decode)).toBeUndefined();
@@ -127,7 +127,7 @@ describe('sealed values', () => {
 
   test('are refused if any bit of the header changes, or if they are truncated', () => {
     using barrier = barrierOf(3);
-    const place = placeOf('a', 'b');
+    const place = locationOf('a', 'b');
     const sealed = barrier.sealValue(place, utf8Bytes('value'));
     for (let bit = 0; bit < sealed.length * 8; bit++) {
       expect(codeOf(() => barrier.openValue(place, flipBit(sealed, bit)))).toBe('barrier.tampered');
@@ -154,14 +154,14 @@ describe('sealed values', () => {
 
   test('cannot be moved between neighbours, kinds, mounts, depths or tenants', () => {
     using barrier = barrierOf(5);
-    const home = placeOf('app', 'db');
+    const home = locationOf('app', 'db');
     const sealed = barrier.sealValue(home, utf8Bytes('v'));
     const others: readonly Location[] = [
-      placeOf('app', 'dc'),
-      placeOf('appdb'),
-      placeOf('app', 'db', 'x'),
-      placeOf('app/db'),
-      placeOf('db', 'app'),
+      locationOf('app', 'dc'),
+      locationOf('appdb'),
+      locationOf('app', 'db', 'x'),
+      locationOf('app/db'),
+      locationOf('db', 'app'),
       { ...home, kind: 4 },
       { ...home, mount: new Uint8Array(16) },
       { ...home, namespace: tenant },
@@ -174,16 +174,16 @@ describe('sealed values', () => {
   test('do not open in another cluster, which the commitment shows before the cipher is tried', () => {
     using barrier = barrierOf(6);
     using other = barrierOf(600);
-    const sealed = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
-    expect(() => other.openValue(placeOf('a'), sealed)).toThrow(
+    const sealed = barrier.sealValue(locationOf('a'), utf8Bytes('v'));
+    expect(() => other.openValue(locationOf('a'), sealed)).toThrow(
       /another location or under another key/,
     );
   });
 
   test('differ each time, even for the same plaintext', () => {
     using barrier = barrierOf(7);
-    const once = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
-    const twice = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
+    const once = barrier.sealValue(locationOf('a'), utf8Bytes('v'));
+    const twice = barrier.sealValue(locationOf('a'), utf8Bytes('v'));
     expect(hex(once)).not.toBe(hex(twice));
   });
 
@@ -192,8 +192,8 @@ describe('sealed values', () => {
     using original = barrierOf(8);
     using clone = barrierOf(8);
     const nonce = (sealed: Uint8Array) => hex(sealed.subarray(5, 29));
-    const a = original.sealValue(placeOf('a'), utf8Bytes('one'));
-    const b = clone.sealValue(placeOf('a'), utf8Bytes('two'));
+    const a = original.sealValue(locationOf('a'), utf8Bytes('one'));
+    const b = clone.sealValue(locationOf('a'), utf8Bytes('two'));
     expect(nonce(a)).not.toBe(nonce(b));
   });
 
@@ -207,7 +207,7 @@ describe('sealed values', () => {
     using barrier = createBarrier({ keyring, random: stuck });
     const nonces = new Set<string>();
     for (let i = 0; i < 100; i++) {
-      nonces.add(hex(barrier.sealValue(placeOf('a'), utf8Bytes('v')).subarray(5, 29)));
+      nonces.add(hex(barrier.sealValue(locationOf('a'), utf8Bytes('v')).subarray(5, 29)));
     }
     expect(nonces.size).toBe(100);
   });
@@ -217,15 +217,17 @@ describe('epochs', () => {
   test('a new epoch seals new values while old ones still open', () => {
     using keyring = keyringOf(10);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
-    const old = barrier.sealValue(placeOf('a'), utf8Bytes('old'));
-    const place = barrier.sealLocation(placeOf('a'));
+    const old = barrier.sealValue(locationOf('a'), utf8Bytes('old'));
+    const place = barrier.sealLocation(locationOf('a'));
     using next = addEpoch(keyring, new SeededRandom(2));
     barrier.useKeyring(next);
-    const fresh = barrier.sealValue(placeOf('a'), utf8Bytes('new'));
+    const fresh = barrier.sealValue(locationOf('a'), utf8Bytes('new'));
     expect([barrier.epochOf(old), barrier.epochOf(fresh), barrier.epoch]).toEqual([1, 2, 2]);
-    expect(barrier.openValue(placeOf('a'), old)).toEqual(utf8Bytes('old'));
-    expect(barrier.openValue(placeOf('a'), fresh)).toEqual(utf8Bytes('new'));
-    expect(hex(barrier.sealLocation(placeOf('a'))), 'places stay where they were').toBe(hex(place));
+    expect(barrier.openValue(locationOf('a'), old)).toEqual(utf8Bytes('old'));
+    expect(barrier.openValue(locationOf('a'), fresh)).toEqual(utf8Bytes('new'));
+    expect(hex(barrier.sealLocation(locationOf('a'))), 'places stay where they were').toBe(
+      hex(place),
+    );
   });
 
   test('a value relabelled with another epoch does not open, nor one of a dropped epoch', () => {
@@ -233,13 +235,13 @@ describe('epochs', () => {
     using next = addEpoch(keyring, new SeededRandom(2));
     using before = createBarrier({ keyring, random: new SeededRandom(1) });
     using barrier = createBarrier({ keyring: next, random: new SeededRandom(1) });
-    const old = before.sealValue(placeOf('a'), utf8Bytes('old'));
+    const old = before.sealValue(locationOf('a'), utf8Bytes('old'));
     const relabelled = Uint8Array.from(old);
     relabelled[4] = 2;
-    expect(codeOf(() => barrier.openValue(placeOf('a'), relabelled))).toBe('barrier.tampered');
+    expect(codeOf(() => barrier.openValue(locationOf('a'), relabelled))).toBe('barrier.tampered');
     using dropped = dropEpoch(next, 1);
     barrier.useKeyring(dropped);
-    expect(() => barrier.openValue(placeOf('a'), old)).toThrow(/has no epoch 1/);
+    expect(() => barrier.openValue(locationOf('a'), old)).toThrow(/has no epoch 1/);
   });
 
   test('an older keyring is not taken back', () => {
@@ -254,7 +256,7 @@ describe('epochs', () => {
 describe('sealed locations', () => {
   test('a returned key keeps its bytes, whatever is sealed and opened later', () => {
     using barrier = barrierOf(19, 8);
-    const names = Array.from({ length: 40 }, (_, i) => placeOf('folder', `name-${i}`));
+    const names = Array.from({ length: 40 }, (_, i) => locationOf('folder', `name-${i}`));
     const keys = names.map((place) => barrier.sealLocation(place));
     const before = keys.map(hex);
     for (const [i, place] of names.entries()) {
@@ -270,8 +272,8 @@ describe('sealed locations', () => {
     using barrier = barrierOf(19, 1000);
     const used: Location[] = [];
     for (let i = 0; i < 40; i++) {
-      used.push(placeOf(`used-${i}`));
-      for (let once = 0; once < 250; once++) barrier.sealLocation(placeOf(`once-${i}-${once}`));
+      used.push(locationOf(`used-${i}`));
+      for (let once = 0; once < 250; once++) barrier.sealLocation(locationOf(`once-${i}-${once}`));
       for (const place of used) barrier.sealLocation(place);
     }
     const blocks = new Set(used.map((place) => barrier.sealLocation(place).buffer));
@@ -280,10 +282,10 @@ describe('sealed locations', () => {
 
   test('a name that is sealed only once has the same key, and uses no space in the cache', () => {
     using barrier = barrierOf(19, 1000);
-    const used = Array.from({ length: 400 }, (_, i) => placeOf('used', `name-${i}`));
+    const used = Array.from({ length: 400 }, (_, i) => locationOf('used', `name-${i}`));
     const keys = used.map((place) => barrier.sealLocation(place));
     for (let i = 0; i < 4000; i++) {
-      const place = placeOf('used', `once-${i}`);
+      const place = locationOf('used', `once-${i}`);
       const key = barrier.sealLocationOnce(place);
       expect(barrier.openLocation(key).path).toEqual(place.path);
     }
@@ -291,7 +293,7 @@ describe('sealed locations', () => {
     for (const [i, place] of used.entries()) {
       expect(barrier.sealLocation(place), 'still the same bytes in the same memory').toBe(keys[i]);
     }
-    for (const place of [placeOf(), placeOf('used', 'once-1')]) {
+    for (const place of [locationOf(), locationOf('used', 'once-1')]) {
       expect(hex(barrier.sealLocationOnce(place))).toBe(hex(barrier.sealLocation(place)));
     }
   });
@@ -300,7 +302,7 @@ describe('sealed locations', () => {
     using keyring = keyringOf(23);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
     const aside = barrier.aside();
-    const theirs = { ...placeOf('a', 'b'), namespace: tenant };
+    const theirs = { ...locationOf('a', 'b'), namespace: tenant };
     const key = barrier.sealLocation(theirs);
     expect(hex(aside.sealLocation(theirs))).toBe(hex(key));
     expect(aside.openLocation(key).path).toEqual(theirs.path);
@@ -310,18 +312,18 @@ describe('sealed locations', () => {
     expect(codeOf(() => aside.sealLocation(theirs))).toBe('barrier.no-namespace-key');
     expect(codeOf(() => aside.openLocation(key))).toBe('barrier.tampered');
     barrier[Symbol.dispose]();
-    expect(codeOf(() => aside.sealLocation(placeOf('a')))).toBe('barrier.sealed');
+    expect(codeOf(() => aside.sealLocation(locationOf('a')))).toBe('barrier.sealed');
   });
 
   test('an invalid location is refused even if a similar valid one is cached', () => {
     using barrier = barrierOf(18);
-    barrier.sealLocation(placeOf('a', 'b'));
+    barrier.sealLocation(locationOf('a', 'b'));
     const bad: readonly Location[] = [
-      { ...placeOf('a', 'b'), kind: 3.5 },
-      { ...placeOf('a', 'b'), namespace: rootNamespace.subarray(1) },
-      { ...placeOf('a', 'b'), mount: new Uint8Array(17).fill(7) },
-      placeOf('a', 'b', ''),
-      placeOf('a', '', 'b'),
+      { ...locationOf('a', 'b'), kind: 3.5 },
+      { ...locationOf('a', 'b'), namespace: rootNamespace.subarray(1) },
+      { ...locationOf('a', 'b'), mount: new Uint8Array(17).fill(7) },
+      locationOf('a', 'b', ''),
+      locationOf('a', '', 'b'),
     ];
     for (const place of bad) {
       expect(codeOf(() => barrier.sealLocation(place))).toBe('request.invalid');
@@ -345,7 +347,7 @@ describe('sealed locations', () => {
 
   test('a name cannot be read from its store key', () => {
     using barrier = barrierOf(21);
-    const key = Buffer.from(barrier.sealLocation(placeOf('payments', 'database-password')));
+    const key = Buffer.from(barrier.sealLocation(locationOf('payments', 'database-password')));
     for (const name of ['payments', 'pay', 'database', 'password']) {
       expect(key.includes(name)).toBe(false);
     }
@@ -353,7 +355,7 @@ describe('sealed locations', () => {
 
   test('one name in two folders looks unrelated', () => {
     using barrier = barrierOf(22);
-    const tail = (...path: string[]) => hex(barrier.sealLocation(placeOf(...path)).slice(-40));
+    const tail = (...path: string[]) => hex(barrier.sealLocation(locationOf(...path)).slice(-40));
     expect(tail('a', 'same')).not.toBe(tail('b', 'same'));
     expect(tail('a', 'same')).toBe(tail('a', 'same'));
   });
@@ -365,17 +367,17 @@ describe('sealed locations', () => {
       fc.property(path, path, (folder, other) => {
         const isBelow =
           other.length > folder.length && folder.every((segment, i) => segment === other[i]);
-        const range = barrier.rangeBelow(placeOf(...folder));
-        expect(within(barrier.sealLocation(placeOf(...other)), range)).toBe(isBelow);
+        const range = barrier.rangeBelow(locationOf(...folder));
+        expect(within(barrier.sealLocation(locationOf(...other)), range)).toBe(isBelow);
       }),
     );
   });
 
   test('the widest and narrowest names stay within the range of their folder', () => {
     using barrier = barrierOf(24);
-    const range = barrier.rangeBelow(placeOf('f'));
+    const range = barrier.rangeBelow(locationOf('f'));
     for (const name of ['x', 'x'.repeat(512), 'é'.repeat(256), '\u{10ffff}'.repeat(128)]) {
-      const place = placeOf('f', name);
+      const place = locationOf('f', name);
       expect(within(barrier.sealLocation(place), range)).toBe(true);
       expect(barrier.openLocation(barrier.sealLocation(place)).path).toEqual(['f', name]);
     }
@@ -383,22 +385,22 @@ describe('sealed locations', () => {
 
   test('a folder opens its direct child of any key below it', () => {
     using barrier = barrierOf(25);
-    const folder = placeOf('top');
+    const folder = locationOf('top');
     fc.assert(
       fc.property(fc.array(anySegment, { minLength: 1, maxLength: 4 }), (below) => {
-        const child = barrier.childOf(folder, barrier.sealLocation(placeOf('top', ...below)));
+        const child = barrier.childOf(folder, barrier.sealLocation(locationOf('top', ...below)));
         expect(child.name).toBe(below[0]);
         expect(child.isDeeper).toBe(below.length > 1);
-        expect(hex(child.key)).toBe(hex(barrier.sealLocation(placeOf('top', below[0] ?? ''))));
+        expect(hex(child.key)).toBe(hex(barrier.sealLocation(locationOf('top', below[0] ?? ''))));
       }),
     );
-    const elsewhere = barrier.sealLocation(placeOf('other', 'x'));
+    const elsewhere = barrier.sealLocation(locationOf('other', 'x'));
     expect(codeOf(() => barrier.childOf(folder, elsewhere))).toBe('barrier.tampered');
   });
 
   test('any changed bit of a sealed name or its head is found', () => {
     using barrier = barrierOf(26);
-    const key = barrier.sealLocation(placeOf('alpha', 'beta'));
+    const key = barrier.sealLocation(locationOf('alpha', 'beta'));
     barrier.openLocation(key);
     for (let bit = 0; bit < key.length * 8; bit++) {
       expect(codeOf(() => barrier.openLocation(flipBit(key, bit)))).toBe('barrier.tampered');
@@ -414,8 +416,8 @@ describe('sealed locations', () => {
 
   test('a sealed name moved into another folder does not open', () => {
     using barrier = barrierOf(27);
-    const a = barrier.sealLocation(placeOf('a', 'x'));
-    const b = barrier.sealLocation(placeOf('b'));
+    const a = barrier.sealLocation(locationOf('a', 'x'));
+    const b = barrier.sealLocation(locationOf('b'));
     const moved = new Uint8Array([...b, ...a.slice(b.length)]);
     expect(codeOf(() => barrier.openLocation(moved))).toBe('barrier.tampered');
   });
@@ -423,14 +425,14 @@ describe('sealed locations', () => {
   test('invalid locations and colliding names are refused with the name of the rule', () => {
     using barrier = barrierOf(28);
     const bad: readonly Location[] = [
-      placeOf('a', ''),
-      placeOf('x'.repeat(513)),
-      placeOf('é'.repeat(257)),
-      placeOf('\ud800'),
-      placeOf(...Array.from({ length: 65 }, () => 'a')),
-      { ...placeOf('a'), kind: 256 },
-      { ...placeOf('a'), kind: 1.5 },
-      { ...placeOf('a'), mount: new Uint8Array(15) },
+      locationOf('a', ''),
+      locationOf('x'.repeat(513)),
+      locationOf('é'.repeat(257)),
+      locationOf('\ud800'),
+      locationOf(...Array.from({ length: 65 }, () => 'a')),
+      { ...locationOf('a'), kind: 256 },
+      { ...locationOf('a'), kind: 1.5 },
+      { ...locationOf('a'), mount: new Uint8Array(15) },
     ];
     for (const place of bad) {
       expect(codeOf(() => barrier.sealLocation(place))).toBe('request.invalid');
@@ -441,14 +443,14 @@ describe('sealed locations', () => {
   test('a path whose store key would be too long for the store is refused', () => {
     using barrier = barrierOf(28);
     const names = (count: number) => Array.from({ length: count }, () => 'x'.repeat(500));
-    expect(barrier.sealLocation(placeOf(...names(15))).length).toBeLessThan(8 * 1024);
-    expect(codeOf(() => barrier.sealLocation(placeOf(...names(16))))).toBe('request.invalid');
+    expect(barrier.sealLocation(locationOf(...names(15))).length).toBeLessThan(8 * 1024);
+    expect(codeOf(() => barrier.sealLocation(locationOf(...names(16))))).toBe('request.invalid');
   });
 
   test('the range of a namespace, mount or kind holds only its own keys', () => {
     using barrier = barrierOf(29);
     const full = new Uint8Array(16).fill(255);
-    const place: Location = { ...placeOf('a'), mount: full, kind: 255 };
+    const place: Location = { ...locationOf('a'), mount: full, kind: 255 };
     const key = barrier.sealLocation(place);
     expect(within(key, sealedRange(rootNamespace))).toBe(true);
     expect(within(key, sealedRange(rootNamespace, full))).toBe(true);
@@ -463,7 +465,7 @@ describe('keys in memory', () => {
   test('a namespace whose key was removed is closed, and others are not', () => {
     using keyring = keyringOf(30);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
-    const theirs: Location = { ...placeOf('a'), namespace: tenant };
+    const theirs: Location = { ...locationOf('a'), namespace: tenant };
     const sealed = barrier.sealValue(theirs, utf8Bytes('v'));
     const key = barrier.sealLocation(theirs);
     using without = removeNamespaceKey(keyring, tenant);
@@ -472,22 +474,22 @@ describe('keys in memory', () => {
     expect(codeOf(() => barrier.sealLocation(theirs))).toBe('barrier.no-namespace-key');
     expect(codeOf(() => barrier.sealLocationOnce(theirs))).toBe('barrier.no-namespace-key');
     expect(codeOf(() => barrier.openLocation(key))).toBe('barrier.tampered');
-    expect(codeOf(() => barrier.sealLocation(placeOf('a')))).toBe('none');
+    expect(codeOf(() => barrier.sealLocation(locationOf('a')))).toBe('none');
   });
 
   test('nothing works after disposal', () => {
     const barrier = barrierOf(31);
-    const key = barrier.sealLocation(placeOf('a'));
-    const sealed = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
+    const key = barrier.sealLocation(locationOf('a'));
+    const sealed = barrier.sealValue(locationOf('a'), utf8Bytes('v'));
     barrier.openLocation(key);
     barrier[Symbol.dispose]();
     const acts = [
-      () => barrier.sealLocation(placeOf('a')),
-      () => barrier.sealLocationOnce(placeOf('a')),
+      () => barrier.sealLocation(locationOf('a')),
+      () => barrier.sealLocationOnce(locationOf('a')),
       () => barrier.openLocation(key),
-      () => barrier.rangeBelow(placeOf('a')),
-      () => barrier.sealValue(placeOf('a'), utf8Bytes('v')),
-      () => barrier.openValue(placeOf('a'), sealed),
+      () => barrier.rangeBelow(locationOf('a')),
+      () => barrier.sealValue(locationOf('a'), utf8Bytes('v')),
+      () => barrier.openValue(locationOf('a'), sealed),
       () => barrier.deriveSecret('audit'),
       () => barrier.epoch,
     ];

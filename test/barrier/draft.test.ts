@@ -3,7 +3,7 @@ import { keyedHash, openDraft } from '../../src/barrier/draft.ts';
 import { loadSodium } from '../../src/barrier/index.ts';
 import { rawSodium } from '../../src/barrier/sodium.ts';
 import { equalBytes, hex, lengthPrefixed, SeededRandom, utf8Bytes } from '../../src/lib/index.ts';
-import { barrierOf, placeOf } from './fixture.ts';
+import { barrierOf, locationOf } from './fixture.ts';
 
 beforeAll(loadSodium);
 
@@ -64,8 +64,8 @@ describe('a draft', () => {
     (length) => {
       using barrier = barrierOf(40);
       const value = random.bytes(length);
-      const sealed = barrier.sealValue(placeOf('a'), value);
-      expect(equalBytes(barrier.openValue(placeOf('a'), sealed), value)).toBe(true);
+      const sealed = barrier.sealValue(locationOf('a'), value);
+      expect(equalBytes(barrier.openValue(locationOf('a'), sealed), value)).toBe(true);
       expect(length > 16 && lingers(value.subarray(0, 1000))).toBe(false);
     },
   );
@@ -73,17 +73,17 @@ describe('a draft', () => {
   test('overwrites what was read in place as soon as its reader returns, or throws', () => {
     using barrier = barrierOf(41);
     const value = random.bytes(300);
-    const sealed = barrier.sealValue(placeOf('a'), value);
+    const sealed = barrier.sealValue(locationOf('a'), value);
     const seen: Uint8Array[] = [];
     const look = (plaintext: Uint8Array) => {
       seen.push(plaintext);
       return equalBytes(plaintext, value);
     };
-    expect(barrier.readValue(placeOf('a'), sealed, look)).toBe(true);
+    expect(barrier.readValue(locationOf('a'), sealed, look)).toBe(true);
     const refuse = (plaintext: Uint8Array) => {
       throw new RangeError(`Read in vain: ${look(plaintext)}`);
     };
-    expect(() => barrier.readValue(placeOf('a'), sealed, refuse)).toThrow('Read in vain: true');
+    expect(() => barrier.readValue(locationOf('a'), sealed, refuse)).toThrow('Read in vain: true');
     expect(seen.map((bytes) => bytes.every((byte) => byte === 0))).toEqual([true, true]);
     expect(lingers(value)).toBe(false);
   });

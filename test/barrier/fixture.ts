@@ -14,7 +14,7 @@ export const rootNamespace = uuid(1);
 export const tenant = uuid(2);
 export const mount = uuid(7);
 
-export const placeOf = (...path: readonly string[]): Location => ({
+export const locationOf = (...path: readonly string[]): Location => ({
   namespace: rootNamespace,
   mount,
   kind: 3,

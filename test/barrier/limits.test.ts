@@ -18,11 +18,11 @@ import {
   LOCATION_KEY_BYTES_MAX,
 } from '../../src/barrier/location-key.ts';
 import { ByteSlab, SecretBytes, SeededRandom, utf8Bytes } from '../../src/lib/index.ts';
-import { barrierOf, codeOf, keyringOf, mount, placeOf, uuid } from './fixture.ts';
+import { barrierOf, codeOf, keyringOf, locationOf, mount, uuid } from './fixture.ts';
 
 beforeAll(loadSodium);
 
-const deep = (length: number) => placeOf(...Array.from({ length }, () => 'a'));
+const deep = (length: number) => locationOf(...Array.from({ length }, () => 'a'));
 
 describe('a location', () => {
   test('has at most 64 segments, also in a stored key', () => {
@@ -56,7 +56,7 @@ describe('a location', () => {
 
   test('without names does not open in an unknown namespace', () => {
     using barrier = barrierOf(1);
-    const key = barrier.sealLocation(placeOf()).slice();
+    const key = barrier.sealLocation(locationOf()).slice();
     key.set(uuid(9), 1);
     expect(codeOf(() => barrier.openLocation(key))).toBe('barrier.tampered');
   });

@@ -25,10 +25,10 @@ it('user-chosen names become neither links nor placeholders in a report', () => 
 });
 
 it('a file outside of the repository has an absolute address', () => {
-  const placeOf = (path: string) =>
+  const locationOf = (path: string) =>
     resultOf({ ...found, path }).locations[0].physicalLocation.artifactLocation;
-  expect(placeOf('a b/c')).toEqual({ uri: 'a%20b/c', uriBaseId: '%SRCROOT%' });
-  expect(placeOf('/tmp/a b')).toEqual({ uri: 'file:///tmp/a%20b' });
+  expect(locationOf('a b/c')).toEqual({ uri: 'a%20b/c', uriBaseId: '%SRCROOT%' });
+  expect(locationOf('/tmp/a b')).toEqual({ uri: 'file:///tmp/a%20b' });
 });
 
 it('a report satisfies the standard and GitHub, whatever was found where', () => {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import type { Clock } from '../../src/lib/index.ts';
-import type { PhysicalView } from '../../src/store/disk/physical-view.ts';
+import type { PhysicalRange, PhysicalView } from '../../src/store/disk/physical-view.ts';
 import { FolderCounts } from '../../src/store/folder-counts.ts';
 import { HeadCache } from '../../src/store/head-cache.ts';
 import { KeyHash } from '../../src/store/key-hash.ts';
@@ -17,12 +17,17 @@ function opened(records: number) {
       return { cancel() {} };
     },
   };
+  const ranges: PhysicalRange[] = [];
+  const counts = new FolderCounts(undefined);
   const hash = new KeyHash();
   const view = vi.fn<() => PhysicalView>(
     () =>
       ({
         revision: 1,
-        async *pages() {},
+        async *pages(range: PhysicalRange) {
+          ranges.push(range);
+          yield* [];
+        },
         [Symbol.dispose]() {},
       }) as unknown as PhysicalView,
   );
@@ -35,11 +40,11 @@ function opened(records: number) {
     hash,
     heads: new HeadCache(1024, hash),
     folderOf: undefined,
-    counts: new FolderCounts(undefined),
+    counts,
     onFailed: (error) => expect.fail(String(error)),
   });
   keys.fill();
-  return { keys, timers, view };
+  return { keys, timers, view, ranges, counts };
 }
 
 it('a million records are read once the node has had time to serve, and a few at once', async () => {
@@ -59,4 +64,12 @@ it('a node that stops before it has loaded its keys reads nothing', async () => 
   await vi.waitFor(() => expect(timers).toHaveLength(1));
   await keys.stop();
   expect(view).not.toHaveBeenCalled();
+});
+
+it('values are read only if the cache can hold the heads of all records', async () => {
+  const [fitting, tooMany] = [opened(32), opened(33)];
+  await vi.waitFor(() => expect([fitting.ranges.length, tooMany.ranges.length]).toEqual([1, 1]));
+  expect([fitting.ranges[0]?.keysOnly, tooMany.ranges[0]?.keysOnly]).toEqual([false, true]);
+  await vi.waitFor(() => expect(tooMany.counts.counted()).toBeDefined());
+  await Promise.all([fitting.keys.stop(), tooMany.keys.stop()]);
 });

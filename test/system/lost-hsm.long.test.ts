@@ -10,7 +10,7 @@ const SECRETS = 300;
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
 const valueOf = (answer: { readonly data?: unknown }) =>
   (JSON.parse(new TextDecoder().decode(answer.data as Uint8Array)) as { value: unknown }).value;
-const placeOf = (at: number) => ({ mount: 'secret', path: `team-${at % 7}/secret-${at}` });
+const locationOf = (at: number) => ({ mount: 'secret', path: `team-${at % 7}/secret-${at}` });
 
 async function slotOf(hsm: SoftHsm, name: string) {
   const { module, label, environment = {} } = await hsm.makeToken(name);
@@ -45,7 +45,7 @@ test.skipIf(!softHsmInstalled)(
       shares.push(...(await client.call('seal.addSlot', people)).shares.map(String));
       let revision = 0;
       for (let at = 0; at < SECRETS; at++) {
-        const answer = await client.call('kv.put', { ...placeOf(at), data: bytes(at) });
+        const answer = await client.call('kv.put', { ...locationOf(at), data: bytes(at) });
         revision = Number(answer.revision);
       }
       oldToken = cluster.rootToken;
@@ -97,12 +97,12 @@ test.skipIf(!softHsmInstalled)(
     for (const node of cluster.nodes) {
       const there = { address: node.ready.apiAddress };
       await eventually(
-        async () => valueOf(await client.call('kv.get', placeOf(0), there)) === 0,
+        async () => valueOf(await client.call('kv.get', locationOf(0), there)) === 0,
         `${node.name} serves what was restored`,
       );
     }
     for (let at = 0; at < SECRETS; at++) {
-      expect(valueOf(await client.call('kv.get', placeOf(at)))).toBe(at);
+      expect(valueOf(await client.call('kv.get', locationOf(at)))).toBe(at);
     }
     await rm(folder, { recursive: true, force: true });
   },

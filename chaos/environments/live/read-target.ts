@@ -138,7 +138,7 @@ function readAllowance(
   );
   check('regions', [...new Set(nodes.map((node) => node.region))]);
   return {
-    position: problems.placeOf(path),
+    position: problems.locationOf(path),
     fault: one.fault,
     nodes: one.nodes,
     regions: one.regions,

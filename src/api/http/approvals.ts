@@ -124,7 +124,7 @@ function requestedRoute(text: string, vault: Vault, routes: Routes) {
   const content = new RequestContent({ ...form, headers, body }, target.query);
   const { verb } = content;
   if (verb === 'help' || verb === 'options' || !target.isOfApi) return undefined;
-  const location = vault.placeOf(form.namespace, target.path);
+  const location = vault.locationOf(form.namespace, target.path);
   const found = routes.find(verb, location.path, location.mounted);
   if (found === undefined || 'respond' in found.route) return undefined;
   return { method: form.method, route: found.route, path: found.path, content };

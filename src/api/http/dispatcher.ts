@@ -205,14 +205,14 @@ export class HttpDispatcher implements HttpAnswerer {
   /** The mount at exactly this path. */
   #mountedAt(request: HttpRequest, path: string): Mounted | undefined {
     const [namespace = ''] = request.headers.get('x-vault-namespace') ?? [];
-    const location = this.#parts.runner.parts.vault.placeOf(namespace, path);
+    const location = this.#parts.runner.parts.vault.locationOf(namespace, path);
     return location.mounted?.mount === location.path ? location.mounted : undefined;
   }
 
   /** The namespace and mount of the path, as far as this node knows. */
   #locate({ namespace }: CallHeaders, { path, isOfApi }: Target): HttpCallParts['location'] {
     return isOfApi
-      ? this.#parts.runner.parts.vault.placeOf(namespace, path)
+      ? this.#parts.runner.parts.vault.locationOf(namespace, path)
       : { namespace, path, mounted: undefined };
   }
 

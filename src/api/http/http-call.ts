@@ -33,7 +33,7 @@ export interface HttpCallParts {
   readonly content: RequestContent;
   readonly isFolder: boolean;
   /** The namespace and mount of the request's path, as far as this node knows. */
-  readonly location: ReturnType<Vault['placeOf']>;
+  readonly location: ReturnType<Vault['locationOf']>;
   readonly route: Pick<Route, 'isOpen' | 'aliasOf'> | undefined;
   readonly caller: CallHeaders;
   readonly runner: CallRunner;

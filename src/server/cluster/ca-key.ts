@@ -11,18 +11,18 @@ export interface CaKeyRecord {
   readonly place: Location;
 }
 
-const placeOf = (name: string): Location => ({
+const locationOf = (name: string): Location => ({
   namespace: ROOT_NAMESPACE,
   mount: SYSTEM_MOUNT,
   kind: systemKind.clusterAuthority,
   path: [name],
 });
 
-export const caKey: CaKeyRecord = { name: 'cluster/ca-key', place: placeOf('ca-key') };
+export const caKey: CaKeyRecord = { name: 'cluster/ca-key', place: locationOf('ca-key') };
 /** The key of the new CA, until the replacement is done. */
 export const nextCaKey: CaKeyRecord = {
   name: 'cluster/next-ca-key',
-  place: placeOf('next-ca-key'),
+  place: locationOf('next-ca-key'),
 };
 
 /** The key that signs certificates now. */

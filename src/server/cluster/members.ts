@@ -98,7 +98,7 @@ export class Members implements Disposable {
   }
 
   peerAddressOf(node: NodeId | number): string | undefined {
-    return this.routeTo(node) ?? this.#placeOf(node);
+    return this.routeTo(node) ?? this.#locationOf(node);
   }
 
   /** The address that this node's configuration sets for a member. */
@@ -110,7 +110,7 @@ export class Members implements Disposable {
   /** The addresses that members have announced, without this node's own routes, which do not help others. */
   announced(): readonly PeerContact[] {
     return this.all().flatMap(({ node }) => {
-      const peerAddress = this.#placeOf(node);
+      const peerAddress = this.#locationOf(node);
       return peerAddress === undefined ? [] : [{ node, peerAddress }];
     });
   }
@@ -125,7 +125,7 @@ export class Members implements Disposable {
     else this.#met.set(node, { at: peerAddress, replaces: recorded });
   }
 
-  #placeOf(node: number): string | undefined {
+  #locationOf(node: number): string | undefined {
     const recorded = this.#members.get(node)?.peerAddress;
     const met = this.#met.get(node);
     return met !== undefined && met.replaces === recorded ? met.at : recorded;

@@ -152,10 +152,10 @@ export function parseNodeConfig(text: string, source: string): NodeConfig {
       `Cannot use configuration ${source}: it is written for Vault (HCL), and this one is YAML or JSON with other fields; "strongroom vault server -config=${source}" takes it as it is`,
     );
   }
-  const { raw, placeOf } = parseYaml(text, source);
+  const { raw, locationOf } = parseYaml(text, source);
   const result = nodeConfigSchema.safeParse(raw);
   if (result.success) return result.data;
-  const problems = result.error.issues.flatMap((issue) => explain(issue, raw, placeOf));
+  const problems = result.error.issues.flatMap((issue) => explain(issue, raw, locationOf));
   throw new StrongroomError(
     'config.invalid',
     `Cannot use configuration ${source}: ${problems.join('; ')}`,
@@ -197,7 +197,7 @@ type PositionOf = (path: readonly PropertyKey[], what: 'key' | 'value') => strin
 function parseYaml(
   text: string,
   source: string,
-): { readonly raw: unknown; readonly placeOf: PositionOf } {
+): { readonly raw: unknown; readonly locationOf: PositionOf } {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, logLevel: 'error' });
   const [first] = document.errors;
@@ -205,14 +205,14 @@ function parseYaml(
   const where = at === undefined ? '' : ` at line ${at.line}, column ${at.col}`;
   // Reports only the position, because the parser's own message quotes the line, which might hold a misplaced secret.
   if (first !== undefined) throw notYaml(source, `${where} (${first.code})`);
-  const placeOf: PositionOf = (path, what) => {
+  const locationOf: PositionOf = (path, what) => {
     const offset = offsetOf(document, path, what);
     if (offset === undefined) return '';
     const { line, col } = lines.linePos(offset);
     return ` (line ${line}, column ${col})`;
   };
   try {
-    return { raw: document.toJS({ maxAliasCount: 0 }), placeOf };
+    return { raw: document.toJS({ maxAliasCount: 0 }), locationOf };
   } catch {
     throw notYaml(source, '');
   }
@@ -240,7 +240,7 @@ function offsetOf(
   return isNode(key) ? key.range?.[0] : undefined;
 }
 
-function explain(issue: z.core.$ZodIssue, raw: unknown, placeOf: PositionOf): string[] {
+function explain(issue: z.core.$ZodIssue, raw: unknown, locationOf: PositionOf): string[] {
   const field = issue.path.map(String).join('.');
   const at = (key: string) => (field === '' ? key : `${field}.${key}`);
   if (issue.code === 'unrecognized_keys') {
@@ -249,12 +249,14 @@ function explain(issue: z.core.$ZodIssue, raw: unknown, placeOf: PositionOf): st
       const nearest = nearestWord(key, known);
       const help =
         nearest === undefined ? `known here: ${known.join(', ')}` : `did you mean "${nearest}"?`;
-      const where = placeOf([...issue.path, key], 'key');
+      const where = locationOf([...issue.path, key], 'key');
       return `"${at(key)}" is unknown, ${help}${where}`;
     });
   }
   const message = schemaFault(issue.message);
-  return [field === '' ? `it ${message}` : `"${field}" ${message}${placeOf(issue.path, 'value')}`];
+  return [
+    field === '' ? `it ${message}` : `"${field}" ${message}${locationOf(issue.path, 'value')}`,
+  ];
 }
 
 /** The field names that the schema allows at a path of the document. */

@@ -172,7 +172,7 @@ async function takeOne(
     const visible = request.show ? await dataIfReadable(input, one, data) : {};
     if (!request.write || state === 'same') return { ...answer, ...visible };
     const { version } = await callAsUser(input, 'kv.put', {
-      ...placeOf(request, one),
+      ...locationOf(request, one),
       data,
       cas: one.present?.currentVersion ?? 0,
     });
@@ -193,7 +193,7 @@ async function dataIfReadable(
   data: Uint8Array,
 ): Promise<Partial<RestoredSecret>> {
   try {
-    await callAsUser(request, 'kv.get', placeOf(request.request, one));
+    await callAsUser(request, 'kv.get', locationOf(request.request, one));
   } catch (error) {
     if (!hasCode(error, 'kv.not-found', 'kv.version-not-found')) throw error;
   }
@@ -220,7 +220,7 @@ async function callAsUser<Name extends UnaryName>(
   return answer.payload as HandlerResponseOf<Name>;
 }
 
-function placeOf(request: RestoreSecretsRequest, { path }: Candidate) {
+function locationOf(request: RestoreSecretsRequest, { path }: Candidate) {
   return { mount: request.mount, path: path.join('/') };
 }
 

@@ -51,10 +51,6 @@ export interface VaultRequest {
    * but nobody has checked yet whether the certificate can be trusted.
    */
   readonly clientCertificates?: readonly Uint8Array[] | undefined;
-  /** What a rate quota has left for the client of this request; undefined unless responses should say so. */
-  allowanceOf(
-    signal: Cancellation,
-  ): { readonly limit: number; readonly left: number; readonly resetMs: number } | undefined;
   /** The request headers for the audit log, already hashed if that is configured. */
   readonly auditedHeaders?: Readonly<Record<string, string>> | undefined;
   /** The path that a client of Vault's API used, if it isn't the operation's own. Policies apply to both. */
@@ -108,7 +104,7 @@ export interface Vault {
     path: string,
   ): { readonly mount: string; readonly type: string } | undefined;
   /** Splits a path into namespace and rest, and finds the engine: "team/kv/data/db" is "kv/data/db" in "team". */
-  placeOf(
+  locationOf(
     namespace: string,
     path: string,
   ): {
@@ -124,6 +120,10 @@ export interface Vault {
   cors(): { readonly origins: readonly string[]; readonly headers: readonly string[] } | undefined;
   /** Additional headers for web pages outside the API. */
   pageHeaders(): Readonly<Record<string, string>> | undefined;
+  /** What a rate quota has left for the client of this request; undefined unless responses should say so. */
+  allowanceOf(
+    signal: Cancellation,
+  ): { readonly limit: number; readonly left: number; readonly resetMs: number } | undefined;
   /** The request headers for the audit log, if any. `valueOf` returns a header by its lower-case name. */
   auditedHeaders(valueOf: (name: string) => string | undefined): VaultRequest['auditedHeaders'];
   /** Whether this node accepts the token now. This is not a request, and isn't recorded. */

@@ -14,7 +14,7 @@ export function resolvePath(
   { namespaces, mounts }: { readonly namespaces: NamespaceRegistry; readonly mounts: MountTable },
   input: string,
   whole: string,
-): ReturnType<Vault['placeOf']> {
+): ReturnType<Vault['locationOf']> {
   let [namespace, path] = [input, whole];
   for (;;) {
     const here = namespaces.find(namespace);

@@ -19,7 +19,7 @@ import { DirectoryStorage } from '../../../src/server/backups/directory-storage.
 import type { ProofOrder } from '../../../src/server/backups/proof.ts';
 import { takeBackup } from '../../../src/server/backups/take-backup.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
-import { placeOf } from '../../barrier/fixture.ts';
+import { locationOf } from '../../barrier/fixture.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { commit, open } from '../../store/harness.ts';
@@ -43,7 +43,7 @@ export async function backedUpState(records: number) {
     commit(store, { reads: [], writes: [{ kind: 'put', key, value }] });
   put(systemKey(KEYRING_RECORD), blob);
   for (let at = 0; at < records; at++) {
-    const place = { ...placeOf(`secret-${at}`), namespace: ROOT_NAMESPACE };
+    const place = { ...locationOf(`secret-${at}`), namespace: ROOT_NAMESPACE };
     put(barrier.sealLocation(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
   }
   const depot = new DirectoryStorage(join(folder, 'depot'));

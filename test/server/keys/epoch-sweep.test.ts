@@ -23,14 +23,14 @@ import {
 } from '../../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
-import { placeOf } from '../../barrier/fixture.ts';
+import { locationOf } from '../../barrier/fixture.ts';
 import { ManualClock } from '../../harness/manual-clock.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const membership = { voters: [1 as NodeId], learners: [], removed: [] };
 const HOUR_MS = 3_600_000;
-const place = { ...placeOf('a'), namespace: ROOT_NAMESPACE };
+const place = { ...locationOf('a'), namespace: ROOT_NAMESPACE };
 const random = new SystemRandom();
 const log = quietLogger;
 const { signal } = new AbortController();

@@ -19,13 +19,13 @@ import {
 } from '../../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
-import { placeOf } from '../../barrier/fixture.ts';
+import { locationOf } from '../../barrier/fixture.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const membership = { voters: [1 as NodeId], learners: [], removed: [] };
 const SECRET = Uint8Array.of(0x20);
-const place = { ...placeOf('a'), namespace: ROOT_NAMESPACE };
+const place = { ...locationOf('a'), namespace: ROOT_NAMESPACE };
 
 it('a snapshot from before a rotation of the root is readable once it is restored, and brings no slot back', async () => {
   await loadSodium();

@@ -32,7 +32,7 @@ import {
   systemKey,
 } from '../../../src/vault/storage/index.ts';
 import type { OutsideRecord } from '../../../src/vault/storage/rewrap-sweeper.ts';
-import { keyringOf, mount, placeOf, rootNamespace } from '../../barrier/fixture.ts';
+import { keyringOf, locationOf, mount, rootNamespace } from '../../barrier/fixture.ts';
 import { MemoryStore } from './memory-store.ts';
 
 beforeAll(loadSodium);
@@ -216,7 +216,7 @@ describe('the rewrap sweeper', () => {
   test('counts values that are sealed elsewhere, whose epoch is in use until they are rewrapped too', async () => {
     const { store, barrier } = rotated(0);
     using before = createBarrier({ keyring: keyringOf(50), random: new SeededRandom(3) });
-    const place = placeOf('ca-key');
+    const place = locationOf('ca-key');
     const key = systemKey('cluster/ca-key');
     const value = before.sealValue(place, utf8Bytes('key of the CA'));
     store.apply({ reads: [], writes: [{ kind: 'put', key, value }] });

@@ -188,11 +188,11 @@ export class ConfigBlock {
 
   /** @param at the setting with the fault; by default, the block. */
   fault(why: string, at?: string): void {
-    this.#faults.push({ place: this.#placeOf(at), why, isHarmless: false });
+    this.#faults.push({ place: this.#locationOf(at), why, isHarmless: false });
   }
 
   note(why: string, at?: string): void {
-    this.#faults.push({ place: this.#placeOf(at), why, isHarmless: true });
+    this.#faults.push({ place: this.#locationOf(at), why, isHarmless: true });
   }
 
   /** Reports known settings that have no effect here. */
@@ -213,7 +213,7 @@ export class ConfigBlock {
       const near = nearestWord(name, known);
       const remedy = near === undefined ? 'remove it' : `did you mean ${near}?`;
       this.#faults.push({
-        place: this.#placeOf(name),
+        place: this.#locationOf(name),
         why: `there is no setting ${this.nameOf(name)}: ${remedy}`,
         isHarmless,
       });
@@ -224,7 +224,7 @@ export class ConfigBlock {
     return this.name === '' ? setting : `${setting} of ${this.name}`;
   }
 
-  #placeOf(setting: string | undefined): string {
+  #locationOf(setting: string | undefined): string {
     const item = this.#items.findLast(({ key }) => key === setting);
     return item?.place ?? this.place;
   }

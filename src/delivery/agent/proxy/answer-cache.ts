@@ -194,7 +194,7 @@ export class AnswerCache {
     if (answer.status !== 200 || this.#entries.size >= SIZE_MAX) return;
     const lease = leaseIn(answer.body, token);
     const isFollowed = lease === undefined && request.query['list'] === undefined;
-    const place = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
+    const place = isFollowed ? await this.#locationOf(request, token, answer) : undefined;
     const issued = { answer, token, path: request.path, lease, place };
     const entry = this.#entryOf(key, issued, lease?.ttlMs ?? offlineMsOf(answer.body));
     if (entry !== undefined) this.#put(key, entry);
@@ -262,7 +262,7 @@ export class AnswerCache {
   }
 
   /** Where changes of the secret are reported; undefined if they are not. */
-  async #placeOf(
+  async #locationOf(
     { path, headers }: ProxiedRequest,
     token: string,
     answer: VaultAnswer,
