@@ -129,6 +129,7 @@ describe('scripts that call vault', () => {
   it.each([
     ['read', 'Not enough arguments (expected 1, got 0)'],
     ['kv get a b', 'Too many arguments (expected 1, got 2)'],
+    ['ssh', 'Not enough arguments (expected 1, got 0)'],
     ['kv list', 'Not enough arguments (expected 1, got 0)'],
     ['kv put secret/app x', 'Failed to parse K=V data'],
     ['status now', 'Too many arguments (expected 0, got 1)'],

@@ -97,7 +97,7 @@ async function runCommand(
 }
 
 function checkArgs({ args: named }: VaultCommand, args: readonly string[]): void {
-  const least = named.filter((name) => name.startsWith('<')).length;
+  const least = named.filter((name) => !name.endsWith(']')).length;
   const most = named.some((name) => name.includes('...')) ? Number.POSITIVE_INFINITY : named.length;
   countArgs(args, least, most);
 }
