@@ -17,8 +17,8 @@ const LOOK_MS = 1_000;
 const REST_MS = 5_000;
 /** A worker is stopped after it was silent for this many rounds. */
 const SILENT_ROUNDS_MAX = 10;
-/** The main process also has Raft and the audit log to do, so it takes fewer clients. */
-const MAIN_SHARE = 0.7;
+/** The share of the main process's time that a busy worker takes, mostly for its audit records. */
+const WORKER_COST = 0.3;
 
 export interface WorkersParts extends Pick<MainPortParts, 'vault' | 'deliveries' | 'snapshots'> {
   readonly seal: Pick<Seal, 'onUnsealed' | 'onSealed'>;
@@ -95,7 +95,9 @@ export class Workers implements AsyncDisposable {
       passedOn += one.clients;
       if (one.isReady && one.clients < (least?.clients ?? Number.POSITIVE_INFINITY)) least = one;
     }
-    if (least === undefined || (gate.size - passedOn) / MAIN_SHARE <= least.clients) return false;
+    // Every worker waits for the main process, so that takes only as many clients as it has time left for.
+    const mainShare = 1 - WORKER_COST * this.#processes.size;
+    if (least === undefined || gate.size - passedOn <= mainShare * least.clients) return false;
     this.#gate = gate;
     least.serve(client, isPlain);
     return true;
