@@ -5,6 +5,8 @@
 //   npm run bench -- large
 //   npm run bench -- large --secrets 1000000
 import { randomInt } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LocalCluster } from '../chaos/index.ts';
 import { fillStopped } from './load/fill-stopped.ts';
@@ -73,6 +75,7 @@ async function measureRound({ cluster, secrets, samples }: Voter): Promise<void>
   await untilQuiet([node]);
   // The compiler is as warm afterwards as in a node that has run for a while.
   await load();
+  await intoPageCache(join(node.dataDir, 'state'));
   samples.get.push(...(await latenciesMs(get)));
   samples.put.push(...(await latenciesMs(put)));
   samples.megabytes.push(ownMegabytes(node));
@@ -81,6 +84,13 @@ async function measureRound({ cluster, secrets, samples }: Voter): Promise<void>
   await untilQuiet([node]);
   const last = Object.entries(samples).map(([name, all]) => `${name} ${all.at(-1)?.toFixed(1)}`);
   process.stderr.write(`${secrets} secrets: ${last.join(', ')}\n`);
+}
+
+/** Reads all files of a folder, so that the figures don't depend on the disk, or on what the system has evicted. */
+async function intoPageCache(folder: string): Promise<void> {
+  // Folders can't be read, and the node may delete a file meanwhile.
+  for (const name of await readdir(folder, { recursive: true }))
+    await readFile(join(folder, name)).catch(() => undefined);
 }
 
 async function latenciesMs(request: () => Promise<unknown>): Promise<number[]> {
