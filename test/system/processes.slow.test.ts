@@ -223,7 +223,14 @@ test('every answer says what is left of a quota, if that is configured', async (
   const answers = await times(6, () => ask('GET', 'secret/data/counter'));
   await ask('DELETE', 'sys/quotas/rate-limit/seven');
   await configure(false);
-  expect(answers.map(({ remaining }) => remaining).sort()).toEqual(['1', '2', '3', '4', '5', '6']);
+  expect(answers.map(({ remaining }) => String(remaining)).sort()).toEqual([
+    '1',
+    '2',
+    '3',
+    '4',
+    '5',
+    '6',
+  ]);
 });
 
 test('an answer without content has the same status at every process', async () => {
