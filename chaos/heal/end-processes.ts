@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { sleep, systemClock } from '../../src/lib/index.ts';
+import { sleep, waitingClock } from '../../src/lib/index.ts';
 import { isRunning, type ProcessIdentity, processIdentity } from './process-identity.ts';
 
 /** A killed process still finishes its system calls, which can take long on a slow disk. */
@@ -12,15 +12,15 @@ const POLL_MS = 10;
  * @returns the reason if one is left, otherwise undefined.
  */
 export async function endProcesses(folder: string): Promise<string | undefined> {
-  const deadlineMs = systemClock.monotonicMs() + EXIT_MS_MAX;
+  const deadlineMs = waitingClock.monotonicMs() + EXIT_MS_MAX;
   // An exiting process loses its arguments first, so the killed ones are remembered.
   const killed = new Map<number, ProcessIdentity>();
   for (;;) {
     for (const one of killBelow(folder)) killed.set(one.pid, one);
     const left = [...killed.values()].find(isRunning);
     if (left === undefined) return undefined;
-    if (systemClock.monotonicMs() > deadlineMs) return `process ${left.pid} does not exit`;
-    await sleep(systemClock, POLL_MS);
+    if (waitingClock.monotonicMs() > deadlineMs) return `process ${left.pid} does not exit`;
+    await sleep(waitingClock, POLL_MS);
   }
 }
 

@@ -52,6 +52,15 @@ test('healing returns only when the processes have exited', async () => {
   expect(isRunning(identity)).toBe(false);
 });
 
+test('a program that does nothing but heal stays alive until it has finished', async () => {
+  const { run, data } = await leftOver();
+  forgetRunner(run);
+  const module = new URL('../../heal/heal-left-over.ts', import.meta.url).href;
+  const script = `import { healLeftOver } from '${module}'; await healLeftOver(process.argv[1]);`;
+  execFileSync(process.execPath, ['--input-type=module', '-e', script, run]);
+  expect(existsSync(data)).toBe(false);
+});
+
 test('a run whose runner is alive is not healed by others', async () => {
   const { run, data, node, ended } = await leftOver();
   await expect(healLeftOver(run)).rejects.toThrow('is still in progress');
