@@ -16,8 +16,10 @@ export async function endProcesses(folder: string): Promise<string | undefined> 
   // An exiting process loses its arguments first, so the killed ones are remembered.
   const killed = new Map<number, ProcessIdentity>();
   for (;;) {
-    for (const one of killBelow(folder)) killed.set(one.pid, one);
-    const left = [...killed.values()].find(isRunning);
+    const found = killBelow(folder);
+    for (const one of found) killed.set(one.pid, one);
+    // After a kill, one more search finds a process that was started just before it.
+    const left = found[0] ?? [...killed.values()].find(isRunning);
     if (left === undefined) return undefined;
     if (waitingClock.monotonicMs() > deadlineMs) return `process ${left.pid} does not exit`;
     await sleep(waitingClock, POLL_MS);
