@@ -42,13 +42,20 @@ function callOnce(plan: LoadPlan, tally: Tally, session: ClientHttp2Session): Pr
 
 await runProgram<CallName, ClientHttp2Session>({
   connect: openSession,
-  generate(plan, tally, sessions) {
-    const keepCalling = async (session: ClientHttp2Session) => {
-      while (!tally.stopped && !session.destroyed) await callOnce(plan, tally, session);
+  async generate(plan, tally, sessions) {
+    const current = sessions.map((session) => Promise.resolve(session));
+    const keepCalling = async (at: number) => {
+      while (!tally.stopped) {
+        const opened = current[at];
+        const session = await opened;
+        if (session?.closed === false && !session.destroyed) await callOnce(plan, tally, session);
+        // A node closes some connections when it starts another process.
+        else if (current[at] === opened)
+          current[at] = openSession(plan.urls[at % plan.urls.length] ?? '');
+      }
     };
-    const workers = Array.from({ length: plan.inFlight }, (_, i) =>
-      keepCalling(sessions[i % sessions.length] as ClientHttp2Session),
-    );
-    return Promise.all(workers);
+    const lanes = Array.from({ length: plan.inFlight }, (_, i) => keepCalling(i % current.length));
+    await Promise.all(lanes);
+    for (const session of await Promise.all(current)) session.destroy();
   },
 });
