@@ -29,7 +29,7 @@ export function cpuMicrosecondsOfTree(pids: readonly number[]): number {
 }
 
 /** The processes that the main thread has started. */
-export function childrenOf(pid: number): readonly number[] {
+function childrenOf(pid: number): readonly number[] {
   const list = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
   return list.split(' ').filter(Boolean).map(Number);
 }

@@ -89,7 +89,7 @@ function commandOf(name: string, row: StrongroomRow): Command {
   return command;
 }
 
-/** Lists arguments or flags. One that is only a description takes a text, or no value. */
+/** Returns the declared arguments or flags as pairs. A plain string is short for `{ about: string }`. */
 function declared(all: StrongroomRow['flags'] = {}): (readonly [typed: string, Flag])[] {
   return Object.entries(all).map(([typed, one]) => [
     typed,

@@ -159,7 +159,7 @@ class Shard {
     for (let at = 0; at * 2 < numbers.length; at++) {
       if (numbers[at * 2] === 0) continue;
       const slot = this.#slotFor(marks[at * 4] ?? 0, marks[at * 4 + 2] ?? 0);
-      // Copies number by number, because a `subarray` for each entry takes ten times as long.
+      // Copies number by number, because `subarray` would allocate an object for each entry.
       for (let word = 0; word < 4; word++) this.#marks[slot * 4 + word] = marks[at * 4 + word] ?? 0;
       this.#numbers[slot * 2] = numbers[at * 2] ?? 0;
       this.#numbers[slot * 2 + 1] = numbers[at * 2 + 1] ?? 0;

@@ -88,6 +88,7 @@ export class Workers implements AsyncDisposable {
   passOn(client: Socket, gate: ConnectionGate, isPlain: boolean): boolean {
     // People unseal at the main process.
     if (this.#root === undefined || this.#isStopping) return false;
+    // Only the main process knows what is left of a rate quota.
     if (this.#parts.vault.reportsAllowances()) return false;
     let least: WorkerProcess | undefined;
     let passedOn = 0;
@@ -95,7 +96,7 @@ export class Workers implements AsyncDisposable {
       passedOn += one.clients;
       if (one.isReady && one.clients < (least?.clients ?? Number.POSITIVE_INFINITY)) least = one;
     }
-    // Every worker waits for the main process, so that takes only as many clients as it has time left for.
+    // Every worker waits for the main process, so the main process takes only the clients that it has time for.
     const mainShare = 1 - WORKER_COST * this.#processes.size;
     if (least === undefined || gate.size - passedOn <= mainShare * least.clients) return false;
     this.#gate = gate;

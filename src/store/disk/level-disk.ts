@@ -74,7 +74,7 @@ export interface DiskRange {
   readonly pageBytes?: number | undefined;
   /** Reads the next page while the caller processes the current one. */
   readonly readsAhead?: boolean;
-  /** Returns empty values, which halves the cost. */
+  /** Returns empty values, so that they need not be copied. */
   readonly keysOnly?: boolean;
 }
 
