@@ -22,7 +22,7 @@ interface SettleParts {
 }
 
 /**
- * Waits until every node is unsealed and healthy, and all voters vote, for at most a minute.
+ * Waits until every node is unsealed and healthy, all voters vote and one of them leads, for at most a minute.
  *
  * @returns the roles by node id, and the remaining problems.
  */
@@ -70,7 +70,7 @@ function troublesOf(
   members: readonly MemberState[],
   nodes: readonly ExpectedNode[],
 ): readonly string[] {
-  return nodes.flatMap(({ name, kind }) => {
+  const troubles = nodes.flatMap(({ name, kind }) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined) return [`${name} is not a member`];
     if (!member.healthy) return [`${name} is not healthy (${member.reason})`];
@@ -78,4 +78,8 @@ function troublesOf(
     const votes = member.role === 'leader' || member.role === 'follower';
     return kind === 'voter' && !votes ? [`${name} does not vote yet`] : [];
   });
+  if (troubles.length > 0) return troubles;
+  // During an election, every node may know of a leader while none or two of them claim the role.
+  const leaders = members.filter(({ role }) => role === 'leader');
+  return leaders.length === 1 ? [] : ['an election is in progress'];
 }

@@ -43,6 +43,22 @@ test('settling waits for an election, and for a node that has not heard from the
   });
 });
 
+test('settling waits until exactly one node says that it leads', async () => {
+  const voters = [...nodes, { name: 'voter-2', kind: 'voter' }] as const;
+  const inRoles = (...roles: readonly string[]) =>
+    roles.flatMap((role, at) =>
+      well.map((one) => ({ ...one, node: at + 1, name: `voter-${at + 1}`, role })),
+    );
+  const { read } = clusterSaying(
+    inRoles('follower', 'follower'),
+    inRoles('leader', 'leader'),
+    inRoles('follower', 'leader'),
+  );
+  const { roles, unsettled } = await untilSettled(read, voters);
+  expect([...roles.values()]).toEqual(['follower', 'leader']);
+  expect(unsettled).toBe('');
+});
+
 test('a problem that waiting cannot fix fails at once', async () => {
   const { read, left } = clusterSaying(
     new StrongroomError('auth.permission-denied', 'Permission denied'),
