@@ -88,6 +88,8 @@ export class CoreState {
   replicationDue = false;
   /** More proposals are about to reach the core, so messages that can travel with their entries wait. */
   entriesExpected = false;
+  /** Whether the processor is the limit, so that fewer messages matter more than the quickest response. */
+  isBusy = false;
   /** The leader's own append acknowledgements of this term that are not durable yet (for traces). */
   selfAcksDue: LogIndex[] = [];
 

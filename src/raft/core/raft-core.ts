@@ -173,6 +173,11 @@ export class RaftCore {
     this.#core.entriesExpected = isExpected;
   }
 
+  /** Sets whether the processor is the limit. A busy leader asks only a majority to confirm reads. */
+  setBusy(isBusy: boolean): void {
+    this.#core.isBusy = isBusy;
+  }
+
   /** Proposes a change of one node. A `refused` outcome names the guard that rejected it. */
   proposeMembership(change: MembershipChange): MembershipOutcome {
     return proposeMembership(this.#core, change);

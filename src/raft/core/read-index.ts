@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from './message.ts';
-import { quorumValue } from './quorum.ts';
+import { majority, quorumValue } from './quorum.ts';
 
 /** The origin of a read: a local caller, or a follower that forwarded the reads of its own callers. */
 export interface ReadRequest {
@@ -50,6 +50,7 @@ export class ReadRounds {
   #number = 0;
   #waiting: ReadRequest[] = [];
   #rounds: Round[] = [];
+  /** The last round that each peer has responded to, in the order of these responses. */
   #acked = new Map<NodeId, number>();
   #unconfirmed = 0;
   #beats: Beat[] = [];
@@ -117,7 +118,23 @@ export class ReadRounds {
   }
 
   acknowledge(node: NodeId, round: number): void {
-    if (round > (this.#acked.get(node) ?? 0)) this.#acked.set(node, round);
+    if (round <= (this.#acked.get(node) ?? 0)) return;
+    this.#acked.delete(node);
+    this.#acked.set(node, round);
+  }
+
+  /**
+   * The peers that were the first to respond to the latest rounds, and that make a majority with this node.
+   *
+   * @returns undefined if too few have responded.
+   */
+  quickestPeers(self: NodeId, voters: readonly NodeId[]): readonly NodeId[] | undefined {
+    const needed = majority(voters.length) - (voters.includes(self) ? 1 : 0);
+    const peers = [...this.#acked]
+      .filter(([node]) => voters.includes(node))
+      .sort(([, one], [, other]) => other - one)
+      .slice(0, needed);
+    return peers.length === needed ? peers.map(([node]) => node) : undefined;
   }
 
   /** Forgets the acknowledgements and questions of `node`, because it restarted. */

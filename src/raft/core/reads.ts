@@ -2,7 +2,7 @@ import type { CoreState } from './core-state.ts';
 import { isMember } from './membership.ts';
 import type { Message } from './message.ts';
 import { type ConfirmedRead, STANDING_QUESTIONS } from './read-index.ts';
-import { sendHeartbeats } from './replication.ts';
+import { sendHeartbeat, sendHeartbeats } from './replication.ts';
 
 /** Requests the index that a linearizable read of a local caller must see applied (Raft thesis 6.4). */
 export function readIndex(core: CoreState, context: number): void {
@@ -72,10 +72,7 @@ export function flushReads(core: CoreState, nowMs: number | undefined): void {
         for (const request of core.rounds.takeWaiting()) {
           release(core, { ...request, index: core.commit });
         }
-      } else {
-        core.rounds.open(core.commit);
-        sendHeartbeats(core);
-      }
+      } else openRound(core);
     }
     releaseReads(core);
     return;
@@ -85,6 +82,20 @@ export function flushReads(core: CoreState, nowMs: number | undefined): void {
     const { id: from, leader: to, term } = core;
     core.send({ kind: 'read-index', from, to, term, context });
   }
+}
+
+/**
+ * Asks the peers to confirm this leader. A busy leader asks only as many as it needs, because each of them costs both
+ * nodes as much as several reads. If one of those is slow, the next round or the next regular heartbeat goes to all,
+ * and confirms the earlier rounds too.
+ */
+function openRound(core: CoreState): void {
+  const { rounds } = core;
+  const asked =
+    core.isBusy && !rounds.isAwaited ? rounds.quickestPeers(core.id, core.electorate) : undefined;
+  rounds.open(core.commit);
+  if (asked === undefined) sendHeartbeats(core);
+  else for (const node of asked) sendHeartbeat(core, node);
 }
 
 function releaseReads(core: CoreState): void {

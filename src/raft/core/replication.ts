@@ -185,14 +185,17 @@ function isAtRest(core: CoreState): boolean {
   return true;
 }
 
-/** Sends heartbeats to all peers, with the number of the last round of reads. */
+/** Sends heartbeats to all peers. */
 export function sendHeartbeats(core: CoreState): void {
   core.heartbeatElapsed = 0;
-  for (const [node, progress] of core.progress) {
-    // The commit index is capped at the entries that the peer is known to have, because later ones may be from another
-    // leader.
-    const commit = Math.min(progress.match, core.announcedCommit) as LogIndex;
-    const context = core.rounds.number;
-    core.send({ kind: 'heartbeat', from: core.id, to: node, term: core.term, commit, context });
-  }
+  for (const node of core.progress.keys()) sendHeartbeat(core, node);
+}
+
+/** Sends a heartbeat with the number of the last round of reads. */
+export function sendHeartbeat(core: CoreState, to: NodeId): void {
+  // The commit index is capped at the entries that the peer is known to have, because later ones may be from another
+  // leader.
+  const commit = Math.min(core.progress.get(to)?.match ?? 0, core.announcedCommit) as LogIndex;
+  const context = core.rounds.number;
+  core.send({ kind: 'heartbeat', from: core.id, to, term: core.term, commit, context });
 }

@@ -346,6 +346,7 @@ export class RaftDriver implements RaftNode {
     const ticks = this.#quietTicks + 1;
     this.#quietTicks = 0;
     this.#batchTiming.tick(this.#options.loopLoad());
+    this.#core.setBusy(this.#batchTiming.isBusy);
     this.#link.send(this.#messageFilter.tick());
     this.#tickCore();
     this.#proposals.tick();

@@ -59,6 +59,7 @@ class Schedule {
     } else if (what < 94) this.#changeMembership(id, pick);
     else if (what < 96) cluster.leader?.core.transferLeadership(pick % 2 === 0 ? id : undefined);
     else if (what < 98) {
+      if (node.alive) node.core.setBusy(pick % 2 === 0);
       if (node.alive) node.core.readIndex(pick);
     } else this.#calm();
     cluster.settle();

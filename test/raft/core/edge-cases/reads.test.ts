@@ -186,3 +186,67 @@ describe('reads', () => {
     expect(cluster.node(4).reads).toEqual([{ context: 2, index: 1 }]);
   });
 });
+
+describe('reads at a busy leader', () => {
+  /** A leader whose last heartbeats were answered by the peers in this order. */
+  function busyLeader(order: readonly number[], voters = [1, 2, 3]) {
+    const cluster = new CoreCluster({ voters });
+    const leader = cluster.elect(1);
+    leader.core.readIndex(1);
+    cluster.settle();
+    cluster.deliverMatching((message) => message.kind === 'heartbeat');
+    for (const from of order) cluster.deliverMatching((message) => message.from === from);
+    cluster.stabilize();
+    leader.core.setBusy(true);
+    /** Starts a read. Returns the peers that the leader asks. */
+    const read = (context: number) => {
+      leader.core.readIndex(context);
+      cluster.settle();
+      return cluster.wire.map((message) => message.to);
+    };
+    const answered = () => leader.reads.map(({ context }) => context).slice(1);
+    return { cluster, read, answered };
+  }
+
+  test('only the quickest peers that make a majority are asked', () => {
+    expect(busyLeader([3, 2]).read(2)).toEqual([3]);
+    expect(busyLeader([4, 2, 5, 3], [1, 2, 3, 4, 5]).read(2)).toEqual([4, 2]);
+  });
+
+  test('a read is answered only after that peer has responded', () => {
+    const { cluster, read, answered } = busyLeader([3, 2]);
+    read(2);
+    expect(answered()).toEqual([]);
+    cluster.stabilize();
+    expect(answered()).toEqual([2]);
+  });
+
+  test('if the peer is silent, the next read asks all of them', () => {
+    const { cluster, read, answered } = busyLeader([3, 2]);
+    cluster.node(3).crash();
+    read(2);
+    cluster.stabilize();
+    expect(read(3)).toContain(2);
+    cluster.stabilize();
+    expect(answered()).toEqual([2, 3]);
+    expect(read(4)).toEqual([2]);
+  });
+
+  test('if the peer is silent and no read follows, the next heartbeat asks all of them', () => {
+    const { cluster, read, answered } = busyLeader([3, 2]);
+    cluster.node(3).crash();
+    read(2);
+    cluster.run(2);
+    expect(answered()).toEqual([2]);
+  });
+
+  test('the peer that is not asked still gets heartbeats, however often clients read', () => {
+    const { cluster, read } = busyLeader([3, 2]);
+    for (let tick = 0; tick < 100; tick++) {
+      read(2 + tick);
+      cluster.stabilize();
+      cluster.run(1);
+      expect([2, 3].map((node) => cluster.node(node).status.leader)).toEqual([1, 1]);
+    }
+  });
+});
