@@ -134,7 +134,7 @@ export interface RunningVault extends Vault {
   /** Writes a record that another process of this node has made. @throws StrongroomError `audit.sink-failed` */
   appendAudit(record: AuditRecord): Promise<void>;
   /** The requests to this process, for another one that reports them. */
-  readonly traffic: Pick<Traffic, 'take' | 'join'>;
+  readonly traffic: Pick<Traffic, 'take' | 'join' | 'total'>;
   /** Whether quotas limit the rate of requests, so that one process has to count all of them. */
   hasRateQuotas(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */

@@ -9,11 +9,31 @@ const IDLE_MIN = 0.2;
 const MEMORY_BYTES_MIN = 512 * 1024 * 1024;
 /** How many checks in a row the main process must be busy before a worker is added. */
 const ROUNDS = 10;
+/** A worker applies every write of the cluster and answers none, so it needs this many requests for each to pay off. */
+const REQUESTS_PER_WRITE_MIN = 2;
 
-/** Finds out whether one more process would help: this one is busy all the time, and the machine is not. */
+/** Counters of this process and its machine. Times are in milliseconds. */
+export interface LoadSample {
+  readonly loop: { readonly idle: number; readonly active: number };
+  readonly machine: { readonly idle: number; readonly all: number };
+  readonly freeBytes: number;
+  /** The requests that have arrived at this process. */
+  readonly requests: number;
+  /** The log entries that it has applied. */
+  readonly writes: number;
+}
+
+export function sampleLoad(counts: Pick<LoadSample, 'requests' | 'writes'>): LoadSample {
+  const loop = performance.eventLoopUtilization();
+  return { ...counts, loop, machine: machineTimes(), freeBytes: freeMemory() };
+}
+
+/**
+ * Finds out whether one more process would help: this one is busy all the time, mostly with requests that write
+ * nothing, and the machine has capacity.
+ */
 export class Load {
-  #loop = performance.eventLoopUtilization();
-  #machine = machineTimes();
+  #before: LoadSample | undefined;
   #busyRounds = 0;
 
   /** How many processes of this node can work at the same time. */
@@ -22,18 +42,24 @@ export class Load {
   }
 
   /** Whether another worker should be started. Call it once a second. */
-  needsWorker(): boolean {
-    const loop = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(loop, this.#loop);
-    this.#loop = loop;
-    const machine = machineTimes();
-    const idle = (machine.idle - this.#machine.idle) / Math.max(1, machine.all - this.#machine.all);
-    this.#machine = machine;
-    this.#busyRounds = utilization > BUSY && idle > IDLE_MIN ? this.#busyRounds + 1 : 0;
-    if (this.#busyRounds < ROUNDS || freeMemory() < MEMORY_BYTES_MIN) return false;
+  needsWorker(now: LoadSample): boolean {
+    const isHelpful = this.#before !== undefined && wouldHelp(this.#before, now);
+    this.#before = now;
+    this.#busyRounds = isHelpful ? this.#busyRounds + 1 : 0;
+    if (this.#busyRounds < ROUNDS || now.freeBytes < MEMORY_BYTES_MIN) return false;
     this.#busyRounds = 0;
     return true;
   }
+}
+
+function wouldHelp(before: LoadSample, now: LoadSample): boolean {
+  const activeMs = now.loop.active - before.loop.active;
+  const allMs = activeMs + now.loop.idle - before.loop.idle;
+  return (
+    activeMs > BUSY * allMs &&
+    now.machine.idle - before.machine.idle > IDLE_MIN * (now.machine.all - before.machine.all) &&
+    now.requests - before.requests > REQUESTS_PER_WRITE_MIN * (now.writes - before.writes)
+  );
 }
 
 /** The memory that this process may still allocate, also considering its container's limit. */

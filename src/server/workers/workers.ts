@@ -7,7 +7,7 @@ import { CancelSource, systemClock } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import { grownTogether, type LogLevel } from '../../telemetry/index.ts';
 import type { Foundation } from '../foundation.ts';
-import { Load } from './load.ts';
+import { Load, sampleLoad } from './load.ts';
 import { MainPort, type MainPortParts } from './main-port.ts';
 import { type ToWorker, UNUSABLE, type WorkerFacts } from './messages.ts';
 import { WorkerProcess } from './worker-process.ts';
@@ -133,7 +133,7 @@ export class Workers implements AsyncDisposable {
     }
     if (this.#root === undefined) return;
     const isMore = this.#processes.size + 1 < Load.processesMax;
-    if (this.#mayGrow && this.#load.needsWorker() && isMore) {
+    if (this.#mayGrow && isMore && this.#needsWorker()) {
       this.#wanted = this.#processes.size + 1;
       log.info({ processes: this.#wanted + 1 }, 'Starts another process, because this one is busy');
     }
@@ -141,6 +141,13 @@ export class Workers implements AsyncDisposable {
       const isResting = (this.#restingUntilMs.get(number) ?? 0) > clock.monotonicMs();
       if (!this.#processes.has(number) && !isResting) await this.#start(number);
     }
+  }
+
+  #needsWorker(): boolean {
+    const requests = this.#parts.vault.traffic.total;
+    return this.#load.needsWorker(
+      sampleLoad({ requests, writes: this.#foundation.store.revision }),
+    );
   }
 
   async #start(number: number): Promise<void> {

@@ -43,6 +43,11 @@ export class Traffic {
     return visit;
   }
 
+  /** The number of requests that have arrived so far. */
+  get total(): number {
+    return this.#latestId;
+  }
+
   get count(): number {
     return this.#inFlight.size;
   }
