@@ -10,7 +10,7 @@ export {
 } from './metrics.ts';
 export { type ClosableLogger, pinoLogger } from './pino-logger.ts';
 export { type PromMetrics, promMetrics } from './prom-metrics.ts';
-export { RequestMetrics } from './request-metrics.ts';
+export { type OperationMetrics, RequestMetrics } from './request-metrics.ts';
 export { grownTogether } from './sum-metrics.ts';
 export { SpanExporter } from './tracing/span-exporter.ts';
 export { COMMIT_STEP, Tracer } from './tracing/tracer.ts';

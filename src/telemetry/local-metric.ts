@@ -24,6 +24,9 @@ export class LocalMetric<Series> {
   readonly #series = new Map<string, { readonly labels: Labels; readonly series: Series }>();
   readonly #make: () => Series;
   readonly #exportSeries: (series: Series, labels: Labels) => readonly ExportedValue[];
+  /** The series that was found last, and its labels. Busy callers pass the same object each time. */
+  #latest: Series | undefined;
+  #latestLabels: Labels | undefined;
 
   constructor(
     type: 'counter' | 'gauge' | 'histogram',
@@ -61,9 +64,14 @@ export class LocalMetric<Series> {
 
   /** The series of a label set; undefined if there are too many. */
   of(labels: Labels | undefined): Series | undefined {
+    if (this.#latest !== undefined && labels === this.#latestLabels) return this.#latest;
     const key = this.#keyOf(labels);
     const known = this.#series.get(key);
-    if (known !== undefined) return known.series;
+    if (known !== undefined) {
+      this.#latestLabels = labels;
+      this.#latest = known.series;
+      return known.series;
+    }
     if (this.#series.size >= SERIES_MAX) return undefined;
     const named = Object.fromEntries(this.#labelNames.map((name) => [name, labels?.[name] ?? '']));
     const series = this.#make();
@@ -73,6 +81,7 @@ export class LocalMetric<Series> {
 
   clear(): void {
     this.#series.clear();
+    this.#latest = undefined;
   }
 
   /** Called by prom-client's registry. */

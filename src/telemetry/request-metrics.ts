@@ -22,6 +22,12 @@ const REFUSALS: ReadonlySet<string> = new Set([
 
 type FetchOutcome = 'ok' | 'refused' | 'failed';
 const OUTCOMES: readonly FetchOutcome[] = ['ok', 'refused', 'failed'];
+const FETCHED = { outcome: 'ok' } as const;
+
+export interface OperationMetrics {
+  /** Counts a request that has ended. @param error undefined if it has succeeded. */
+  finished(seconds: number, error: unknown): void;
+}
 
 /** The number, outcomes and duration of all requests on a node, by operation and whatever their protocol. */
 export class RequestMetrics {
@@ -74,24 +80,31 @@ export class RequestMetrics {
     for (const code of REFUSALS) this.#unauthorised.add(0, { code });
   }
 
-  finished(operation: string, seconds: number, error: unknown): void {
-    const outcome = outcomeOf(error);
-    this.#requests.add(1, { operation, outcome });
-    if (REFUSALS.has(outcome)) this.#unauthorised.add(1, { code: outcome });
-    this.#seconds.observe(seconds, { operation });
-    if (!FETCHES.has(operation)) return;
-    this.#countFetch(error);
-    if (error === undefined) this.#fetchSeconds.observe(seconds);
+  /** The metrics of one operation. Their labels are created once, so that a request finds its series quickly. */
+  of(operation: string): OperationMetrics {
+    const [named, succeeded] = [{ operation }, { operation, outcome: 'ok' }];
+    const isFetch = FETCHES.has(operation);
+    return {
+      finished: (seconds, error) => {
+        this.#seconds.observe(seconds, named);
+        if (error !== undefined) {
+          this.refused(operation, error);
+          const code = outcomeOf(error);
+          if (REFUSALS.has(code)) this.#unauthorised.add(1, { code });
+          return;
+        }
+        this.#requests.add(1, succeeded);
+        if (!isFetch) return;
+        this.#fetches.add(1, FETCHED);
+        this.#fetchSeconds.observe(seconds);
+      },
+    };
   }
 
-  /** Counts a request that was rejected before it was processed. */
+  /** Counts a request that failed, or was rejected before it was processed. */
   refused(operation: string, error: unknown): void {
     this.#requests.add(1, { operation, outcome: outcomeOf(error) });
-    if (FETCHES.has(operation)) this.#countFetch(error);
-  }
-
-  #countFetch(error: unknown): void {
-    this.#fetches.add(1, { outcome: fetchOutcomeOf(error) });
+    if (FETCHES.has(operation)) this.#fetches.add(1, { outcome: fetchOutcomeOf(error) });
   }
 
   inFlight(count: number): void {
@@ -101,11 +114,9 @@ export class RequestMetrics {
 
 /** Errors with an HTTP status of 500 or more are the vault's fault. */
 function fetchOutcomeOf(error: unknown): FetchOutcome {
-  if (error === undefined) return 'ok';
   return error instanceof StrongroomError && error.traits.http < 500 ? 'refused' : 'failed';
 }
 
 function outcomeOf(error: unknown): string {
-  if (error === undefined) return 'ok';
   return error instanceof StrongroomError ? error.code : 'node.internal';
 }

@@ -6,7 +6,7 @@ test('each measurement is also exported under the names and labels of earlier re
   const metrics = promMetrics();
   const requests = new RequestMetrics(metrics);
   requests.inFlight(7);
-  requests.finished('kv.get', 0.3, undefined);
+  requests.of('kv.get').finished(0.3, undefined);
   requests.refused('kv.get', new Error('of no known kind'));
   const text = await metrics.text();
   for (const name of [
@@ -39,10 +39,10 @@ test("fetches and refusals are counted from 0, and only the vault's own failures
       .map((line) => line.replace(/^strongroom_|"/g, ''));
   const none = (await shown()).map((line) => line.split(' ')[1]);
   expect(none).toEqual(['0', '0', '0', '0', '0', '0']);
-  requests.finished('kv.get', 0.1, undefined);
-  requests.finished('kv.get', 0.1, new StrongroomError('auth.permission-denied', 'No'));
-  requests.finished('kv.put', 0.1, new StrongroomError('auth.bad-token', 'No'));
-  requests.finished('kv1.get', 0.1, new StrongroomError('seal.sealed', 'Sealed'));
+  requests.of('kv.get').finished(0.1, undefined);
+  requests.of('kv.get').finished(0.1, new StrongroomError('auth.permission-denied', 'No'));
+  requests.of('kv.put').finished(0.1, new StrongroomError('auth.bad-token', 'No'));
+  requests.of('kv1.get').finished(0.1, new StrongroomError('seal.sealed', 'Sealed'));
   requests.refused('kv.get', new StrongroomError('request.overloaded', 'Full'));
   expect(await shown()).toEqual([
     'fetches_total{outcome=ok} 1',

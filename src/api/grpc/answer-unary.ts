@@ -10,6 +10,8 @@ import { framed, readMessage } from './message-frame.ts';
 /** Responses below this size don't count towards the limit of unread bytes. */
 const COUNTED_BYTES_MIN = 16 * 1024;
 const EMPTY = new Uint8Array();
+/** gRPC has no use for the header `date`, and each header costs both sides time. */
+const RESPONDING = { waitForTrailers: true, sendDate: false };
 
 /** Answers a call with one message each way. Nearly all calls are like this, so it creates few objects. */
 export async function answerUnary(
@@ -35,9 +37,7 @@ export async function answerUnary(
     stream.on('wantTrailers', sendTrailers);
     // A method has only one response type, so a wrapped answer is empty, and its token is in the headers.
     const response = caller.wrapMs === undefined ? answer : EMPTY;
-    stream.respond(caller.wrapMs === undefined ? ANSWER_HEADERS : headersWith(answer), {
-      waitForTrailers: true,
-    });
+    stream.respond(caller.wrapMs === undefined ? ANSWER_HEADERS : headersWith(answer), RESPONDING);
     if (response.length > COUNTED_BYTES_MIN)
       stream.once('close', runner.limits.hold(peer, response.length));
     // The call ends when its caller has read the answer.

@@ -148,7 +148,8 @@ export interface Operation extends OperationFace {
   readonly doneWhen: { readonly code: ErrorCode; readonly answer: Payload } | undefined;
   readonly runsWhenLocked: boolean;
   readonly engine: string | undefined;
-  answeredBy(request: Payload): number | undefined;
+  /** The only node that can answer a request; undefined if requests name none. */
+  readonly answeredBy: ((request: Payload) => number | undefined) | undefined;
   /** The path of the engine's mount, from the value of the field `mount`. */
   mountPath(request: Payload): string;
   readonly addsData: boolean;
@@ -233,7 +234,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     doneWhen: options.doneWhen,
     runsWhenLocked: options.runsWhenLocked ?? false,
     engine: options.engine ?? options.auth,
-    answeredBy: (request) => options.answeredBy?.(typed(request)),
+    answeredBy: options.answeredBy && ((request) => options.answeredBy?.(typed(request))),
     mountPath: ({ mount }) =>
       options.auth === undefined ? String(mount) : authMountPath(String(mount)),
     addsData: options.addsData ?? (effect === 'write' && ADDING.has(options.capability)),

@@ -1,5 +1,6 @@
-import type { Clock, Random } from '../../lib/index.ts';
+import type { Clock, Payload, Random } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../telemetry/index.ts';
+import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
@@ -24,4 +25,14 @@ export interface RequestParts {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
+}
+
+/** Runs a request whose message was checked. It may throw before it returns a promise. */
+export type RunRequest = (request: VaultRequest, payload: Payload) => Promise<Payload>;
+
+export async function forwardToLeader(
+  { backend }: RequestParts,
+  request: VaultRequest,
+): Promise<Payload> {
+  return (await backend.forward(request)).payload;
 }

@@ -31,6 +31,8 @@ export interface AnonymousRequest extends Omit<AuthorisedRequest, 'caller'> {
   readonly caller: undefined;
 }
 
+export type AllowedRequest = AuthorisedRequest | AnonymousRequest;
+
 /** A login, which has no caller yet. */
 export interface LoginRequest extends ResolvedRequest {
   readonly mount: MountRef;
@@ -53,11 +55,7 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
   readonly #mount: MountRef | undefined;
   readonly #engine: string | undefined;
 
-  constructor(
-    parts: RequestParts,
-    resolved: AuthorisedRequest | AnonymousRequest,
-    storage: Storage,
-  ) {
+  constructor(parts: RequestParts, resolved: AllowedRequest, storage: Storage) {
     this.storage = storage;
     this.log = parts.log;
     this.signal = resolved.request.signal;
@@ -114,4 +112,17 @@ export function withRevision(answer: Payload, revision: number | undefined): Pay
   for (const name in answer) shown[name] = answer[name];
   shown['revision'] = revision;
   return shown;
+}
+
+/** The error that the caller of a failed request gets. */
+export function errorForCaller(
+  parts: RequestParts,
+  error: unknown,
+  allowed: AllowedRequest,
+): unknown {
+  return allowed.caller === undefined ? error : parts.refusals.ofCaller(error, allowed);
+}
+
+export function runsOnLeader({ run }: Operation): boolean {
+  return run.kind === 'node' ? run.at === 'leader' : run.kind !== 'read';
 }

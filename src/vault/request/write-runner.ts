@@ -23,7 +23,7 @@ import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './
 import { Renewals } from './renewals.ts';
 import type { RequestParts } from './request-parts.ts';
 import {
-  type AnonymousRequest,
+  type AllowedRequest,
   type AuthorisedRequest,
   HandlerContext,
   type LoginRequest,
@@ -33,7 +33,6 @@ import {
 } from './resolved-request.ts';
 
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
-type Decided = AuthorisedRequest | AnonymousRequest;
 
 /** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
 export class WriteRunner {
@@ -57,7 +56,7 @@ export class WriteRunner {
     this.#runner = runner;
   }
 
-  run(resolved: Decided | LoginRequest): Promise<Payload> {
+  run(resolved: AllowedRequest | LoginRequest): Promise<Payload> {
     const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
     if (renewal === undefined) return this.#run(resolved);
     // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
@@ -67,7 +66,7 @@ export class WriteRunner {
   }
 
   async #run(
-    resolved: Decided | LoginRequest,
+    resolved: AllowedRequest | LoginRequest,
     proven?: Proven<(storage: StorageTransaction) => void>,
   ): Promise<Payload> {
     const requestId = requestIdOf(resolved);
@@ -204,7 +203,7 @@ export class WriteRunner {
   }
 
   async #runProcedure(
-    resolved: Decided,
+    resolved: AllowedRequest,
     run: Extract<BoundRun, { readonly kind: 'procedure' }>,
     requestId: Uint8Array | undefined,
   ): Promise<Payload> {
@@ -288,7 +287,7 @@ export class WriteRunner {
 
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
-  { request, namespace }: Decided,
+  { request, namespace }: AllowedRequest,
   { operation, payload, token, clientCertificates }: DelegatedRequest,
 ): VaultRequest {
   const { correlationId, traceparent, traceId, remoteAddress, signal } = request;
@@ -317,7 +316,7 @@ function forgotten(operation: string): StrongroomError {
   );
 }
 
-function isAuthorised(resolved: Decided | LoginRequest): resolved is AuthorisedRequest {
+function isAuthorised(resolved: AllowedRequest | LoginRequest): resolved is AuthorisedRequest {
   return 'caller' in resolved && resolved.caller !== undefined;
 }
 
@@ -336,7 +335,7 @@ function requestIdOf(resolved: Identified): Uint8Array | undefined {
 }
 
 /** The latch of a write. Writes with the same one run one after the other, which avoids conflicts in the store. */
-function latchOf(resolved: Decided | LoginRequest): string | undefined {
+function latchOf(resolved: AllowedRequest | LoginRequest): string | undefined {
   const { mount, operation, payload, namespace, policyPath } = resolved;
   // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
   if ('beforeCommit' in resolved || operation.makesNew) return retryLatch(resolved);

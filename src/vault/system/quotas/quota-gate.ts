@@ -97,8 +97,8 @@ export class QuotaGate {
     // A sealed node can't read the quotas, and does nothing that costs much.
     if (this.#parts.backend.barrier() === undefined) return undefined;
     const ready = this.#parts.records.read(kind, '') ?? defaultQuotas;
-    const isKnown = request.isCounted === true || this.#admitted.has(request.signal);
-    const isCounted = !ready.rates.isEmpty && !isKnown;
+    const isCounted =
+      !ready.rates.isEmpty && request.isCounted !== true && !this.#admitted.has(request.signal);
     const isIssuing = !ready.leases.table.isEmpty && issuesLease(operation);
     if (!isCounted && !isIssuing) return undefined;
     const requester = this.#requesterOf(operation, request, payload);

@@ -1,0 +1,119 @@
+import { KeyedMutex } from '../../lib/index.ts';
+import type { Caller } from '../records/caller.ts';
+import type { TransactionRunner } from '../storage/transaction-runner.ts';
+import { requireAddress } from '../tokens/authenticator.ts';
+import { takeUse } from '../tokens/token-uses.ts';
+import { authoriseRequest, resolveAnonymous } from './authorise-request.ts';
+import { provenRefusal } from './proven-refusal.ts';
+import type { RequestParts } from './request-parts.ts';
+import { type AllowedRequest, type ResolvedRequest, runsOnLeader } from './resolved-request.ts';
+import type { WriteRunner } from './write-runner.ts';
+
+/** The result for a token with a limited number of uses on a node that doesn't lead. */
+export const FOR_LEADER = Symbol('for the leader');
+
+/** Finds out who sent a request, and whether their policies allow it. Refusals are recorded in the audit log. */
+export class CallerCheck {
+  readonly #parts: RequestParts;
+  readonly #runner: TransactionRunner;
+  readonly #writes: Pick<WriteRunner, 'wasMade'>;
+  /** Counts the uses of a token one after the other, to avoid conflicts in the store. */
+  readonly #uses = new KeyedMutex();
+
+  constructor(
+    parts: RequestParts,
+    runner: TransactionRunner,
+    writes: Pick<WriteRunner, 'wasMade'>,
+  ) {
+    this.#parts = parts;
+    this.#runner = runner;
+    this.#writes = writes;
+  }
+
+  /**
+   * Checks a request. Nearly all are allowed without waiting for anything, so only the others cost a promise.
+   * @returns a promise that rejects with the error for the caller, if the request is refused.
+   */
+  check(resolved: ResolvedRequest): AllowedRequest | Promise<AllowedRequest | typeof FOR_LEADER> {
+    const { request, operation, namespace, nowMs } = resolved;
+    let preparation: Promise<unknown> | undefined;
+    try {
+      const anonymous =
+        operation.access === 'anonymous' ? resolveAnonymous(this.#parts, resolved) : undefined;
+      if (anonymous !== undefined) return anonymous;
+      preparation = this.#parts.authenticator.prepare(request.token, namespace, nowMs);
+    } catch (error) {
+      return this.#refuse(resolved, undefined, error);
+    }
+    if (preparation === undefined) return this.#authenticate(resolved);
+    return preparation.then(
+      () => this.#authenticate(resolved),
+      (error: unknown) => this.#refuse(resolved, undefined, error),
+    );
+  }
+
+  #authenticate(resolved: ResolvedRequest): ReturnType<CallerCheck['check']> {
+    const { request, namespace, nowMs } = resolved;
+    let caller: Caller;
+    try {
+      caller =
+        request.approved?.caller() ??
+        this.#parts.authenticator.authenticate(request.token, namespace, nowMs);
+    } catch (error) {
+      return this.#refuse(resolved, undefined, error);
+    }
+    // For an approved request, the use was counted when it was submitted.
+    return caller.record.usesLeft > 0 && request.approved === undefined
+      ? this.#countUse(resolved, caller)
+      : this.#authorise(resolved, caller);
+  }
+
+  /** Counts a use of a token. Only the leader does, so that none is missed or counted twice. */
+  async #countUse(
+    resolved: ResolvedRequest,
+    caller: Caller,
+  ): Promise<AllowedRequest | typeof FOR_LEADER> {
+    if (!this.#parts.backend.isLeader()) return FOR_LEADER;
+    const { signal } = resolved.request;
+    try {
+      await this.#uses.run(caller.hash, () =>
+        this.#runner.run((storage) => takeUse(storage, caller), { signal }),
+      );
+    } catch (error) {
+      return await this.#refuse(resolved, caller, error);
+    }
+    return await this.#authorise(resolved, caller);
+  }
+
+  #authorise(resolved: ResolvedRequest, caller: Caller): AllowedRequest | Promise<never> {
+    try {
+      requireAddress(caller, resolved.request.remoteAddress);
+      return authoriseRequest(this.#parts, resolved, caller, this.#writes);
+    } catch (error) {
+      return this.#refuse(resolved, caller, error);
+    }
+  }
+
+  async #refuse(
+    resolved: ResolvedRequest,
+    caller: Caller | undefined,
+    error: unknown,
+  ): Promise<never> {
+    const { request, operation } = resolved;
+    const { authenticator, auditor, backend, refusals, clock } = this.#parts;
+    if (backend.forwardsAfter?.(error) === true) throw error;
+    const failure = runsOnLeader(operation)
+      ? await provenRefusal(error, backend, request.signal)
+      : error;
+    if (caller !== undefined) {
+      const shown = refusals.ofCaller(failure, { ...resolved, caller });
+      await auditor.of({ ...resolved, caller }).refused(shown);
+      throw shown;
+    }
+    const shown = refusals.ofUnauthenticated(failure, resolved, authenticator);
+    const { namespace } = request;
+    const about = { operation: request.operation, namespace, request, nowMs: clock.wallMs() };
+    await auditor.refused(about, shown);
+    throw shown;
+  }
+}

@@ -1,0 +1,46 @@
+import { type Payload, StrongroomError } from '../../lib/index.ts';
+import type { VaultRequest } from '../contract/vault.ts';
+import type { Operation } from '../plugin/define-operation.ts';
+import { checkMessage } from '../plugin/message.ts';
+import { checkPolicyPath } from '../storage/paths.ts';
+import type { RequestParts } from './request-parts.ts';
+import type { ResolvedRequest } from './resolved-request.ts';
+
+/** Wraps the error about a malformed request, which is found before the caller is known. */
+export class Malformed extends Error {}
+
+/** Checks a request's message against its declaration. @throws Malformed */
+export function checkedPayload(operation: Operation, request: VaultRequest): Payload {
+  try {
+    return checkMessage(operation.request, request.payload);
+  } catch (error) {
+    throw asMalformed(error);
+  }
+}
+
+/** Looks up the namespace and the policy path of a request. @throws Malformed */
+export function resolveRequest(
+  { namespaces, clock }: RequestParts,
+  operation: Operation,
+  request: VaultRequest,
+  payload: Payload,
+): ResolvedRequest {
+  try {
+    return {
+      request,
+      operation,
+      payload,
+      namespace: namespaces.find(request.namespace),
+      policyPath: checkPolicyPath(operation.policyPath(payload)),
+      nowMs: clock.wallMs(),
+    };
+  } catch (error) {
+    throw asMalformed(error);
+  }
+}
+
+/** Wraps an error that every other node would report too. */
+function asMalformed(error: unknown): unknown {
+  if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') return error;
+  return new Malformed('The request is malformed', { cause: error });
+}
