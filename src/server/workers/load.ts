@@ -3,6 +3,8 @@ import { performance } from 'node:perf_hooks';
 
 /** Above this share of its time, the main process is busy. */
 const BUSY = 0.75;
+/** Unless a whole core is idle, a worker takes time from the main process, and helps only if that has no time left. */
+const SATURATED = 0.95;
 /** If less of the machine's processor time is idle, it has no capacity for another process. */
 const IDLE_MIN = 0.2;
 /** Free memory required for another worker, which needs a third of this, and more for a large state. */
@@ -55,9 +57,10 @@ export class Load {
 function wouldHelp(before: LoadSample, now: LoadSample): boolean {
   const activeMs = now.loop.active - before.loop.active;
   const allMs = activeMs + now.loop.idle - before.loop.idle;
+  const idleMs = now.machine.idle - before.machine.idle;
   return (
-    activeMs > BUSY * allMs &&
-    now.machine.idle - before.machine.idle > IDLE_MIN * (now.machine.all - before.machine.all) &&
+    activeMs > (idleMs >= allMs ? BUSY : SATURATED) * allMs &&
+    idleMs > IDLE_MIN * (now.machine.all - before.machine.all) &&
     now.requests - before.requests > REQUESTS_PER_WRITE_MIN * (now.writes - before.writes)
   );
 }

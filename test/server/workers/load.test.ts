@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Load } from '../../../src/server/workers/load.ts';
 
-const reading = { busy: 0.9, idle: 0.4, requests: 8000, writes: 100, freeBytes: 2 ** 32 };
+const reading = { busy: 0.98, idle: 0.4, requests: 8000, writes: 100, freeBytes: 2 ** 32 };
 
 /** The seconds after which another worker is wanted, within half a minute of the same load. */
 function growsAfter(load: Partial<typeof reading>): number[] {
@@ -22,8 +22,13 @@ test('a node that is busy with reads gets another worker every ten seconds', () 
   expect(growsAfter({})).toEqual([10, 20]);
 });
 
+test('with a whole core idle, a node gets a worker before it is saturated', () => {
+  expect(growsAfter({ busy: 0.8, idle: 0.55 })).toEqual([10, 20]);
+});
+
 test.each([
-  ['it has time', { busy: 0.5 }],
+  ['it has time', { busy: 0.5, idle: 0.7 }],
+  ['it has a little time, and no whole core is idle', { busy: 0.85 }],
   ['its machine has no time', { idle: 0.1 }],
   ['its machine has little memory', { freeBytes: 2 ** 28 }],
   ['most requests are writes', { writes: 6000 }],
