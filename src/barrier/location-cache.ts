@@ -120,7 +120,7 @@ export class LocationCache {
       old = old?.below?.get(name);
       folder =
         folder.below?.get(name) ??
-        this.#young.add(folder, name, this.#keyOf(location, folder, name, old));
+        this.#young.add(folder, name, this.#keyOf(location, folder, name, old), old?.opened);
     }
     return folder;
   }
@@ -165,8 +165,13 @@ class Generation {
     return root;
   }
 
-  add(folder: SealedName, name: string, key: Uint8Array): SealedName {
-    const added = { key, below: undefined, opened: undefined };
+  add(
+    folder: SealedName,
+    name: string,
+    key: Uint8Array,
+    opened: OpenedValue | undefined,
+  ): SealedName {
+    const added = { key, below: undefined, opened };
     folder.below ??= new Map();
     folder.below.set(name, added);
     this.names++;

@@ -61,6 +61,16 @@ describe('recalled values', () => {
     });
   });
 
+  test('stay decoded while they are in use, however many other names pass the cache', () => {
+    using barrier = barrierOf(1, 16);
+    const { decode } = decoding();
+    const sealed = barrier.sealValue(place, utf8Bytes('value'));
+    for (let other = 0; other < 100; other++) {
+      expect(barrier.recallValue(locationOf('team', 'db'), sealed, decode).at).toBe(1);
+      barrier.sealLocation(locationOf('team', `other-${other}`));
+    }
+  });
+
   test('are still refused at another location, or under a removed key', () => {
     using barrier = barrierOf(2);
     const { decode } = decoding();
