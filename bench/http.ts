@@ -17,9 +17,9 @@ import { parsePolicy } from '../src/vault/policy/index.ts';
 import { type Case, type Load, load, measureBeside } from './beside.ts';
 import type { HttpCall } from './load/http1-requests.ts';
 import { startEcho } from './peers/echo.ts';
-import { type BenchNode, startStrongroom } from './peers/strongroom.ts';
+import { type BenchNode, revisionOf, startStrongroom } from './peers/strongroom.ts';
 import { type Cell, renderCells } from './report.ts';
-import { KEYS } from './run-load.ts';
+import { untilOnlyReads, writeAllKeys } from './run-load.ts';
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -118,11 +118,13 @@ function onNodes(call: HttpCall, nodes: readonly BenchNode[]): Load {
   };
 }
 
-/** Writes the secrets that the reads need. */
+/** Writes the secrets that the reads need, and reads each for the first time. */
 async function fill(put: Load): Promise<void> {
-  const seconds = 5;
-  for (let done = 0; done < KEYS * 1.5; )
-    done += (await load(put, { ...how, seconds })).perSecond * seconds;
+  await writeAllKeys((seconds) => load(put, how, seconds));
+  await untilOnlyReads(
+    (seconds) => load({ ...put, call: 'http.get' }, how, seconds),
+    () => revisionOf(cluster.client),
+  );
 }
 
 /** @returns the body of a login request. */

@@ -13,8 +13,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { connect } from '../src/client/index.ts';
 import { type Case, type Load, load, measureBeside } from './beside.ts';
+import { revisionOf } from './peers/strongroom.ts';
 import { type Cell, renderCells } from './report.ts';
-import { KEYS } from './run-load.ts';
+import { untilOnlyReads, writeAllKeys } from './run-load.ts';
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -50,8 +51,13 @@ const loadsOf = async (node: Node): Promise<Readonly<Record<string, Load>>> => {
   const { url, token, pid } = node;
   const headers = { 'x-vault-token': token };
   const put: Load = { call: 'http.put', urls: [url], headers, pids: [pid] };
-  for (let done = 0; done < KEYS * 1.5; )
-    done += (await load(put, { ...how, seconds: 4 })).perSecond * 4;
+  await writeAllKeys((seconds) => load(put, how, seconds));
+  const get: Load = { ...put, call: 'http.get' };
+  await using client = await connect({ addresses: [url], token });
+  await untilOnlyReads(
+    (seconds) => load(get, how, seconds),
+    () => revisionOf(client),
+  );
   const post = (path: string, body: object): Load => ({
     ...put,
     call: 'http.post',
@@ -65,7 +71,7 @@ const loadsOf = async (node: Node): Promise<Readonly<Record<string, Load>>> => {
   const { role_id } = await ask(node, `${role}/role-id`);
   const { secret_id } = await ask(node, `${role}/secret-id`, {});
   return {
-    get: { ...put, call: 'http.get' },
+    get,
     encrypt: post('transit/encrypt/bench', { plaintext: 'c2VjcmV0' }),
     login: post('auth/approle/login', { role_id, secret_id }),
     put,

@@ -1,9 +1,9 @@
 import type { CallName } from './load/calls.ts';
 import { median } from './measure.ts';
 import { type EtcdCluster, startEtcd } from './peers/etcd.ts';
-import { type StrongroomCluster, startStrongroom } from './peers/strongroom.ts';
+import { revisionOf, type StrongroomCluster, startStrongroom } from './peers/strongroom.ts';
 import { type Cell, medianSample, type Sample } from './report.ts';
-import { runLoad } from './run-load.ts';
+import { runLoad, untilOnlyReads, writeAllKeys } from './run-load.ts';
 
 interface Case {
   readonly name: string;
@@ -99,7 +99,7 @@ export async function measureThroughput(options: ThroughputOptions): Promise<rea
     const group = chosen.filter((one) => (one.at === 'replica') === replicas > 0);
     if (group.length === 0) continue;
     await using ours = await startStrongroom({ basePort: 24_200, replicas });
-    await fill(etcd, ours, options.seconds);
+    await fill(etcd, ours);
     cells.push(...(await measureCases(etcd, ours, group, options)));
   }
   return cells;
@@ -113,7 +113,9 @@ async function measureCases(
 ): Promise<readonly Cell[]> {
   const cells: Cell[] = [];
   for (const one of group) {
-    await loadOurs(ours, one, 64, WARM_SECONDS);
+    const warm = (seconds: number) => loadOurs(ours, one, 64, seconds);
+    await warm(WARM_SECONDS);
+    if (one.ours === 'strongroom.get') await untilOnlyReads(warm, () => revisionOf(ours.client));
     for (const inFlight of options.inFlight) {
       const rounds: { ours: Sample; peer: Sample }[] = [];
       for (let round = 0; round < options.rounds; round++) {
@@ -138,17 +140,12 @@ async function measureCases(
   return cells;
 }
 
-/** Writes the data that reads need, and warms the compilers up. */
-async function fill(etcd: EtcdCluster, ours: StrongroomCluster, seconds: number): Promise<void> {
+/** Writes the data that reads need. */
+async function fill(etcd: EtcdCluster, ours: StrongroomCluster): Promise<void> {
   const [put] = cases;
   if (put === undefined) return;
-  await loadEtcd(etcd, put, 64, seconds);
-  // Writes all keys in order, because the generator counts keys up from any start.
-  const fillCase: Case = { ...put, generator: 'pipelined' };
-  for (let done = 0; done < KEYS * 1.5; ) {
-    const sample = await loadOurs(ours, fillCase, 256, 5);
-    done += sample.perSecond * 5;
-  }
+  await writeAllKeys((seconds) => loadEtcd(etcd, put, 64, seconds));
+  await writeAllKeys((seconds) => loadOurs(ours, { ...put, generator: 'pipelined' }, 256, seconds));
 }
 
 function loadEtcd(
