@@ -42,7 +42,8 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'heartbeats name the whole commit index',
     file: core('replication'),
-    search: 'const commit = Math.min(progress.match, core.announcedCommit) as LogIndex;',
+    search:
+      'const commit = Math.min(core.progress.get(to)?.match ?? 0, core.announcedCommit) as LogIndex;',
     replacement: 'const commit = core.commit;',
     why: 'a divergent tail is committed (rabbitmq/ra #508)',
   },
