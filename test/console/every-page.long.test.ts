@@ -28,13 +28,20 @@ let fixture: ConsoleFixture;
 /** Returns a function that waits until the page has all its answers, but for those that report changes. */
 function answersOf({ page }: Visitor): () => Promise<void> {
   const open = new Set<object>();
+  let isLeaving = false;
   page.on('request', (request) => {
+    isLeaving ||= request.isNavigationRequest();
     if (!/watch/i.test(request.url())) open.add(request);
   });
   page.on('requestfinished', (request) => void open.delete(request));
   page.on('requestfailed', (request) => void open.delete(request));
+  // The browser may never report the end of a request whose page it has left.
+  page.on('framenavigated', () => {
+    if (isLeaving) open.clear();
+    isLeaving = false;
+  });
   return async () => {
-    while (open.size > 0) await page.waitForEvent('requestfinished');
+    await expect.poll(() => open.size).toBe(0);
     // The last answer is drawn in the next frame.
     await page.evaluate(
       'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
