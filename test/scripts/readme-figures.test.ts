@@ -10,9 +10,9 @@ test('the README has the measured figures of the page about performance', () => 
 });
 
 test('a figure that was measured again is reported until the README has it too', () => {
-  const measuredAgain = performance.replace('3.4 and 1.5 times', '3.4 and 1.7 times');
+  const measuredAgain = performance.replace(/[\d.]+(?= times the rate of OpenBao)/, '99.9');
   expect(wrongFigures(readme, measuredAgain)).toEqual([
-    'README.md: 1.5 times for reads, but docs/performance.md has 1.7',
+    expect.stringMatching(/^README.md: [\d.]+ times for reads, but docs\/performance.md has 99.9$/),
   ]);
 });
 
