@@ -91,39 +91,63 @@ export function checkMessage<Spec extends MessageSpec>(
   payload: Payload,
 ): MessageOf<Spec>;
 export function checkMessage(spec: MessageSpec, payload: Payload): Record<string, unknown> {
-  const checked = checkFields(spec, payload, '');
-  for (const [older, name] of olderNames(spec)) {
+  const prepared = preparedOf(spec);
+  const checked = checkFields(prepared, payload, '');
+  for (const { older, name } of prepared.olderNames) {
     checked[name] ??= checked[older];
     checked[older] = undefined;
   }
   return checked;
 }
 
-const olderNamesOf = new WeakMap<
-  MessageSpec,
-  readonly (readonly [older: string, name: string])[]
->();
-
-/** The fields of a message that are older names of others. It is cached, because nearly all messages have none. */
-function olderNames(spec: MessageSpec) {
-  let found = olderNamesOf.get(spec);
-  if (found === undefined) {
-    found = Object.entries(spec).flatMap(([older, { olderNameFor: name }]) =>
-      name === undefined ? [] : [[older, name] as const],
-    );
-    olderNamesOf.set(spec, found);
-  }
-  return found;
+/** A declaration as requests need it. All fields have the same shape, which declared ones don't, so they read fast. */
+interface PreparedMessage {
+  readonly fields: readonly PreparedField[];
+  readonly names: ReadonlySet<string>;
+  readonly olderNames: readonly { readonly older: string; readonly name: string }[];
 }
 
-function checkFields(spec: MessageSpec, payload: Payload, within: string): Record<string, unknown> {
+interface PreparedField extends FieldBounds {
+  readonly name: string;
+  readonly type: FieldType;
+  readonly optional: boolean;
+}
+
+const preparedMessages = new WeakMap<MessageSpec, PreparedMessage>();
+
+function preparedOf(spec: MessageSpec): PreparedMessage {
+  let prepared = preparedMessages.get(spec);
+  if (prepared === undefined) {
+    const declared = Object.entries(spec);
+    prepared = {
+      fields: declared.map(([name, { type, max, itemMax, optional = false }]) => ({
+        name,
+        type,
+        max,
+        itemMax,
+        optional,
+      })),
+      names: new Set(Object.keys(spec)),
+      olderNames: declared.flatMap(([older, { olderNameFor: name }]) =>
+        name === undefined ? [] : [{ older, name }],
+      ),
+    };
+    preparedMessages.set(spec, prepared);
+  }
+  return prepared;
+}
+
+function checkFields(
+  { fields, names }: PreparedMessage,
+  payload: Payload,
+  within: string,
+): Record<string, unknown> {
   for (const name in payload) {
-    if (!Object.hasOwn(spec, name)) throw invalid(within + printable(name), 'is not a known field');
+    if (!names.has(name)) throw invalid(within + printable(name), 'is not a known field');
   }
   const checked: Record<string, unknown> = {};
-  for (const name in spec) {
-    const field = spec[name];
-    if (field === undefined) continue;
+  for (const field of fields) {
+    const { name } = field;
     const input = payload[name];
     checked[name] =
       input === undefined || input === null
@@ -137,7 +161,7 @@ function checkFields(spec: MessageSpec, payload: Payload, within: string): Recor
 const NO_BYTES = new Uint8Array(0);
 
 /** The default value of a field. */
-export function absent(field: FieldSpec): unknown {
+export function absent(field: Pick<FieldSpec, 'type' | 'optional'>): unknown {
   if (field.optional === true) return undefined;
   switch (field.type) {
     case 'string':
@@ -205,7 +229,7 @@ function checkComposite(
   if ('message' in type) {
     if (typeof value !== 'object' || value === null) throw invalid(name, 'is not a message');
     return checkFields(
-      withBounds(type.message, { max, itemMax }),
+      withBounds(preparedOf(type.message), { max, itemMax }),
       value as Record<string, unknown>,
       `${name}.`,
     );
@@ -214,15 +238,14 @@ function checkComposite(
 }
 
 /** An optional list or map is wrapped in a message. The field's limits apply to the contents. */
-function withBounds(spec: MessageSpec, { max, itemMax }: FieldBounds): MessageSpec {
-  if (max === undefined && itemMax === undefined) return spec;
-  const bounds = {
-    ...(max === undefined ? {} : { max }),
-    ...(itemMax === undefined ? {} : { itemMax }),
-  };
-  return Object.fromEntries(
-    Object.entries(spec).map(([name, field]) => [name, { ...field, ...bounds }]),
-  );
+function withBounds(message: PreparedMessage, { max, itemMax }: FieldBounds): PreparedMessage {
+  if (max === undefined && itemMax === undefined) return message;
+  const fields = message.fields.map((field) => ({
+    ...field,
+    max: max ?? field.max,
+    itemMax: itemMax ?? field.itemMax,
+  }));
+  return { ...message, fields };
 }
 
 function checkString(value: unknown, max: number, name: string): string {

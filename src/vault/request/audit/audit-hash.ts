@@ -20,15 +20,15 @@ export function hashedJson(spec: MessageSpec, payload: Payload, hash: AuditHashe
   for (const name in payload) {
     const value = payload[name];
     if (value === undefined || value === null) continue;
-    const known = fields.get(name);
-    if (known === undefined) continue;
-    const { field, first, next } = known;
+    const field = fields.get(name);
+    if (field === undefined) continue;
     // An optional field means something at its default too, such as a check-and-set of 0.
-    if (field.optional !== true && isDefault(value)) continue;
-    const isHashed = field.sensitive === true || isLong(value, field);
+    if (!field.isOptional && isDefault(value)) continue;
+    const isHashed =
+      field.isSensitive || (typeof value === 'string' && value.length > field.hashedAbove);
     let shown = isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
     if (members.length + shown.length > RECORDED_BYTES_MAX) shown = `"${hash(shown)}"`;
-    members = members === '' ? first + shown : members + next + shown;
+    members = members === '' ? field.first + shown : members + field.next + shown;
   }
   return members === '' ? '{}' : `${members}}`;
 }
@@ -46,9 +46,13 @@ const RECORDED_BYTES_MAX = 128 * 1024;
 const CONTAINS_CREDENTIALS =
   /^url$|(?:Url|(?<!redirect)Uri|Statements|Ldif|Query|Program)$|^connectionDetails$/;
 
-/** A field with its name in JSON, for the first position and for later ones. */
+/** How a field is recorded. All have the same shape, which declared fields don't, so they read fast. */
 interface JsonField {
-  readonly field: FieldSpec;
+  readonly type: FieldSpec['type'];
+  readonly isOptional: boolean;
+  readonly isSensitive: boolean;
+  readonly hashedAbove: number;
+  /** The name in JSON, for the first position and for later ones. */
   readonly first: string;
   readonly next: string;
 }
@@ -70,12 +74,14 @@ function fieldsOf(spec: MessageSpec): ReadonlyMap<string, JsonField> {
 }
 
 function jsonField(name: string, field: FieldSpec): JsonField {
-  const sensitive = field.sensitive ?? CONTAINS_CREDENTIALS.test(name);
-  return { field: { ...field, sensitive }, first: `{"${name}":`, next: `,"${name}":` };
-}
-
-function isLong(value: unknown, { hashedAbove }: FieldSpec): boolean {
-  return hashedAbove !== undefined && typeof value === 'string' && value.length > hashedAbove;
+  return {
+    type: field.type,
+    isOptional: field.optional === true,
+    isSensitive: field.sensitive ?? CONTAINS_CREDENTIALS.test(name),
+    hashedAbove: field.hashedAbove ?? Number.POSITIVE_INFINITY,
+    first: `{"${name}":`,
+    next: `,"${name}":`,
+  };
 }
 
 function isDefault(value: unknown): boolean {
