@@ -1,13 +1,14 @@
 import type { Barrier } from '../../src/barrier/index.ts';
-import { type Deferred, deferred, latin1Text } from '../../src/lib/index.ts';
-import type {
-  AppliedListener,
-  Revision,
-  Store,
-  StoredValue,
-  Transaction,
-  TransactionResult,
-  View,
+import { type Deferred, deferred, latin1Text, systemClock } from '../../src/lib/index.ts';
+import {
+  type AppliedListener,
+  type Revision,
+  ScanPace,
+  type Store,
+  type StoredValue,
+  type Transaction,
+  type TransactionResult,
+  type View,
 } from '../../src/store/index.ts';
 import type { VaultBackend } from '../../src/vault/index.ts';
 
@@ -33,6 +34,7 @@ export class MemoryBackend implements VaultBackend {
       get revision() {
         return revision();
       },
+      scans: new ScanPace(systemClock),
       view: () => this.#view(),
       receiptOf: () => undefined,
       onApplied: (listener: AppliedListener) => {

@@ -15,6 +15,7 @@ export { openKeyring, sealKeyring } from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,
+  endOfArea,
   firstFolderOf,
   folderOfKey,
   isInMount,

@@ -35,6 +35,12 @@ export function areaOfKey(key: Uint8Array): Uint8Array | undefined {
   return key.subarray(0, LOCATION_HEAD_BYTES);
 }
 
+/** The first key after all records of this one's kind in its mount; undefined for a record that is not sealed. */
+export function endOfArea(key: Uint8Array): Uint8Array | undefined {
+  const area = areaOfKey(key);
+  return area === undefined ? undefined : successor(area);
+}
+
 /** The store key of the first name, if the key has more names after it; otherwise undefined. */
 export function firstFolderOf(key: Uint8Array): Uint8Array | undefined {
   const length = segmentLengthAt(key, LOCATION_HEAD_BYTES);
@@ -87,7 +93,8 @@ export function sealedRange(
 /** The first key after all that start with `prefix`. It exists, because the space byte is not 0xff. */
 function successor(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);
-  const end = prefix.slice(0, last + 1);
+  // `slice` would not copy a Buffer.
+  const end = Uint8Array.from(prefix.subarray(0, last + 1));
   end[last] = (end[last] ?? 0) + 1;
   return end;
 }

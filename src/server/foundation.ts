@@ -133,6 +133,7 @@ export async function openFoundation(
       log: log.child({ part: 'integrity' }),
       metrics,
       recordsPerSecondMax: config.integrity.verifyRecordsPerSecondMax,
+      yieldsForMs: config.integrity.verifyEveryMs / 2,
       outOfService(because) {
         integrityMetrics(metrics).outOfService.set(1);
         log.error({ code: because.code, error: because.message }, 'Out of service');

@@ -1,5 +1,8 @@
 import { latin1Text } from '../lib/index.ts';
-import type { FolderOf } from './folder-rules.ts';
+import { dataKey, keySpaces, wholeKeySpace } from './disk/key-spaces.ts';
+import type { PhysicalView } from './disk/physical-view.ts';
+import type { FolderRules } from './folder-rules.ts';
+import type { KeyScan } from './key-scan.ts';
 
 /** The number of records in folders, by the folder's key as text. */
 export interface CountedFolders {
@@ -7,19 +10,22 @@ export interface CountedFolders {
   readonly byFolder: ReadonlyMap<string, number>;
 }
 
+type CountRules = Partial<Pick<FolderRules, 'counted' | 'uncountedUntil'>>;
+
 /**
- * Counts records as they are added and removed, in each folder that `countedIn` selects. Existing records are counted
- * in the background after opening, when all keys are read anyway, so a limit on the number of records needs no separate
- * pass.
+ * Counts records as they are added and removed, in each folder that the rules select. Existing records are counted in
+ * the background after opening. That scan skips other records, because quotas can't be enforced until it ends.
  */
 export class FolderCounts {
-  readonly #countedIn: FolderOf | undefined;
+  readonly #rules: CountRules;
+  readonly #scan: KeyScan;
   #byFolder = new Map<string, number>();
   #total = 0;
   #isWhole = false;
 
-  constructor(countedIn: FolderOf | undefined) {
-    this.#countedIn = countedIn;
+  constructor(rules: CountRules, scan: KeyScan) {
+    this.#rules = rules;
+    this.#scan = scan;
   }
 
   /** The number of records in each folder; undefined until all records have been counted. */
@@ -27,19 +33,18 @@ export class FolderCounts {
     return this.#isWhole ? { total: this.#total, byFolder: this.#byFolder } : undefined;
   }
 
-  /** Starts counting. Call it when opening the view whose keys are then passed to `add`. */
-  begin(): void {
-    this.#byFolder = new Map();
-    this.#total = 0;
+  /** Starts to count the existing records. */
+  fill(): void {
+    if (this.#rules.counted !== undefined) this.#scan.start((view) => this.#count(view));
   }
 
-  end(): void {
-    this.#isWhole = true;
+  stop(): Promise<void> {
+    return this.#scan.stop();
   }
 
   /** Counts a record in its folder. @param by 1 for a new record, -1 for a removed one. */
   add(key: Uint8Array, by: 1 | -1): void {
-    const folder = this.#countedIn?.(key);
+    const folder = this.#rules.counted?.(key);
     if (folder === undefined) return;
     const text = latin1Text(folder);
     const count = (this.#byFolder.get(text) ?? 0) + by;
@@ -47,5 +52,28 @@ export class FolderCounts {
     if (count === 0) this.#byFolder.delete(text);
     else this.#byFolder.set(text, count);
     this.#total += by;
+  }
+
+  async #count(view: PhysicalView): Promise<void> {
+    this.#byFolder = new Map();
+    this.#total = 0;
+    let start: Buffer | undefined = wholeKeySpace(keySpaces.data).start;
+    while (start !== undefined) start = await this.#countFrom(view, start);
+    this.#isWhole = true;
+  }
+
+  /** Counts until a whole page lies in a range without counted records. @returns the end of that range */
+  async #countFrom(view: PhysicalView, start: Buffer): Promise<Buffer | undefined> {
+    const range = { start, end: wholeKeySpace(keySpaces.data).end, keysOnly: true };
+    let skipsTo: Uint8Array | undefined;
+    for await (const page of this.#scan.pages(view, range)) {
+      const keys = page.map(({ key }) => key.subarray(1));
+      const last = keys.at(-1);
+      if (last === undefined) continue;
+      if (skipsTo !== undefined && Buffer.compare(last, skipsTo) < 0) return dataKey(skipsTo);
+      for (const key of keys) this.add(key, 1);
+      skipsTo = this.#rules.uncountedUntil?.(last);
+    }
+    return undefined;
   }
 }

@@ -7,4 +7,6 @@ export interface FolderRules {
   readonly mostlyEmpty: FolderOf;
   /** Selects folders whose records are counted. */
   readonly counted: FolderOf;
+  /** The end of a range that begins at this key and contains nothing that `counted` selects; undefined if unknown. */
+  readonly uncountedUntil: (key: Uint8Array) => Uint8Array | undefined;
 }

@@ -5,6 +5,7 @@ export { diskRefused } from './disk/disk-failure.ts';
 export type { FolderRules } from './folder-rules.ts';
 export { transactionLimits } from './limits.ts';
 export { type OpenStoreOptions, openStore } from './open-store.ts';
+export { ScanPace } from './scan-pace.ts';
 export { verifySnapshot } from './snapshot/read-snapshot.ts';
 export { type SnapshotPart, snapshotOf, snapshotParts } from './snapshot/snapshot-pieces.ts';
 export { SnapshotReader } from './snapshot/snapshot-reader.ts';

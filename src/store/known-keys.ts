@@ -1,17 +1,14 @@
-import type { Clock } from '../lib/index.ts';
 import { decodeData, type KeyRange } from './codec/records.ts';
 import { keySpaces, wholeKeySpace } from './disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
-import type { FolderCounts } from './folder-counts.ts';
 import type { FolderOf } from './folder-rules.ts';
 import { type HeadCache, headOf } from './head-cache.ts';
 import { KeyFilter } from './key-filter.ts';
 import type { KeyHash } from './key-hash.ts';
+import type { KeyScan } from './key-scan.ts';
 
 interface KnownKeysOptions {
-  readonly clock: Clock;
-  /** Opens a view of the newest state. */
-  readonly view: () => PhysicalView;
+  readonly scan: KeyScan;
   /** How many data records there are. */
   readonly records: () => number;
   /** The minimum number of keys that a filter is created for; 0 disables the filter. */
@@ -21,18 +18,7 @@ interface KnownKeysOptions {
   /** The cache of heads, which is filled in the same pass as the filter. */
   readonly heads: HeadCache;
   readonly folderOf: FolderOf | undefined;
-  /** The folder counts, which are computed in the same pass as the filter. */
-  readonly counts: FolderCounts;
-  readonly onFailed: (error: unknown) => void;
 }
-
-/** A page takes about a millisecond. It is not read ahead, because that time would count as a pause. */
-const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
-/** The pause between two pages, as a multiple of the time for one, because a starting node has urgent work. */
-const REST = 3;
-/** Filling is delayed by a millisecond for this many records, so that a node first serves requests. */
-const RECORDS_PER_MS = 100;
-const FIRST_REST_MS_MAX = 3_000;
 
 /**
  * Distinguishes keys that were never put from keys that may exist, without reading the disk. This matters because each
@@ -53,9 +39,6 @@ export class KnownKeys {
   /** The filter being filled, with the keys read from its view so far and those added since it was opened. */
   #filling: KeyFilter | undefined;
   #capacity = 0;
-  #worker: Promise<void> | undefined;
-  #stopped = false;
-  #endRest: (() => void) | undefined;
 
   constructor(options: KnownKeysOptions) {
     this.#options = options;
@@ -97,84 +80,41 @@ export class KnownKeys {
     if (folder !== undefined) filter.add(folder);
   }
 
-  /** Starts to read all existing keys. Must not be called while an entry is half applied. */
+  /** Starts to read all existing keys. */
   fill(): void {
-    const { keysMin } = this.#options;
-    if (keysMin === 0 || this.#worker !== undefined || this.#stopped) return;
-    this.#worker = this.#fill();
+    const { keysMin, scan } = this.#options;
+    if (keysMin > 0) scan.start((view) => this.#fill(view));
   }
 
-  async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#endRest?.();
-    await this.#worker;
+  stop(): Promise<void> {
+    return this.#options.scan.stop();
   }
 
-  async #fill(): Promise<void> {
-    // Waits until the current `apply` is complete.
-    await new Promise((resolve) => setImmediate(resolve));
-    const firstRestMs = Math.floor(this.#options.records() / RECORDS_PER_MS);
-    if (this.#whole === undefined && firstRestMs > 0)
-      await this.#rest(Math.min(firstRestMs, FIRST_REST_MS_MAX));
-    if (this.#stopped) return;
-    const {
-      clock,
-      view: open,
-      records,
-      keysMin,
-      bytesMax,
-      hash,
-      heads,
-      counts,
-      onFailed,
-    } = this.#options;
+  async #fill(view: PhysicalView): Promise<void> {
+    const { scan, records, keysMin, bytesMax, hash, heads } = this.#options;
     // Reading one key costs some 5 us, so this adds at most half of that to the put of a new key.
     const added = Math.max(keysMin, 2 * records());
     const filter = new KeyFilter(records() + added, bytesMax, hash);
     this.#capacity = added;
     this.#filling = filter;
     // Only the first pass fills the cache of heads, because later records are cached as they are written.
-    const isFirst = this.#whole === undefined;
-    const learns = isFirst && heads.canHold(records());
+    const learns = this.#whole === undefined && heads.canHold(records());
     if (learns) heads.beginLearning();
     try {
-      using view = open();
-      if (isFirst) counts.begin();
-      let startMs = clock.monotonicMs();
-      const range = { ...wholeKeySpace(keySpaces.data), ...PAGE, keysOnly: !learns };
-      for await (const page of view.pages(range)) {
+      const range = { ...wholeKeySpace(keySpaces.data), keysOnly: !learns };
+      for await (const page of scan.pages(view, range)) {
         for (const entry of page) {
           const key = entry.key.subarray(1);
           this.#addTo(filter, key);
           if (learns) this.#learn(key, entry);
-          if (isFirst) counts.add(key, 1);
         }
-        await this.#rest(REST * (clock.monotonicMs() - startMs));
-        if (this.#stopped) return;
-        startMs = clock.monotonicMs();
       }
       this.#whole = filter;
       this.#wholeSince = view.revision;
-      if (isFirst) counts.end();
-    } catch (error) {
-      onFailed(error);
     } finally {
       if (learns) heads.endLearning();
       this.#filling = undefined;
-      this.#worker = undefined;
     }
-  }
-
-  async #rest(ms: number): Promise<void> {
-    if (this.#stopped) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.#options.clock.after(ms, resolve);
-      this.#endRest = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
-    this.#endRest = undefined;
   }
 
   #learn(key: Uint8Array, entry: PhysicalEntry): void {

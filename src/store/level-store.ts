@@ -29,6 +29,7 @@ import { transactionLimits as limits } from './limits.ts';
 import { type LiveState, type LiveStateOptions, loadState } from './live-state.ts';
 import { OlderRequestIds } from './older-request-ids.ts';
 import { RANGE_EVENTS_MAX } from './range-deletes.ts';
+import type { ScanPace } from './scan-pace.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { snapshotChunks } from './snapshot/write-snapshot.ts';
 import type { AppliedListener, Store } from './store.ts';
@@ -57,6 +58,7 @@ const EVERYTHING: readonly KeyRange[] = [
 ];
 
 export class LevelStore implements Store {
+  readonly scans: ScanPace;
   readonly #options: LevelStoreOptions;
   #state: LiveState;
   readonly #listeners = new Set<AppliedListener>();
@@ -76,6 +78,8 @@ export class LevelStore implements Store {
     const { clock, spent } = options.stateOptions;
     this.#olderIds = new OlderRequestIds(clock, spent);
     this.#batchFirst = this.revision;
+    this.scans = options.stateOptions.scans;
+    state.counts.fill();
     state.knownKeys.fill();
   }
 
@@ -111,6 +115,7 @@ export class LevelStore implements Store {
     }
     progress.membership = membershipAfter;
     tables.applied();
+    this.scans.arrived(entries.length);
     this.#olderIds.applied(progress.index);
     this.#options.metrics.applied(results, progress.index);
     this.#announce(keys, ranges);
@@ -312,8 +317,8 @@ export class LevelStore implements Store {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const { tables, rangeDeletes, knownKeys } = this.#state;
-    await knownKeys.stop();
+    const { tables, rangeDeletes, counts, knownKeys } = this.#state;
+    await Promise.all([counts.stop(), knownKeys.stop()]);
     await rangeDeletes.stop();
     await tables[Symbol.asyncDispose]();
     await Promise.all(this.#closing);
@@ -398,12 +403,13 @@ export class LevelStore implements Store {
     // The snapshot skipped entries whose request ids this node never saw.
     if (old.progress.index < fresh.progress.index - requestRevisions) this.#olderIds.missed();
     this.#batchFirst = fresh.progress.index;
+    fresh.counts.fill();
     fresh.knownKeys.fill();
     this.#options.hub.reset(fresh.progress.index);
     this.#announce([], EVERYTHING);
     // Views of the old state stay readable; it is closed when the last one is disposed.
     const close = async (): Promise<void> => {
-      await old.knownKeys.stop();
+      await Promise.all([old.counts.stop(), old.knownKeys.stop()]);
       await old.rangeDeletes.stop();
       await old.tables.retire();
       await old.disk.close();

@@ -12,9 +12,11 @@ import type { FolderRules } from './folder-rules.ts';
 import { HeadCache } from './head-cache.ts';
 import { History } from './history.ts';
 import { KeyHash } from './key-hash.ts';
+import { KeyScan } from './key-scan.ts';
 import { KnownKeys } from './known-keys.ts';
 import type { CacheLimits, HistoryLimits } from './limits.ts';
 import { RangeDeletes } from './range-deletes.ts';
+import { type ScanPace, urgentRestMs } from './scan-pace.ts';
 import type { SpentIds } from './spent-ids.ts';
 
 /** Everything that is replaced together: one database and the in-memory data for it. */
@@ -48,6 +50,7 @@ export interface LiveStateOptions {
   readonly spent: SpentIds;
   readonly cache: CacheLimits;
   readonly folders: Partial<FolderRules>;
+  readonly scans: ScanPace;
   readonly onFlushed: (durationMs: number) => void;
   readonly onFailed: (error: StrongroomError | Error) => void;
 }
@@ -99,20 +102,27 @@ export async function loadState(
   history = await History.load(options.history, view, since, options.spent);
   const hash = new KeyHash();
   const heads = new HeadCache(options.cache.headBytes, hash);
-  const counts = new FolderCounts(options.folders.counted);
   const onFailed = (error: unknown): void =>
     options.onFailed(error instanceof Error ? error : new Error(String(error)));
-  knownKeys = new KnownKeys({
+  const records = () => progress.records;
+  const scanning = {
     clock: options.clock,
     view: () => tables.view(progress.index),
-    records: () => progress.records,
+    records,
+    onFailed,
+  };
+  const counts = new FolderCounts(
+    options.folders,
+    new KeyScan({ ...scanning, restMs: urgentRestMs }),
+  );
+  knownKeys = new KnownKeys({
+    scan: new KeyScan({ ...scanning, restMs: (ms, keys) => options.scans.restMs(ms, keys) }),
+    records,
     keysMin: options.cache.filterKeysMin,
     bytesMax: options.cache.filterBytesMax,
     hash,
     heads,
     folderOf: options.folders.mostlyEmpty,
-    counts,
-    onFailed,
   });
   const rangeDeletes = new RangeDeletes({
     tables,

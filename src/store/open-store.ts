@@ -7,6 +7,7 @@ import type { FolderRules } from './folder-rules.ts';
 import { LevelStore } from './level-store.ts';
 import { type CacheLimits, cacheLimits, type HistoryLimits, historyLimits } from './limits.ts';
 import { type LiveStateOptions, loadState } from './live-state.ts';
+import { ScanPace } from './scan-pace.ts';
 import { SpentIds } from './spent-ids.ts';
 import type { Store } from './store.ts';
 import { storeMetrics } from './store-metrics.ts';
@@ -49,6 +50,7 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
     spent: new SpentIds(),
     cache: { ...cacheLimits, ...options.cache },
     folders: options.folders ?? {},
+    scans: new ScanPace(clock),
     onFlushed: (durationMs) => metrics.flushed(durationMs),
     onFailed(error) {
       if (failed) return;

@@ -2,6 +2,7 @@ import type { Cancellation } from '../lib/index.ts';
 import type { Entry, LogIndex, StateMachine } from '../raft/index.ts';
 import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
+import type { ScanPace } from './scan-pace.ts';
 import type { Revision } from './transaction.ts';
 import type { StateContent } from './verify-state.ts';
 import type { ExpiredKey, ExpiredSearch, View, WatchEvent, WatchNeeds } from './view.ts';
@@ -19,6 +20,8 @@ export type AppliedListener = (
 /** The replicated ordered state of one group on this node. */
 export interface Store extends StateMachine, AsyncDisposable {
   readonly revision: Revision;
+  /** Sets the pauses of scans of the whole state. It counts log entries itself, and the vault counts requests. */
+  readonly scans: ScanPace;
   view(): View;
   /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
   whenWritable(): Promise<void> | undefined;

@@ -1,7 +1,10 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { addNamespaceKey, createBarrier, loadSodium, newKeyring } from '../../src/barrier/index.ts';
 import { SeededRandom, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
+import { ROOT_NAMESPACE, SYSTEM_MOUNT, storedFolders, systemKind } from '../../src/vault/index.ts';
+import { mountedKind } from '../../src/vault/records/lease-record.ts';
 
-import { commit, open, tempDirectory } from './harness.ts';
+import { commit, diskWith, open, tempDirectory } from './harness.ts';
 
 /** Keys are like "a/1": a folder of one letter, followed by a byte between 00 and ff. */
 const folderOf = (key: Uint8Array) => (key.length > 1 ? key.subarray(0, 1) : undefined);
@@ -48,4 +51,55 @@ it('the contents of a folder are the same from memory as from disk, also after a
     }
   }
   expect(wereCounted).toBeGreaterThan(0);
+});
+
+it('leases and tokens are counted after a start without reading all secrets', async () => {
+  await loadSodium();
+  const random = new SeededRandom(12);
+  using empty = newKeyring(random);
+  using keyring = addNamespaceKey(empty, ROOT_NAMESPACE, random);
+  using barrier = createBarrier({ keyring, random });
+  const SECRETS = 1;
+  const mounts = [0x01, 0x80, 0xff].map((byte) => new Uint8Array(16).fill(byte));
+  const areas = [
+    { mount: SYSTEM_MOUNT, kind: systemKind.tokenAtPath, count: 700 },
+    ...mounts.flatMap((mount) => [
+      { mount, kind: SECRETS, count: 10_000 },
+      { mount, kind: mountedKind.lease, count: 300 },
+    ]),
+  ];
+  await using directory = await tempDirectory();
+  {
+    await using store = await open(directory.path);
+    for (const { mount, kind, count } of areas) {
+      const writes = Array.from({ length: count }, (_, at) => {
+        const location = { namespace: ROOT_NAMESPACE, mount, kind, path: ['app', `${at}`] };
+        return { kind: 'put', key: barrier.sealLocation(location), value: utf8Bytes('v') } as const;
+      });
+      commit(store, { writes });
+    }
+  }
+  let keysRead = 0;
+  await using store = await open(directory.path, {
+    folders: storedFolders,
+    cache: { filterKeysMin: 0 },
+    openDisk: diskWith((disk) => ({
+      snapshot() {
+        const snapshot = disk.snapshot();
+        return {
+          get: (key) => snapshot.get(key),
+          release: () => snapshot.release(),
+          async *iterate(range) {
+            for await (const page of snapshot.iterate(range)) {
+              keysRead += page.length;
+              yield page;
+            }
+          },
+        };
+      },
+    })),
+  });
+  await vi.waitFor(() => expect(store.countedFolders()).toBeDefined(), { timeout: 30_000 });
+  expect([...(store.countedFolders()?.byFolder.values() ?? [])]).toEqual([700, 300, 300, 300]);
+  expect(keysRead).toBeLessThan(4_000);
 });

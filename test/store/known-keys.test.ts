@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
 import type { Clock } from '../../src/lib/index.ts';
 import type { PhysicalRange, PhysicalView } from '../../src/store/disk/physical-view.ts';
-import { FolderCounts } from '../../src/store/folder-counts.ts';
 import { HeadCache } from '../../src/store/head-cache.ts';
 import { KeyHash } from '../../src/store/key-hash.ts';
+import { KeyScan } from '../../src/store/key-scan.ts';
 import { KnownKeys } from '../../src/store/known-keys.ts';
 
 /** A state that was opened with this many records, with its timers in order of creation. */
@@ -18,7 +18,6 @@ function opened(records: number) {
     },
   };
   const ranges: PhysicalRange[] = [];
-  const counts = new FolderCounts(undefined);
   const hash = new KeyHash();
   const view = vi.fn<() => PhysicalView>(
     () =>
@@ -31,20 +30,18 @@ function opened(records: number) {
         [Symbol.dispose]() {},
       }) as unknown as PhysicalView,
   );
+  const onFailed = (error: unknown) => expect.fail(String(error));
   const keys = new KnownKeys({
-    clock,
-    view,
+    scan: new KeyScan({ clock, view, records: () => records, restMs: () => 0, onFailed }),
     records: () => records,
     keysMin: 1,
     bytesMax: 1024,
     hash,
     heads: new HeadCache(1024, hash),
     folderOf: undefined,
-    counts,
-    onFailed: (error) => expect.fail(String(error)),
   });
   keys.fill();
-  return { keys, timers, view, ranges, counts };
+  return { keys, timers, view, ranges };
 }
 
 it('a million records are read once the node has had time to serve, and a few at once', async () => {
@@ -70,6 +67,5 @@ it('values are read only if the cache can hold the heads of all records', async 
   const [fitting, tooMany] = [opened(32), opened(33)];
   await vi.waitFor(() => expect([fitting.ranges.length, tooMany.ranges.length]).toEqual([1, 1]));
   expect([fitting.ranges[0]?.keysOnly, tooMany.ranges[0]?.keysOnly]).toEqual([false, true]);
-  await vi.waitFor(() => expect(tooMany.counts.counted()).toBeDefined());
   await Promise.all([fitting.keys.stop(), tooMany.keys.stop()]);
 });

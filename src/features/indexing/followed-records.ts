@@ -22,7 +22,7 @@ const SLICE_MS = 0.5;
 /** Once the index has shrunk to this share of its capacity, the missing records are read again. */
 const RESUME_AT_SHARE = 0.9;
 /** Number of records that are read from the store at once, and then decrypted in several steps. */
-const READ_RECORDS = 512;
+export const READ_RECORDS = 512;
 const READ_BYTES = 1024 * 1024;
 
 interface Range {
@@ -156,8 +156,11 @@ export class FollowedRecords<Area> implements Disposable {
 
   #checkCapacity(): void {
     const taken = this.#follower.taken();
-    if (taken >= 1) this.#isFull = true;
-    else if (this.#isFull && taken <= RESUME_AT_SHARE) {
+    if (taken >= 1) {
+      this.#isFull = true;
+      // The remaining records would only be decrypted and dropped.
+      this.#unread = [];
+    } else if (this.#isFull && taken <= RESUME_AT_SHARE) {
       // It is unknown which records are missing, so all are read again. The existing index stays meanwhile.
       this.#isFull = false;
       this.#unread = [everything()];

@@ -13,7 +13,7 @@ import { type ReachParts, type ReadableCounts, reachOf, Sample } from './reach.t
 import { noteSentWarnings, unsentWarnings } from './sent-warnings.ts';
 import { ENDINGS_MAX, noteReadsKnown, readsKnownSince, storeEndings } from './stored-endings.ts';
 
-/** Maximum time to index recent writes before a search. */
+/** Maximum time to index recent writes before an inventory. */
 const CATCH_UP_MS = 100;
 
 export type { EndingSoon };
@@ -48,7 +48,7 @@ export class Inventory {
   /** Goes through all namespaces, with pauses. @returns undefined while this node still reads their names. */
   async lookAhead(signal: Cancellation): Promise<Ahead | undefined> {
     const { storage, runner, clock, pace } = this.#parts;
-    await pace.catchUp(CATCH_UP_MS);
+    await pace.catchUpOnce(CATCH_UP_MS);
     if (pace.names.state === 'building') return undefined;
     const nowMs = clock.wallMs();
     using view = storage.view();

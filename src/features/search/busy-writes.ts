@@ -26,13 +26,19 @@ export class BusyWrites {
     this.#lastCheck = { changes: 0, ms: clock.monotonicMs() };
   }
 
-  /** Ends the wait before a search, which needs all changes. */
-  end(): boolean {
-    const nowMs = this.#clock.monotonicMs();
-    // For a while after that time, names are still being indexed.
-    const had = nowMs < this.#busyUntilMs + CALM_MS && nowMs >= this.#searchingUntilMs;
-    this.#searchingUntilMs = nowMs + SEARCHING_MS;
-    return had;
+  /** Whether somebody has searched lately. */
+  get isSearching(): boolean {
+    return this.#clock.monotonicMs() < this.#searchingUntilMs;
+  }
+
+  /** Whether many names may have been waiting. They are still being indexed for a while after the wait. */
+  get hasWaited(): boolean {
+    return this.#clock.monotonicMs() < this.#busyUntilMs + CALM_MS && !this.isSearching;
+  }
+
+  /** Ends the wait, because a search needs all changes. */
+  searched(): void {
+    this.#searchingUntilMs = this.#clock.monotonicMs() + SEARCHING_MS;
   }
 
   /** Whether changed names can wait. @param changes number of changes so far, @param waiting names that wait. */
@@ -44,6 +50,6 @@ export class BusyWrites {
       if (isBusy) this.#busyUntilMs = nowMs + CALM_MS;
       this.#lastCheck = { changes, ms: nowMs };
     }
-    return nowMs < this.#busyUntilMs && waiting < WAITING_MAX && nowMs >= this.#searchingUntilMs;
+    return nowMs < this.#busyUntilMs && waiting < WAITING_MAX && !this.isSearching;
   }
 }

@@ -1,5 +1,7 @@
 import { BackgroundJob, type JobParts, type NextRound, runGuarded } from '../../jobs/index.ts';
 import type { Clock } from '../../lib/index.ts';
+import type { ScanPace } from '../../store/index.ts';
+import { READ_RECORDS } from '../indexing/followed-records.ts';
 import { BusyWrites } from './busy-writes.ts';
 import { SearchedNames } from './searched-names.ts';
 
@@ -25,6 +27,7 @@ export class SearchPace implements Disposable {
   readonly names: SearchedNames;
   readonly #parts: JobParts & { readonly clock: Clock };
   readonly #clock: Clock;
+  readonly #scans: ScanPace;
   readonly #busyWrites: BusyWrites;
   readonly #updateMetrics: () => void;
   #job: BackgroundJob | undefined;
@@ -38,6 +41,7 @@ export class SearchPace implements Disposable {
   ) {
     this.#parts = parts;
     this.#clock = parts.clock;
+    this.#scans = parts.backend.store.scans;
     this.#busyWrites = new BusyWrites(parts.clock);
     this.names = new SearchedNames(parts, () => this.#wake());
     const size = parts.metrics.gauge({
@@ -56,10 +60,17 @@ export class SearchPace implements Disposable {
     });
   }
 
-  /** Indexes waiting names for about `forMs`, or longer if many of them may have been waiting. */
-  async catchUp(forMs: number): Promise<void> {
-    const wasBusy = this.#busyWrites.end();
-    const until = this.#clock.monotonicMs() + (wasBusy ? Math.max(forMs, WAITED_MS) : forMs);
+  /** Catches up before a search. Names are indexed promptly for a while afterwards, because more searches will follow. */
+  catchUp(forMs: number): Promise<void> {
+    const done = this.catchUpOnce(forMs);
+    this.#busyWrites.searched();
+    return done;
+  }
+
+  /** Indexes waiting names for about `forMs`, or longer if many changes may have been waiting. */
+  async catchUpOnce(forMs: number): Promise<void> {
+    const isLonger = this.#busyWrites.hasWaited && this.names.isRead;
+    const until = this.#clock.monotonicMs() + (isLonger ? Math.max(forMs, WAITED_MS) : forMs);
     while (this.names.waiting > 0 && this.#clock.monotonicMs() <= until) {
       await this.#step();
       if (this.#hasFailed) return;
@@ -85,8 +96,14 @@ export class SearchPace implements Disposable {
     const { waiting, isRead } = this.names;
     if (waiting === 0) return 'done';
     if (waiting > MUCH) return SHORT_PAUSE_MS;
-    const rest = isRead ? REST : REST_READING;
-    return Math.max(PAUSE_MS, rest * (this.#clock.monotonicMs() - startMs));
+    const stepMs = this.#clock.monotonicMs() - startMs;
+    return Math.max(PAUSE_MS, isRead ? REST * stepMs : this.#restWhileReading(stepMs));
+  }
+
+  #restWhileReading(stepMs: number): number {
+    const promptMs = REST_READING * stepMs;
+    if (this.#busyWrites.isSearching) return promptMs;
+    return Math.max(promptMs, this.#scans.restMs(stepMs, READ_RECORDS));
   }
 
   /** Indexes the next names. Never rejects, because requests wait for it, too. */

@@ -1,4 +1,4 @@
-import { type Clock, hasCode, hex, StrongroomError, sleep, withTimeout } from '../../lib/index.ts';
+import { type Clock, hasCode, hex, StrongroomError, withTimeout } from '../../lib/index.ts';
 import type { Revision, Store } from '../../store/index.ts';
 import type { Logger, Metrics } from '../../telemetry/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
@@ -14,19 +14,18 @@ import {
   VERDICT_RECORD,
   type Verdict,
 } from './integrity-records.ts';
+import { type PassLimits, passPauses } from './pass-pauses.ts';
 
 /** How long to wait for a revision to be applied. A node that is further behind is asked again in the next round. */
 const APPLIED_WAIT_MS = 2_000;
 
-export interface IntegrityWatchOptions {
+export interface IntegrityWatchOptions extends PassLimits {
   readonly store: Store;
   readonly records: SystemRecords;
   readonly node: number;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** The most records that a pass over the state reads in one second. */
-  readonly recordsPerSecondMax: number;
   /** Takes the node out of service. It must neither serve nor vote until its state is rebuilt. */
   readonly outOfService: (because: StrongroomError) => void;
 }
@@ -160,16 +159,12 @@ export class IntegrityWatch implements AsyncDisposable {
   }
 
   #read(revision: number): void {
-    const { store, clock, log, recordsPerSecondMax } = this.#options;
+    const { store, clock, log } = this.#options;
     // The view is opened at once, while the log is being applied, because this revision cannot be read later.
     const { signal } = this.#stop;
     const startMs = clock.monotonicMs();
-    let records = 0;
-    const content = store.contentAt(revision as Revision, signal, async (count) => {
-      records += count;
-      const aheadMs = (records / recordsPerSecondMax) * 1000 - (clock.monotonicMs() - startMs);
-      if (aheadMs > 1) await sleep(clock, aheadMs, signal);
-    });
+    const pause = passPauses({ clock, scans: store.scans }, this.#options, signal);
+    const content = store.contentAt(revision as Revision, signal, pause);
     const pass = ++this.#passes;
     this.#exclusively(async () => {
       const { digest, records: found } = await content;

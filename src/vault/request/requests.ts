@@ -69,6 +69,7 @@ export class Requests {
     }
     const { operation, run, metrics } =
       request.needsWrite === true ? this.#prepare(writingRead(declared.operation)) : declared;
+    this.#parts.backend.store.scans.arrived(1);
     const visit = this.traffic.begin(request);
     this.#metrics.inFlight(this.traffic.count);
     let failure: unknown;

@@ -85,3 +85,11 @@ it('names that did not fit into memory are found once there is space', async () 
   expect(names.facts.count).toBe(0);
   names[Symbol.dispose]();
 });
+
+it('a node whose index is full stops reading names', async () => {
+  await using v = await startVault();
+  await Promise.all(Array.from({ length: 1600 }, (_, at) => put(v, `team/database-${at}`)));
+  using names = new SearchedNames(partsOf(v), () => {}, 400);
+  while (names.state !== 'full') await names.step();
+  expect(names.waiting).toBe(0);
+});

@@ -14,8 +14,9 @@ test('indexing waits while many names are written, but not forever, and not when
   expect(afterSecondOf(20)).toBe(false);
   expect(afterSecondOf(3000)).toBe(true);
   expect(afterSecondOf(3000, 40_000)).toBe(false);
-  expect(patience.end()).toBe(true);
-  expect(patience.end()).toBe(false);
+  expect(patience.hasWaited).toBe(true);
+  patience.searched();
+  expect(patience.hasWaited).toBe(false);
   expect(afterSecondOf(3000)).toBe(false);
   clock.advance(60_000);
   expect(afterSecondOf(3_000_000)).toBe(true);

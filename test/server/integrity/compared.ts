@@ -57,6 +57,7 @@ export async function compared(
           log: quietLogger,
           metrics: quietMetrics,
           recordsPerSecondMax: 1_000_000,
+          yieldsForMs: 0,
           outOfService: (because) => void out.set(id, because),
         }),
       );

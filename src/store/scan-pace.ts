@@ -1,0 +1,53 @@
+import type { Clock } from '../lib/index.ts';
+
+/** A node is busy if more requests and log entries than this arrive in a second. */
+const BUSY_PER_SECOND = 50;
+/** The shortest time over which arrivals are counted. */
+const WINDOW_MS = 100;
+/** The pause after a step, as a multiple of its duration: a scan takes a quarter of a core, or a thirtieth. */
+const REST = { quiet: 3, busy: 29 } as const;
+/** The most that one record costs a scan. A step that took longer was waiting for other work, which costs nothing. */
+const RECORD_MS_MAX = 0.02;
+
+/**
+ * Sets the pauses of background scans that read the whole state. A scan of ten million secrets runs for many minutes,
+ * and each of its steps delays the requests that arrive meanwhile. So scans are slow on a busy node.
+ */
+export class ScanPace {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  #arrivals = 0;
+  #sinceMs: number;
+  #isBusy = false;
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock;
+    this.#sinceMs = clock.monotonicMs();
+  }
+
+  /** Counts requests or log entries. */
+  arrived(count: number): void {
+    this.#arrivals += count;
+  }
+
+  get isBusy(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#sinceMs >= WINDOW_MS) {
+      this.#isBusy = this.#arrivals * 1000 > BUSY_PER_SECOND * (nowMs - this.#sinceMs);
+      this.#arrivals = 0;
+      this.#sinceMs = nowMs;
+    }
+    return this.#isBusy;
+  }
+
+  /** The pause after a step of a scan that nobody waits for. */
+  restMs(stepMs: number, records: number): number {
+    const urgentMs = urgentRestMs(stepMs);
+    if (!this.isBusy) return urgentMs;
+    return Math.max(urgentMs, REST.busy * Math.min(stepMs, records * RECORD_MS_MAX));
+  }
+}
+
+/** The pause after a step of a scan whose result is needed soon, however busy the node is. */
+export function urgentRestMs(stepMs: number): number {
+  return REST.quiet * stepMs;
+}

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { ScanPace } from '../../src/store/scan-pace.ts';
+import { json, SteppedClock, startVault } from '../harness/vault.ts';
+
+function afterSecondOf(arrivals: number) {
+  const clock = new SteppedClock();
+  const scans = new ScanPace(clock);
+  scans.arrived(arrivals);
+  clock.advance(1000);
+  return { clock, scans };
+}
+
+it('a scan takes a quarter of the time of a quiet node, and a thirtieth of that of a busy one', () => {
+  expect(afterSecondOf(10).scans.restMs(1, 256)).toBe(3);
+  const { clock, scans } = afterSecondOf(1000);
+  expect(scans.restMs(1, 256)).toBe(29);
+  clock.advance(1000);
+  expect(scans.restMs(1, 256)).toBe(3);
+});
+
+it('a scan on an overloaded node is not punished for the time that it waited for its turn', () => {
+  expect(afterSecondOf(10_000).scans.restMs(100, 256)).toBe(300);
+});
+
+it('reads make a node busy, although they add nothing to the log', async () => {
+  await using v = await startVault();
+  await v.call('kv.put', { mount: 'secret', path: 'db', data: json({ password: 'x' }) });
+  const isBusyAfterSecond = () => {
+    v.clock.advance(1000);
+    return v.store.scans.isBusy;
+  };
+  isBusyAfterSecond();
+  expect(isBusyAfterSecond()).toBe(false);
+  for (let at = 0; at < 100; at++) await v.call('kv.get', { mount: 'secret', path: 'db' });
+  expect(isBusyAfterSecond()).toBe(true);
+});
