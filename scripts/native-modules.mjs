@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { compileLevelDb, isLevelDbDue } from './compile-leveldb.mjs';
 
 const tools = [
   { package: 'python3', has: () => spawnSync('python3', ['--version']).status === 0 },
@@ -51,6 +52,21 @@ export function compileBinding(say) {
   }
   say(lastLines(result));
   say('no HSM can be used: the PKCS#11 binding does not compile');
+}
+
+/** Compiles LevelDB if necessary. Without that, a node works, but is much slower with millions of secrets. */
+export async function improveLevelDb(say) {
+  if (!isLevelDbDue()) return;
+  const isSlower = 'so nodes with millions of secrets are slower';
+  if (toolsMissing().includes('g++'))
+    return say(`LevelDB is not compiled without g++, ${isSlower}`);
+  say('compiling LevelDB');
+  try {
+    await compileLevelDb();
+  } catch (error) {
+    say(lastLines({ stdout: '', stderr: error.message }));
+    say(`LevelDB does not compile, ${isSlower}`);
+  }
 }
 
 function rebuild(packages) {

@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isCurrent, markCurrent } from './build-inputs.mjs';
-import { compileBinding, prepareModules } from './native-modules.mjs';
+import { compileBinding, improveLevelDb, prepareModules } from './native-modules.mjs';
 import { fetchProgram, installSystemPackages } from './system-packages.mjs';
 
 const say = (text) => process.stderr.write(`strongroom: ${text}\n`);
@@ -31,6 +31,7 @@ if (isSystem) installSystemPackages({ withTests: isTest, withBenchmarks: isBench
 if (!process.argv.includes('--no-packages')) {
   installPackages();
   compileBinding(say);
+  await improveLevelDb(say);
 }
 if (isTest) {
   // It is downloaded while the rest is installed and built.
