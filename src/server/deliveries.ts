@@ -1,5 +1,6 @@
 import { BackgroundJob } from '../jobs/index.ts';
 import type { Cancellation } from '../lib/index.ts';
+import { ScanSlices } from '../store/index.ts';
 import { DELIVERIES_AT_ONCE } from './cluster/peer-request.ts';
 import type { Foundation } from './foundation.ts';
 import { leaderGauge } from './leader-gauge.ts';
@@ -12,8 +13,9 @@ const BATCHES_MAX = 4;
 /** The pause after a report, as a multiple of its duration, because the answers to programs come first. */
 const REPORT_PAUSE_FACTOR = 9;
 const COUNT_MS = 30_000;
-/** The pause after counting lagging programs, as a multiple of its duration, because it reads all deliveries. */
-const COUNT_REST_FACTOR = 99;
+/** The time from one count of lagging programs to the next, as a multiple of its work, because it reads all deliveries. */
+const COUNT_CYCLE_FACTOR = 100;
+const COUNT_REST_MS_MAX = 3_600_000;
 
 /** Reports to the leader which versions of secrets programs have read. Their next read makes up for lost reports. */
 export function reportDeliveries(
@@ -42,7 +44,7 @@ export function reportDeliveries(
 
 /** The leader counts the programs that have an older version. */
 export function countLag(foundation: Foundation, { keyring, deliveries }: Service): BackgroundJob {
-  const { participation } = foundation;
+  const { participation, store, clock } = foundation;
   const consumers = leaderGauge(foundation, {
     name: 'strongroom_drift_lagging_consumers',
     help: 'Named programs that have an older version of a secret, as counted by the leader.',
@@ -52,16 +54,20 @@ export function countLag(foundation: Foundation, { keyring, deliveries }: Servic
     help: 'The longest time that one of these programs has lacked the newest version, as measured by the leader.',
   });
   const count = async (signal: Cancellation) => {
-    if (participation.isLeader() && keyring.barrier() !== undefined) {
-      const lag = await deliveries.lag(signal);
-      consumers.set(lag.consumers);
-      oldest.set(lag.oldestMs / 1000);
-    } else for (const gauge of [consumers, oldest]) gauge.clear();
+    if (!participation.isLeader() || keyring.barrier() === undefined) {
+      for (const gauge of [consumers, oldest]) gauge.clear();
+      return COUNT_MS;
+    }
+    const slices = new ScanSlices(store.scans, clock, signal);
+    const lag = await deliveries.lag(signal, () => slices.pause());
+    consumers.set(lag.consumers);
+    oldest.set(lag.oldestMs / 1000);
+    const restMs = (COUNT_CYCLE_FACTOR - 1) * slices.workedMs - slices.restedMs;
+    return Math.min(COUNT_REST_MS_MAX, Math.max(COUNT_MS, restMs));
   };
   return new BackgroundJob(foundation, {
     name: 'delivery-lag',
     everyMs: COUNT_MS,
-    restFactor: COUNT_REST_FACTOR,
     run: count,
   });
 }

@@ -14,7 +14,7 @@ export interface KeyScanOptions {
   /** How many data records there are. */
   readonly records: () => number;
   /** The pause after a page. */
-  readonly restMs: (pageMs: number, records: number) => number;
+  readonly restMs: (pageMs: number) => number;
   readonly onFailed: (error: unknown) => void;
 }
 
@@ -46,7 +46,7 @@ export class KeyScan {
     let startMs = clock.monotonicMs();
     for await (const page of view.pages({ ...range, ...PAGE })) {
       yield page;
-      await sleep(clock, restMs(clock.monotonicMs() - startMs, page.length), signal);
+      await sleep(clock, restMs(clock.monotonicMs() - startMs), signal);
       signal.throwIfAborted();
       startMs = clock.monotonicMs();
     }

@@ -116,7 +116,7 @@ export async function loadState(
     new KeyScan({ ...scanning, restMs: urgentRestMs }),
   );
   knownKeys = new KnownKeys({
-    scan: new KeyScan({ ...scanning, restMs: (ms, keys) => options.scans.restMs(ms, keys) }),
+    scan: new KeyScan({ ...scanning, restMs: (ms) => options.scans.restMs(ms) }),
     records,
     keysMin: options.cache.filterKeysMin,
     bytesMax: options.cache.filterBytesMax,

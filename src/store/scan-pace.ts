@@ -6,8 +6,8 @@ const BUSY_PER_SECOND = 50;
 const WINDOW_MS = 100;
 /** The pause after a step, as a multiple of its duration: a scan takes a quarter of a core, or a thirtieth. */
 const REST = { quiet: 3, busy: 29 } as const;
-/** The most that one record costs a scan. A step that took longer was waiting for other work, which costs nothing. */
-const RECORD_MS_MAX = 0.02;
+/** The most work in one step of a scan. A step that took longer was waiting for its turn, which costs nothing. */
+const WORK_MS_MAX = 5;
 
 /**
  * Sets the pauses of background scans that read the whole state. A scan of ten million secrets runs for many minutes,
@@ -40,10 +40,10 @@ export class ScanPace {
   }
 
   /** The pause after a step of a scan that nobody waits for. */
-  restMs(stepMs: number, records: number): number {
+  restMs(stepMs: number, workMsMax = WORK_MS_MAX): number {
     const urgentMs = urgentRestMs(stepMs);
     if (!this.isBusy) return urgentMs;
-    return Math.max(urgentMs, REST.busy * Math.min(stepMs, records * RECORD_MS_MAX));
+    return Math.max(urgentMs, REST.busy * Math.min(stepMs, workMsMax));
   }
 }
 

@@ -11,15 +11,15 @@ function afterSecondOf(arrivals: number) {
 }
 
 it('a scan takes a quarter of the time of a quiet node, and a thirtieth of that of a busy one', () => {
-  expect(afterSecondOf(10).scans.restMs(1, 256)).toBe(3);
+  expect(afterSecondOf(10).scans.restMs(1)).toBe(3);
   const { clock, scans } = afterSecondOf(1000);
-  expect(scans.restMs(1, 256)).toBe(29);
+  expect(scans.restMs(1)).toBe(29);
   clock.advance(1000);
-  expect(scans.restMs(1, 256)).toBe(3);
+  expect(scans.restMs(1)).toBe(3);
 });
 
 it('a scan on an overloaded node is not punished for the time that it waited for its turn', () => {
-  expect(afterSecondOf(10_000).scans.restMs(100, 256)).toBe(300);
+  expect(afterSecondOf(10_000).scans.restMs(100)).toBe(300);
 });
 
 it('reads make a node busy, although they add nothing to the log', async () => {

@@ -93,18 +93,19 @@ export class Deliveries implements DeliveryOutlet {
   /**
    * Counts the programs that lag behind, on the leader. Only programs with a name of their own count, because people
    * who have read a secret once don't lag. This also deletes the deliveries of removed mounts.
+   * @param pause called between two secrets.
    */
-  async lag(signal: Cancellation): Promise<Lag> {
+  async lag(signal: Cancellation, pause?: () => Promise<void> | undefined): Promise<Lag> {
     const nowMs = this.#clock.wallMs();
     let [consumers, oldestMs] = [0, 0];
-    using view = this.#storage.view();
+    using view = this.#storage.aside().view();
     for await (const namespace of namespacesWithin(view, rootNamespace)) {
       await forgetUnmounted(view, this.#runner, namespace.uuid, signal);
-      for await (const one of laggingIn(view, this.#byEngine, namespace, nowMs)) {
+      const search = { onlyNamed: true, pause };
+      for await (const one of laggingIn(view, this.#byEngine, namespace, nowMs, search)) {
         signal.throwIfAborted();
-        const named = one.holdings.filter(({ isNamed }) => isNamed).length;
-        consumers += named;
-        if (named > 0) oldestMs = Math.max(oldestMs, nowMs - one.changedAtMs);
+        consumers += one.holdings.length;
+        oldestMs = Math.max(oldestMs, nowMs - one.changedAtMs);
       }
     }
     return { consumers, oldestMs };

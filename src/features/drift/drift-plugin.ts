@@ -93,7 +93,8 @@ export function driftPlugin(
             const rights = new CallerRights(c);
             const max = Math.min(limit || SECRETS_MAX, SECRETS_MAX, PAGE_LIMIT_MAX);
             const secrets: Drift[] = [];
-            for await (const one of laggingIn(c.storage, delivering, c.namespace, c.nowMs, after)) {
+            const lagging = laggingIn(c.storage, delivering, c.namespace, c.nowMs, { after });
+            for await (const one of lagging) {
               c.signal.throwIfAborted();
               if (!rights.may(`sys/drift/${one.path}`, 'read')) continue;
               if (secrets.length === max) return { secrets, more: true };

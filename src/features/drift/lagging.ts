@@ -28,17 +28,25 @@ export function driftOf(
   return { path, version, changedAtMs: sinceMs, holdings: marked };
 }
 
+interface LaggingSearch {
+  /** The last path of the previous page. */
+  readonly after?: string;
+  /** Ignores programs that haven't given themselves a name, so that their secrets needn't be read. */
+  readonly onlyNamed?: boolean;
+  /** Called for each secret that was ever read. It returns a promise if the search has to wait. */
+  readonly pause?: (() => Promise<void> | undefined) | undefined;
+}
+
 /**
  * Returns the secrets of a namespace of which some program has an older version, with these programs. They are sorted
  * by mount, then in the order of the storage.
- * @param after the last path of the previous page.
  */
 export async function* laggingIn(
   storage: StorageView,
   delivering: ReadonlyMap<string, Delivering>,
   { uuid }: NamespaceRef,
   nowMs: number,
-  after = '',
+  { after = '', onlyNamed = false, pause }: LaggingSearch = {},
 ): AsyncIterable<Drift> {
   for (const mount of await mountsOf(storage, uuid, delivering)) {
     // Mounts are sorted, so those before the mount in `after` are done.
@@ -49,7 +57,8 @@ export async function* laggingIn(
     const last = inside === '' ? undefined : [id, ...inside.split('/')];
     const walk = storage.walk(areaOf(mount), [id], last);
     for await (const { path, value } of walk) {
-      const holdings = livingIn(value, nowMs);
+      await pause?.();
+      const holdings = livingIn(value, nowMs).filter(({ isNamed }) => isNamed || !onlyNamed);
       const name = path.slice(1).join('/');
       const current = holdings.length === 0 ? undefined : engine?.current(storage, mount, name);
       if (current === undefined) continue;

@@ -16,6 +16,7 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../vault/storage/index.ts';
+import { SearchPauses } from '../indexing/search-pauses.ts';
 import { type Delivery, isUse } from './delivery-notes.ts';
 import { type SecretUser, withUses } from './secret-users.ts';
 
@@ -58,6 +59,8 @@ export function recordPathOf({ uuid }: Pick<MountRef, 'uuid'>, path: string): re
 
 /** Maximum number of secrets in one transaction. */
 export const SECRETS_AT_ONCE = 64;
+/** How long deliveries are stored before requests get a turn. */
+const SLICE_MS = 1;
 const MOUNTS_MAX = 1000;
 /** Maximum number of programs for one secret. */
 const HOLDINGS_MAX = 256;
@@ -153,14 +156,16 @@ export function bySecret(deliveries: readonly Delivery[]): readonly (readonly De
 }
 
 /** Stores deliveries. Writes only records that change. */
-export function storeDeliveries(
+export async function storeDeliveries(
   storage: StorageTransaction,
   delivering: ReadonlyMap<string, Delivering>,
   secrets: readonly (readonly Delivery[])[],
   nowMs: number,
-): void {
+): Promise<void> {
   const mounts = new Map<string, MountRef | undefined>();
+  const pauses = new SearchPauses(SLICE_MS);
   for (const deliveries of secrets) {
+    if (pauses.isOver) await pauses.next();
     const [first] = deliveries;
     if (first === undefined) continue;
     try {

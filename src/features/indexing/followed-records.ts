@@ -22,7 +22,7 @@ const SLICE_MS = 0.5;
 /** Once the index has shrunk to this share of its capacity, the missing records are read again. */
 const RESUME_AT_SHARE = 0.9;
 /** Number of records that are read from the store at once, and then decrypted in several steps. */
-export const READ_RECORDS = 512;
+const READ_RECORDS = 512;
 const READ_BYTES = 1024 * 1024;
 
 interface Range {

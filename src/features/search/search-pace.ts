@@ -1,7 +1,6 @@
 import { BackgroundJob, type JobParts, type NextRound, runGuarded } from '../../jobs/index.ts';
 import type { Clock } from '../../lib/index.ts';
 import type { ScanPace } from '../../store/index.ts';
-import { READ_RECORDS } from '../indexing/followed-records.ts';
 import { BusyWrites } from './busy-writes.ts';
 import { SearchedNames } from './searched-names.ts';
 
@@ -11,6 +10,8 @@ const FIRST_MS = 5_000;
 const PAUSE_MS = 40;
 /** While reading all names, the pause is this multiple of a step's time, so it takes at most a fifth of a processor. */
 const REST_READING = 4;
+/** The most work in one step of reading, which takes several turns of the event loop. */
+const STEP_WORK_MS_MAX = 15;
 /** While following changes, the pause is this multiple of a step's time: at most a twentieth of a processor. */
 const REST = 19;
 /** Pause if more than `MUCH` names wait, which is more than a busy vault lets wait. */
@@ -103,7 +104,7 @@ export class SearchPace implements Disposable {
   #restWhileReading(stepMs: number): number {
     const promptMs = REST_READING * stepMs;
     if (this.#busyWrites.isSearching) return promptMs;
-    return Math.max(promptMs, this.#scans.restMs(stepMs, READ_RECORDS));
+    return Math.max(promptMs, this.#scans.restMs(stepMs, STEP_WORK_MS_MAX));
   }
 
   /** Indexes the next names. Never rejects, because requests wait for it, too. */

@@ -20,7 +20,7 @@ export function passPauses(
     const nowMs = clock.monotonicMs();
     dueMs = Math.max(dueMs, pageStartMs) + (records / recordsPerSecondMax) * 1000;
     const yields = scans.isBusy && nowMs - startMs < yieldsForMs;
-    const restMs = yields ? scans.restMs(nowMs - pageStartMs, records) : 0;
+    const restMs = yields ? scans.restMs(nowMs - pageStartMs) : 0;
     const pauseMs = Math.max(dueMs - nowMs, restMs);
     if (pauseMs > 1) await sleep(clock, pauseMs, signal);
     pageStartMs = clock.monotonicMs();

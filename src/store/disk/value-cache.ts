@@ -25,8 +25,7 @@ const CAPACITY_STEP = 16;
  * flushed to disk, even if it was written since. For each key, it holds the same as the tables, or nothing.
  *
  * Values are stored one after the other in large blocks of memory, which are used in rotation, so that a million of
- * them cost the garbage collector nothing. A read from LevelDB costs far more than its 20 us, because each read that
- * has to look into more than one file triggers the next compaction sooner.
+ * them cost the garbage collector nothing.
  */
 export class ValueCache {
   readonly #hash: KeyHash;

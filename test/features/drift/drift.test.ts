@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { VaultRequest } from '../../../src/vault/index.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -249,6 +249,9 @@ describe('the list of lagging secrets', () => {
     expect(await v.deliveries.lag(signal)).toEqual({ consumers: 1, oldestMs: 90_000 });
     await read('billing');
     await tell();
-    expect(await v.deliveries.lag(signal)).toEqual({ consumers: 0, oldestMs: 0 });
+    // The count can pause at secrets that nobody lags behind, which are most.
+    const pause = vi.fn<() => undefined>();
+    expect(await v.deliveries.lag(signal, pause)).toEqual({ consumers: 0, oldestMs: 0 });
+    expect(pause).toHaveBeenCalledOnce();
   });
 });

@@ -90,3 +90,26 @@ test('a long read pins no file that was compacted since, and still sees the old 
   }
   await disk.close();
 });
+
+// Only on Linux does set-up compile LevelDB.
+test.runIf(process.platform === 'linux')('reads make LevelDB rewrite nothing', async () => {
+  await using directory = await tempDirectory();
+  const location = join(directory.path, 'state');
+  const { disk } = await LevelDisk.open(location);
+  const tables = async () => (await readdir(location)).filter((name) => name.endsWith('.ldb'));
+  for (const keys of [['b'], ['a', 'c']]) {
+    const layer = new Layer();
+    for (const key of keys) layer.put(key, 1, Uint8Array.of(1));
+    await disk.write(layer, META);
+    await disk.sortWrites();
+  }
+  const before = await tables();
+  expect(before).toHaveLength(2);
+  // Each read looks past the newer table.
+  for (let read = 0; read < 1000; read++) expect(disk.get(Buffer.from('b'))).toBeDefined();
+  // The second call waits for a compaction that the reads have started.
+  await disk.sortWrites();
+  await disk.sortWrites();
+  expect(await tables()).toEqual(before);
+  await disk.close();
+});
