@@ -57,6 +57,8 @@ const openView = (): View => ({
   revision: revision as Revision,
   get: (key) => rows.get(nameOf(key)),
   range: () => Promise.reject(new Error('This bench lists nothing')),
+  isDiskSlow: false,
+  preload: () => undefined,
   isKnownEmpty: () => false,
   [Symbol.dispose]: () => undefined,
 });

@@ -103,6 +103,8 @@ export class MemoryBackend implements VaultBackend {
       revision: this.#revision,
       get: (key) => this.#rows.get(nameOf(key)),
       range: () => Promise.resolve([]),
+      isDiskSlow: false,
+      preload: () => undefined,
       isKnownEmpty: () => false,
       [Symbol.dispose]: () => undefined,
     };

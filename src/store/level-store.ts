@@ -28,6 +28,7 @@ import { openBlock } from './history-blocks.ts';
 import { transactionLimits as limits } from './limits.ts';
 import { type LiveState, type LiveStateOptions, loadState } from './live-state.ts';
 import { OlderRequestIds } from './older-request-ids.ts';
+import { preloadEntries } from './preload-entries.ts';
 import { RANGE_EVENTS_MAX } from './range-deletes.ts';
 import type { ScanPace } from './scan-pace.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
@@ -120,6 +121,10 @@ export class LevelStore implements Store {
     this.#options.metrics.applied(results, progress.index);
     this.#announce(keys, ranges);
     return results;
+  }
+
+  preload(entries: readonly Entry[]): Promise<void> | undefined {
+    return this.#state.tables.isDiskSlow ? preloadEntries(this.#state, entries) : undefined;
   }
 
   whenWritable(): Promise<void> | undefined {

@@ -48,6 +48,14 @@ export class StoreView implements View {
     }
   }
 
+  get isDiskSlow(): boolean {
+    return this.#view.isDiskSlow;
+  }
+
+  preload(key: Uint8Array): Promise<void> | undefined {
+    return this.#view.preload(key);
+  }
+
   isKnownEmpty(range: KeyRange): boolean {
     return this.#isEmpty(range, this.revision);
   }

@@ -29,6 +29,10 @@ export interface View extends Disposable {
   readonly revision: Revision;
   /** Reads a key synchronously, in about 5 to 20 microseconds. @throws StrongroomError `store.corrupt` */
   get(key: Uint8Array): StoredValue | undefined;
+  /** Whether `get` has lately had to wait for the disk, which stops the whole process. */
+  readonly isDiskSlow: boolean;
+  /** Has another thread wait for the disk, so that `get` needn't; undefined if the record is in memory. */
+  preload(key: Uint8Array): Promise<void> | undefined;
   range(options: RangeOptions): Promise<readonly StoredEntry[]>;
   /** Whether the range is known to be empty without reading the disk. */
   isKnownEmpty(range: KeyRange): boolean;

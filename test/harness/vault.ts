@@ -29,6 +29,7 @@ import { type Features, features } from '../../src/server/plugins.ts';
 import type { Tracing } from '../../src/server/tracing.ts';
 import {
   encodeTransaction,
+  type OpenStoreOptions,
   openStore,
   type Store,
   type Transaction,
@@ -157,6 +158,7 @@ export async function startVault(
     readonly tokenForm?: NonNullable<VaultOptions['tokenForm']>;
     /** Traces the requests of this vault, but not those of the other one. */
     readonly tracing?: Pick<Tracing, 'backend' | 'audit' | 'vault'>;
+    readonly store?: (clock: SteppedClock) => Partial<OpenStoreOptions>;
   } = {},
 ): Promise<VaultFixture> {
   await loadSodium();
@@ -169,6 +171,7 @@ export async function startVault(
     log: quietLogger,
     metrics: quietMetrics,
     folders: storedFolders,
+    ...options.store?.(clock),
   });
   let keyring = newKeyring(random);
   const sealWrapped = new Uint8Array(32).fill(7);

@@ -106,6 +106,7 @@ function changed(
 ): DiskSnapshot {
   return {
     get: (name) => snapshot.get(name),
+    preload: (names) => snapshot.preload(names),
     iterate: (range) => snapshot.iterate(range),
     release: () => snapshot.release(),
     ...change(snapshot),

@@ -88,6 +88,7 @@ it('leases and tokens are counted after a start without reading all secrets', as
         const snapshot = disk.snapshot();
         return {
           get: (key) => snapshot.get(key),
+          preload: (keys) => snapshot.preload(keys),
           release: () => snapshot.release(),
           async *iterate(range) {
             for await (const page of snapshot.iterate(range)) {

@@ -50,9 +50,9 @@ export const replicationFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'replication/feed/followed-source',
-        search: '      .map(decodeEntry)\n',
+        search: '.map(decodeEntry)',
         replacement:
-          "      .map(decodeEntry)\n      .map((entry) => (entry.index % 7 === 0 && entry.index > 60 ? { ...entry, kind: 'empty' as const } : entry))\n",
+          ".map(decodeEntry).map((entry) => (entry.index % 7 === 0 && entry.index > 60 ? { ...entry, kind: 'empty' as const } : entry))",
       },
       {
         file: 'replication/feed/followed-source',

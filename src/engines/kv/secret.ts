@@ -97,6 +97,20 @@ export class Secret<Storage extends StorageView> {
     return this.#storage.get(this.#mount.area(kinds.data), this.dataPath(version));
   }
 
+  /** Has the secret's record read from the disk in another thread, see `StorageView.preload`. */
+  async preloadRecord(): Promise<void> {
+    await this.#storage.preload(this.#mount.area(kinds.metadata), this.#segments);
+  }
+
+  /** Like `preloadRecord`, also for the data of a version. @param version 0 for the current one. */
+  async preloadVersion(version: number): Promise<void> {
+    await this.preloadRecord();
+    const record = this.record();
+    const wanted = record && versionOf(record, version || record.currentVersion);
+    if (wanted !== undefined)
+      await this.#storage.preload(this.#mount.area(kinds.data), this.dataPath(wanted));
+  }
+
   dataPath({ place }: Pick<StoredVersion, 'place'>): readonly string[] {
     return [...this.#segments, `v${place}`];
   }

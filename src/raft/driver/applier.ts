@@ -14,8 +14,10 @@ export class Applier {
   #applied: LogIndex;
   #membership: Membership;
   #paused = false;
-  /** Applying is paused, because the state machine has too much to write to its disk already. */
-  #waitsForCapacity = false;
+  /** Applying is paused, because the state machine has to write to its disk first, or to read from it. */
+  #waitsForDisk = false;
+  /** Whether the slice at the head of the queue has been preloaded. */
+  #isPreloaded = false;
   readonly #onCapacity: () => void;
 
   constructor(
@@ -44,7 +46,7 @@ export class Applier {
   }
 
   get hasWork(): boolean {
-    return !this.#paused && !this.#waitsForCapacity && this.#queue.length > 0;
+    return !this.#paused && !this.#waitsForDisk && this.#queue.length > 0;
   }
 
   /** Stops applying while a snapshot replaces the state. */
@@ -64,6 +66,13 @@ export class Applier {
   /** Applies one slice. @returns the applied entries; the caller reports the last index to the core. */
   run(): readonly Entry[] {
     const slice = this.#takeSlice();
+    const loading = this.#isPreloaded ? undefined : this.#stateMachine.preload?.(slice);
+    this.#isPreloaded = loading !== undefined;
+    if (loading !== undefined) {
+      this.#queue.unshift(slice);
+      this.#waitFor(loading);
+      return [];
+    }
     // A snapshot installed meanwhile may already contain the first of them.
     const fresh = slice.filter((entry) => entry.index > this.#applied);
     const first = fresh[0];
@@ -82,21 +91,20 @@ export class Applier {
     this.#applied = last.index;
     this.#membership = after;
     fresh.forEach((entry, at) => this.#onApplied(entry, results[at]));
-    this.#waitForCapacity();
+    // This limits the data that the state machine holds unwritten.
+    this.#waitFor(this.#stateMachine.whenWritable?.());
     return slice;
   }
 
-  /** Waits until the state machine has written enough to its disk, which limits the data that it holds unwritten. */
-  #waitForCapacity(): void {
-    const writable = this.#stateMachine.whenWritable?.();
-    if (writable === undefined) return;
-    this.#waitsForCapacity = true;
+  #waitFor(disk: Promise<void> | undefined): void {
+    if (disk === undefined) return;
+    this.#waitsForDisk = true;
     const proceed = (): void => {
-      this.#waitsForCapacity = false;
+      this.#waitsForDisk = false;
       this.#onCapacity();
     };
     // The next `apply` fails as well, which stops the node.
-    writable.then(proceed, proceed);
+    disk.then(proceed, proceed);
   }
 
   #takeSlice(): readonly Entry[] {

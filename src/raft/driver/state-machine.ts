@@ -24,6 +24,9 @@ export interface StateMachine {
   /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
   whenWritable?(): Promise<void> | undefined;
 
+  /** Returns a promise to await before applying these entries, if that would otherwise wait for the disk. */
+  preload?(entries: readonly Entry[]): Promise<void> | undefined;
+
   /** Resolves when everything up to `index` would survive a power cut, so that the log up to there can be deleted. */
   persist(index: LogIndex): Promise<void>;
 

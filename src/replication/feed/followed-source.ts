@@ -208,9 +208,9 @@ export class FollowedSource {
   async #apply(message: FollowResponseMessage): Promise<void> {
     const { store, recent } = this.#options;
     await store.whenWritable();
-    const entries = (message.entries ?? [])
-      .map(decodeEntry)
-      .filter((entry) => entry.index > store.revision);
+    const received = (message.entries ?? []).map(decodeEntry);
+    await store.preload?.(received);
+    const entries = received.filter((entry) => entry.index > store.revision);
     const first = entries[0];
     if (first === undefined) return;
     if (first.index !== store.revision + 1) {

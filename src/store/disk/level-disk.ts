@@ -81,6 +81,8 @@ export interface DiskRange {
 /** A state of the database that stays readable until its last user releases it. */
 export interface DiskSnapshot {
   get(key: Buffer): Buffer | undefined;
+  /** Reads the keys in another thread, so that `get` finds them in the page cache. Never rejects. */
+  preload(keys: Buffer[]): Promise<void>;
   iterate(range: DiskRange): AsyncGenerator<readonly DiskEntry[]>;
   release(): void;
 }
@@ -251,6 +253,14 @@ class SharedSnapshot implements DiskSnapshot {
       return this.#db.getSync(key, { snapshot: this.#snapshot });
     } catch (error) {
       throw readFailed(key, error);
+    }
+  }
+
+  async preload(keys: Buffer[]): Promise<void> {
+    try {
+      await this.#db.getMany(keys, { snapshot: this.#snapshot });
+    } catch {
+      // The read that follows reports the error.
     }
   }
 

@@ -1,4 +1,5 @@
 import { type DataRecord, decodeCheckedData, decodeData } from '../codec/records.ts';
+import type { DiskReads } from './disk-reads.ts';
 import { dataKey, dataText, keySpaces } from './key-spaces.ts';
 import { keyBytes, keyText, type Layer, type Version } from './layer.ts';
 import type { DiskRange, DiskSnapshot } from './level-disk.ts';
@@ -30,6 +31,7 @@ export class PhysicalView implements Disposable {
   readonly #values: ValueCache;
   readonly #writesBefore: number;
   readonly #snapshot: DiskSnapshot;
+  readonly #reads: DiskReads;
   readonly #mayHold: MayHold | undefined;
   #open = true;
 
@@ -38,6 +40,7 @@ export class PhysicalView implements Disposable {
     layers: readonly Layer[],
     values: ValueCache,
     snapshot: DiskSnapshot,
+    reads: DiskReads,
     mayHold?: MayHold,
   ) {
     this.revision = revision;
@@ -46,7 +49,12 @@ export class PhysicalView implements Disposable {
     this.#values = values;
     this.#writesBefore = values.writes;
     this.#snapshot = snapshot;
+    this.#reads = reads;
     this.#mayHold = mayHold;
+  }
+
+  get isDiskSlow(): boolean {
+    return this.#reads.isSlow;
   }
 
   get(key: Buffer): Uint8Array | undefined {
@@ -70,6 +78,15 @@ export class PhysicalView implements Disposable {
     return bytes === undefined ? undefined : decodeCheckedData(bytes);
   }
 
+  /** Preloads the record under a user key; undefined if `data` needs no disk for it. */
+  preload(userKey: Uint8Array): Promise<void> | undefined {
+    this.#checkOpen();
+    const key = dataKey(userKey);
+    const isKnown =
+      this.#held(keyText(key)) !== undefined || this.#mayHold?.(key, this.revision) === false;
+    return isKnown ? undefined : this.#reads.preload(this.#snapshot, key);
+  }
+
   /** Looks a key up in memory; undefined if the disk has to be read. */
   #held(text: string): { readonly bytes: Uint8Array | undefined } | undefined {
     const version = this.#inLayers(text);
@@ -90,7 +107,7 @@ export class PhysicalView implements Disposable {
   /** Reads from the disk, and checks the record before it is cached. */
   #readData(key: Buffer, text: string): Uint8Array | undefined {
     const isAbsent = this.#mayHold?.(key, this.revision) === false;
-    const bytes = isAbsent ? undefined : this.#snapshot.get(key);
+    const bytes = isAbsent ? undefined : this.#reads.get(this.#snapshot, key);
     if (bytes !== undefined) decodeData(key, bytes);
     this.#values.cacheRead(text, this.revision, bytes, this.#writesBefore);
     return bytes;

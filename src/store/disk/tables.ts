@@ -1,7 +1,8 @@
 import { type Clock, StrongroomError, type Timer } from '../../lib/index.ts';
 import type { MetaRecord } from '../codec/records.ts';
 import { KeyHash } from '../key-hash.ts';
-import { keySpaces } from './key-spaces.ts';
+import { DiskReads } from './disk-reads.ts';
+import { dataText, keySpaces } from './key-spaces.ts';
 import { keyBytes, Layer } from './layer.ts';
 import type { Disk } from './level-disk.ts';
 import { type MayHold, PhysicalView } from './physical-view.ts';
@@ -54,6 +55,7 @@ export class Tables implements AsyncDisposable {
   readonly #options: TablesOptions;
   readonly #hash = new KeyHash();
   readonly #values: ValueCache;
+  readonly #reads: DiskReads;
   readonly #spares: Buffer[] = [];
   #active = new Layer(this.#hash, this.#spares);
   #part = randomPart(PART_MIN);
@@ -67,6 +69,11 @@ export class Tables implements AsyncDisposable {
     this.#options = options;
     this.#durable = options.meta().index;
     this.#values = new ValueCache(options.cacheBytes, this.#hash);
+    this.#reads = new DiskReads(options.clock);
+  }
+
+  get isDiskSlow(): boolean {
+    return this.#reads.isSlow;
   }
 
   /** The last index that would survive a power cut. */
@@ -84,14 +91,19 @@ export class Tables implements AsyncDisposable {
 
   /** Reads a physical key, given as text (see `keyText`). */
   get(text: string): Uint8Array | undefined {
-    const version =
-      this.#active.read(text, Number.MAX_SAFE_INTEGER) ??
-      this.#sealed?.read(text, Number.MAX_SAFE_INTEGER);
-    if (version !== undefined) return version.bytes;
-    const cached = this.#values.get(text);
-    if (cached !== undefined) return cached.bytes;
+    const held = this.#held(text);
     // A layer that is being written may be on disk already, but then that layer has already returned the value.
-    return this.#options.disk.get(keyBytes(text));
+    return held === undefined ? this.#reads.get(this.#options.disk, keyBytes(text)) : held.bytes;
+  }
+
+  /** Preloads the records under user keys, ahead of those that requests wait for; undefined if all are in memory. */
+  preload(userKeys: readonly Uint8Array[]): Promise<void> | undefined {
+    const missing = [...new Set(userKeys.map(dataText))].filter(
+      (text) => this.#held(text) === undefined,
+    );
+    if (missing.length === 0) return undefined;
+    const snapshot = this.#options.disk.snapshot();
+    return snapshot.preload(missing.map(keyBytes)).finally(() => snapshot.release());
   }
 
   put(text: string, revision: number, bytes: Uint8Array | undefined): void {
@@ -107,7 +119,7 @@ export class Tables implements AsyncDisposable {
   view(revision: number): PhysicalView {
     const layers = this.#sealed === undefined ? [this.#active] : [this.#active, this.#sealed];
     const { disk, mayHold } = this.#options;
-    return new PhysicalView(revision, layers, this.#values, disk.snapshot(), mayHold);
+    return new PhysicalView(revision, layers, this.#values, disk.snapshot(), this.#reads, mayHold);
   }
 
   /** Called between two batches: starts a flush if the layer is large enough, or schedules one. */
@@ -158,6 +170,15 @@ export class Tables implements AsyncDisposable {
     if (this.#failure === undefined) await this.flush(this.#options.meta().index);
     await this.retire();
     await this.#options.disk.close();
+  }
+
+  /** Looks a key up in memory; undefined if the disk has to be read. */
+  #held(text: string): { readonly bytes: Uint8Array | undefined } | undefined {
+    return (
+      this.#active.read(text, Number.MAX_SAFE_INTEGER) ??
+      this.#sealed?.read(text, Number.MAX_SAFE_INTEGER) ??
+      this.#values.get(text)
+    );
   }
 
   #startFlush(): void {

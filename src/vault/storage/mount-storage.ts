@@ -15,6 +15,12 @@ export class MountStorage implements StorageTransaction {
     return this.#storage.revision;
   }
 
+  get isDiskSlow() {
+    return this.#storage.isDiskSlow;
+  }
+
+  preload: StorageTransaction['preload'] = (area, path) =>
+    this.#storage.preload(this.#own(area), path);
   get: StorageTransaction['get'] = (area, path) => this.#storage.get(this.#own(area), path);
   read: StorageTransaction['read'] = (area, path, decode) =>
     this.#storage.read(this.#own(area), path, decode);

@@ -90,6 +90,15 @@ class SealedTransaction implements OpenTransaction {
     return this.#read(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
+  get isDiskSlow(): boolean {
+    return this.#view.isDiskSlow;
+  }
+
+  preload(area: RecordArea, path: readonly string[]): Promise<void> | undefined {
+    if (!this.isDiskSlow) return undefined;
+    return this.#view.preload(this.#barrier.sealLocation(locationIn(area, path)));
+  }
+
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean {
     const range = this.#barrier.rangeBelow(locationIn(area, folder));
     if (!this.#view.isKnownEmpty(range)) return false;

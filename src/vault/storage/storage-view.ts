@@ -85,6 +85,15 @@ class SealedView implements SoundView {
     return this.#view.get(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
+  get isDiskSlow(): boolean {
+    return this.#view.isDiskSlow;
+  }
+
+  preload(area: RecordArea, path: readonly string[]): Promise<void> | undefined {
+    if (!this.isDiskSlow) return undefined;
+    return this.#view.preload(this.#barrier.sealLocation(locationIn(area, path)));
+  }
+
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean {
     return this.#view.isKnownEmpty(this.#barrier.rangeBelow(locationIn(area, folder)));
   }

@@ -49,6 +49,13 @@ export interface StorageView extends Disposable {
     path: readonly string[],
     decode: (bytes: Uint8Array) => T,
   ): T | undefined;
+  /**
+   * Returns a promise to await before reading a record, if the read would otherwise stop the process until the disk
+   * answers. This is optional, and only pays for records of which there can be more than fit into memory.
+   */
+  preload(area: RecordArea, path: readonly string[]): Promise<void> | undefined;
+  /** Whether `preload` may return a promise. */
+  readonly isDiskSlow: boolean;
   /** Whether a record exists. It isn't decrypted, and only `get` proves that a record is authentic. */
   has(area: RecordArea, path: readonly string[]): boolean;
   /**

@@ -125,6 +125,8 @@ function countReads(store: Store): () => number {
         count += 1 + found.length;
         return found;
       },
+      isDiskSlow: false,
+      preload: () => undefined,
       isKnownEmpty: (range) => real.isKnownEmpty(range),
       [Symbol.dispose]: () => real[Symbol.dispose](),
     };

@@ -36,4 +36,33 @@ describe('applying entries', () => {
     expect(applier.run()).toHaveLength(1);
     expect(applier.applied).toBe(2);
   });
+
+  it('waits until their records are preloaded, and applies each once and in order', async () => {
+    const steps: string[] = [];
+    let woken = deferred<void>();
+    const stateMachine: Pick<StateMachine, 'apply' | 'preload'> = {
+      apply: (entries) => entries.map(({ index }) => steps.push(`apply ${index}`)),
+      async preload(entries) {
+        for (const { index } of entries) steps.push(`preload ${index}`);
+      },
+    };
+    const start = { applied: 0 as LogIndex, membership };
+    const applier = new Applier(
+      stateMachine as StateMachine,
+      start,
+      () => undefined,
+      () => woken.resolve(),
+    );
+    applier.enqueue([entryAt(1), entryAt(2)]);
+    applier.enqueue([entryAt(3)]);
+    for (const count of [2, 1]) {
+      woken = deferred();
+      expect(applier.run()).toEqual([]);
+      expect(applier.hasWork).toBe(false);
+      await woken.promise;
+      expect(applier.run()).toHaveLength(count);
+    }
+    expect(steps).toEqual(['preload 1', 'preload 2', 'apply 1', 'apply 2', 'preload 3', 'apply 3']);
+    expect(applier.hasWork).toBe(false);
+  });
 });

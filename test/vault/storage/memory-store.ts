@@ -43,6 +43,8 @@ export class MemoryStore {
         asked.entries += found.length;
         return found;
       },
+      isDiskSlow: false,
+      preload: () => undefined,
       isKnownEmpty: () => false,
       [Symbol.dispose]: () => {
         if (isOpen) this.openViews -= 1;

@@ -33,7 +33,11 @@ export function getSecret(rotator: PasswordRotator): Operation {
     response: messages.getResponse,
     run: {
       kind: 'read',
-      handle: (c, request) => read(c, request) ?? NEEDS_WRITE,
+      handle(c, request) {
+        if (!c.storage.isDiskSlow) return read(c, request) ?? NEEDS_WRITE;
+        const loaded = new Secret(c.storage, c.mount, request.path).preloadVersion(request.version);
+        return loaded.then(() => read(c, request) ?? NEEDS_WRITE);
+      },
       async procedure(c, request) {
         const { mount, nowMs, consumer } = c;
         await rotator.settled(rotationId(mount, request.path));

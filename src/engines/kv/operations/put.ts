@@ -16,7 +16,10 @@ export const put = defineOperation({
     kind: 'write',
     handle(context, { path, data, cas }) {
       checkData(data);
-      return writeVersion(context, path, data, cas);
+      const { storage, mount } = context;
+      if (!storage.isDiskSlow) return writeVersion(context, path, data, cas);
+      const loaded = new Secret(storage, mount, path).preloadRecord();
+      return loaded.then(() => writeVersion(context, path, data, cas));
     },
   },
 });
