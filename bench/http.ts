@@ -15,11 +15,12 @@ import { parseArgs } from 'node:util';
 import { Acl } from '../src/vault/policy/acl.ts';
 import { parsePolicy } from '../src/vault/policy/index.ts';
 import { type Case, type Load, load, measureBeside } from './beside.ts';
+import { untilOnlyReads } from './first-reads.ts';
 import type { HttpCall } from './load/http1-requests.ts';
 import { startEcho } from './peers/echo.ts';
-import { type BenchNode, revisionOf, startStrongroom } from './peers/strongroom.ts';
+import { type BenchNode, startStrongroom } from './peers/strongroom.ts';
 import { type Cell, renderCells } from './report.ts';
-import { untilOnlyReads, writeAllKeys } from './run-load.ts';
+import { loadAllKeys } from './run-load.ts';
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -76,8 +77,13 @@ async function besideEcho(): Promise<readonly Case[]> {
     post: { path: 'auth/approle/login', body: await prepareLogin() },
   };
   return [
-    { name: 'get', ours: onNodes('http.get', [leader]), peer, goal: 0.5 },
-    { name: 'get, replica', ours: onNodes('http.get', [replica]), peer, goal: 0.5 },
+    { name: 'get', ours: await readBefore(onNodes('http.get', [leader])), peer, goal: 0.5 },
+    {
+      name: 'get, replica',
+      ours: await readBefore(onNodes('http.get', [replica])),
+      peer,
+      goal: 0.5,
+    },
     { name: 'put', ours: put, peer },
     { name: 'put, replica', ours: onNodes('http.put', [replica]), peer },
     // A login may cost as much as two writes.
@@ -99,8 +105,9 @@ async function besideOpenBao(urls: readonly string[]): Promise<readonly Case[]> 
   await fill(put.ours);
   await fill(put.peer);
   return [
+    // Reads come first, because writes make new versions, which would be read for the first time again.
+    { name: 'get, beside OpenBao', ...get, ours: await readBefore(get.ours), goal: 3 },
     { name: 'put, beside OpenBao', ...put, goal: 5 },
-    { name: 'get, beside OpenBao', ...get, goal: 3 },
   ];
 }
 
@@ -118,13 +125,16 @@ function onNodes(call: HttpCall, nodes: readonly BenchNode[]): Load {
   };
 }
 
-/** Writes the secrets that the reads need, and reads each for the first time. */
-async function fill(put: Load): Promise<void> {
-  await writeAllKeys((seconds) => load(put, how, seconds));
-  await untilOnlyReads(
-    (seconds) => load({ ...put, call: 'http.get' }, how, seconds),
-    () => revisionOf(cluster.client),
-  );
+/** Writes the secrets that the reads need. */
+function fill(put: Load): Promise<void> {
+  return loadAllKeys((seconds) => load(put, how, seconds));
+}
+
+/** Reads each secret of our cluster for the first time. @returns the same load. */
+async function readBefore(get: Load): Promise<Load> {
+  const nodes = { urls: get.urls, token: cluster.token, caFile: get.caFile };
+  await untilOnlyReads((seconds) => load(get, how, seconds), nodes);
+  return get;
 }
 
 /** @returns the body of a login request. */

@@ -13,9 +13,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { connect } from '../src/client/index.ts';
 import { type Case, type Load, load, measureBeside } from './beside.ts';
-import { revisionOf } from './peers/strongroom.ts';
+import { untilOnlyReads } from './first-reads.ts';
 import { type Cell, renderCells } from './report.ts';
-import { untilOnlyReads, writeAllKeys } from './run-load.ts';
+import { loadAllKeys } from './run-load.ts';
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -51,13 +51,9 @@ const loadsOf = async (node: Node): Promise<Readonly<Record<string, Load>>> => {
   const { url, token, pid } = node;
   const headers = { 'x-vault-token': token };
   const put: Load = { call: 'http.put', urls: [url], headers, pids: [pid] };
-  await writeAllKeys((seconds) => load(put, how, seconds));
+  await loadAllKeys((seconds) => load(put, how, seconds));
   const get: Load = { ...put, call: 'http.get' };
-  await using client = await connect({ addresses: [url], token });
-  await untilOnlyReads(
-    (seconds) => load(get, how, seconds),
-    () => revisionOf(client),
-  );
+  await untilOnlyReads((seconds) => load(get, how, seconds), { urls: [url], token });
   const post = (path: string, body: object): Load => ({
     ...put,
     call: 'http.post',

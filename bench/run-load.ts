@@ -19,10 +19,6 @@ const generators = {
 
 /** Number of secrets that the load writes and reads. */
 export const KEYS = 10_000;
-const WARM_RUN_SECONDS = 4;
-const WARM_RUNS_MAX = 25;
-/** The writes of a node's own jobs during one run of a warm-up. */
-const BACKGROUND_WRITES_MAX = 3;
 
 export type Generator = keyof typeof generators;
 
@@ -64,32 +60,16 @@ export function loadNode(
 export async function fill(cluster: StrongroomCluster): Promise<void> {
   const leader = await cluster.leader();
   const load = { generator: 'pipelined', call: 'strongroom.put', inFlight: 256 } as const;
-  await writeAllKeys((seconds) => loadNode(cluster, leader, { ...load, seconds }));
+  await loadAllKeys((seconds) => loadNode(cluster, leader, { ...load, seconds }));
 }
 
 /**
- * Repeats a load of writes until one run has reached all keys. Several short runs would leave gaps, because each
+ * Repeats a load until one run has reached all keys. Several short runs would leave gaps, because each
  * counts its keys up from a random start.
  */
-export async function writeAllKeys(write: (seconds: number) => Promise<Sample>): Promise<void> {
+export async function loadAllKeys(load: (seconds: number) => Promise<Sample>): Promise<void> {
   let seconds = 4;
-  while ((await write(seconds)).perSecond * seconds < KEYS * 1.1) seconds *= 2;
-}
-
-/**
- * Repeats a load of reads until it causes no more writes. A node records which program has which version, so the first
- * read of each secret is followed by a write.
- * @param revision returns the revision of the cluster.
- */
-export async function untilOnlyReads(
-  read: (seconds: number) => Promise<Sample>,
-  revision: () => Promise<number>,
-): Promise<void> {
-  for (let run = 0; run < WARM_RUNS_MAX; run++) {
-    const before = await revision();
-    await read(WARM_RUN_SECONDS);
-    if ((await revision()) - before <= BACKGROUND_WRITES_MAX) return;
-  }
+  while ((await load(seconds)).perSecond * seconds < KEYS * 1.1) seconds *= 2;
 }
 
 /** Runs a generator in a process of its own beside the servers, and measures both. */

@@ -1,9 +1,10 @@
+import { untilOnlyReads } from './first-reads.ts';
 import type { CallName } from './load/calls.ts';
 import { median } from './measure.ts';
 import { type EtcdCluster, startEtcd } from './peers/etcd.ts';
-import { revisionOf, type StrongroomCluster, startStrongroom } from './peers/strongroom.ts';
+import { type StrongroomCluster, startStrongroom } from './peers/strongroom.ts';
 import { type Cell, medianSample, type Sample } from './report.ts';
-import { runLoad, untilOnlyReads, writeAllKeys } from './run-load.ts';
+import { loadAllKeys, runLoad } from './run-load.ts';
 
 interface Case {
   readonly name: string;
@@ -115,7 +116,8 @@ async function measureCases(
   for (const one of group) {
     const warm = (seconds: number) => loadOurs(ours, one, 64, seconds);
     await warm(WARM_SECONDS);
-    if (one.ours === 'strongroom.get') await untilOnlyReads(warm, () => revisionOf(ours.client));
+    if (one.ours === 'strongroom.get')
+      await untilOnlyReads(warm, { urls: [await urlFor(ours, one)], token: ours.token });
     for (const inFlight of options.inFlight) {
       const rounds: { ours: Sample; peer: Sample }[] = [];
       for (let round = 0; round < options.rounds; round++) {
@@ -144,8 +146,8 @@ async function measureCases(
 async function fill(etcd: EtcdCluster, ours: StrongroomCluster): Promise<void> {
   const [put] = cases;
   if (put === undefined) return;
-  await writeAllKeys((seconds) => loadEtcd(etcd, put, 64, seconds));
-  await writeAllKeys((seconds) => loadOurs(ours, { ...put, generator: 'pipelined' }, 256, seconds));
+  await loadAllKeys((seconds) => loadEtcd(etcd, put, 64, seconds));
+  await loadAllKeys((seconds) => loadOurs(ours, { ...put, generator: 'pipelined' }, 256, seconds));
 }
 
 function loadEtcd(
@@ -177,12 +179,10 @@ async function loadOurs(
   inFlight: number,
   seconds: number,
 ): Promise<Sample> {
-  const node = one.at === 'leader' ? await ours.leader() : ours.replicas[0];
-  if (node === undefined) throw new Error('The local cluster has no replica');
   return runLoad(
     one.generator,
     {
-      urls: [`http://${node.grpcAddress}`],
+      urls: [await urlFor(ours, one)],
       call: one.ours,
       inFlight,
       seconds,
@@ -197,4 +197,10 @@ async function loadOurs(
     },
     ours.pids,
   );
+}
+
+async function urlFor(ours: StrongroomCluster, { at }: Case): Promise<string> {
+  const node = at === 'leader' ? await ours.leader() : ours.replicas[0];
+  if (node === undefined) throw new Error('The local cluster has no replica');
+  return ours.urlOf(node);
 }

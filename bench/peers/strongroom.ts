@@ -130,12 +130,6 @@ export async function startStrongroom(options: {
   };
 }
 
-/** The revision that the cluster has reached. */
-export async function revisionOf(client: StrongroomClient): Promise<number> {
-  const { members } = await client.call('cluster.status', {});
-  return Math.max(...members.map(({ applied }) => applied));
-}
-
 async function syncAudit(configFile: string): Promise<void> {
   const config = JSON.parse(await readFile(configFile, 'utf8'));
   for (const file of config.audit.files) file.sync = true;

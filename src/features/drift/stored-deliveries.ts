@@ -60,7 +60,7 @@ export function recordPathOf({ uuid }: Pick<MountRef, 'uuid'>, path: string): re
 /** Maximum number of secrets in one transaction. */
 export const SECRETS_AT_ONCE = 64;
 /** How long deliveries are stored before requests get a turn. */
-const SLICE_MS = 1;
+const SLICE_MS = 2;
 const MOUNTS_MAX = 1000;
 /** Maximum number of programs for one secret. */
 const HOLDINGS_MAX = 256;
