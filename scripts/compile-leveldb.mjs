@@ -1,17 +1,20 @@
 // Compiles the LevelDB of the package classic-level with changes that a large state needs, because LevelDB has no
 // options for them. The files on disk stay the same, so a node also works with the package's own binary.
+//
+// Set-up calls it in a clone. An installed package has it, too: node scripts/compile-leveldb.mjs
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { join, resolve } from 'node:path';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 
-const PACKAGE = resolve('node_modules/classic-level');
-const LEVELDB = join(PACKAGE, 'deps/leveldb/leveldb-1.20');
-const SNAPPY = join(PACKAGE, 'deps/snappy');
+const SELF = fileURLToPath(import.meta.url);
 /** The package prefers a binary in this folder to its own. */
-const RESULT = join(PACKAGE, 'build/Release/classic_level.node');
-const STAMP = join(PACKAGE, 'build/compiled-by');
+const RESULT = 'build/Release/classic_level.node';
+const STAMP = 'build/compiled-by';
+const LEVELDB = 'deps/leveldb/leveldb-1.20';
 
 const CHANGED = 'db/db_impl.cc';
 const changes = [
@@ -34,41 +37,39 @@ const checksumFlags = process.arch === 'x64' ? ['-msse4.2', '-DLEVELDB_PLATFORM_
 /** It can't be compiled together with the other files of its folder, because both define `once`. */
 const SYSTEM_CALLS = 'util/env_posix.cc';
 
-const flags = [
-  ...[
-    '-std=gnu++17',
-    '-O2',
-    '-fPIC',
-    '-pthread',
-    '-w',
-    '-fno-exceptions',
-    '-fno-semantic-interposition',
-  ],
-  ...['-DLEVELDB_PLATFORM_POSIX', '-DOS_LINUX', '-DSNAPPY', '-DHAVE_CONFIG_H'],
-  ...[
-    LEVELDB,
-    join(LEVELDB, 'include'),
-    join(SNAPPY, 'linux'),
-    join(SNAPPY, 'snappy'),
-    resolve('node_modules/napi-macros'),
-    resolve('node_modules/node-api-headers/include'),
-  ].map((folder) => `-I${folder}`),
-];
+const LANGUAGE = '-std=gnu++17 -O2 -fPIC -pthread -w -fno-exceptions -fno-semantic-interposition';
+const DEFINES = '-DLEVELDB_PLATFORM_POSIX -DOS_LINUX -DSNAPPY -DHAVE_CONFIG_H';
 
-const recipe = createHash('sha256')
-  .update(fs.readFileSync(new URL(import.meta.url)))
-  .digest('hex');
+const recipe = createHash('sha256').update(fs.readFileSync(SELF)).digest('hex');
+
+const folderOf = (name, from = SELF) =>
+  dirname(createRequire(from).resolve(`${name}/package.json`));
+const inPackage = (...path) => join(folderOf('classic-level'), ...path);
+
+if (process.argv[1] !== undefined && fs.realpathSync(process.argv[1]) === SELF) await main();
+
+async function main() {
+  try {
+    if (process.platform !== 'linux') throw new Error('It is only compiled on Linux');
+    if (isLevelDbDue()) await compileLevelDb();
+    console.log('LevelDB is compiled. Nodes use it from their next start.');
+  } catch (error) {
+    console.error(`Cannot compile LevelDB: ${error.message}`);
+    process.exitCode = 1;
+  }
+}
 
 /** Whether LevelDB should be compiled on this system, and hasn't been yet. */
 export function isLevelDbDue() {
   if (process.platform !== 'linux') return false;
-  return !fs.existsSync(STAMP) || fs.readFileSync(STAMP, 'utf8') !== recipe;
+  const stamp = inPackage(STAMP);
+  return !fs.existsSync(stamp) || fs.readFileSync(stamp, 'utf8') !== recipe;
 }
 
 /** @throws Error with the compiler's output. */
 export async function compileLevelDb() {
-  fs.mkdirSync(join(RESULT, '..'), { recursive: true });
-  const folder = fs.mkdtempSync(join(PACKAGE, 'build/compiling-'));
+  fs.mkdirSync(dirname(inPackage(RESULT)), { recursive: true });
+  const folder = fs.mkdtempSync(inPackage('build/compiling-'));
   try {
     const objects = await compileParts(folder);
     const binary = join(folder, 'classic_level.node');
@@ -76,35 +77,25 @@ export async function compileLevelDb() {
     const loaded = spawnSync(process.execPath, ['-e', 'require(process.argv[1])', binary]);
     if (loaded.status !== 0) throw new Error(String(loaded.stderr));
     // Running nodes have mapped the previous file, so it is replaced and not overwritten.
-    fs.renameSync(binary, RESULT);
-    fs.writeFileSync(STAMP, recipe);
+    fs.renameSync(binary, inPackage(RESULT));
+    fs.writeFileSync(inPackage(STAMP), recipe);
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });
   }
 }
 
-/** Compiles many sources as one, which takes a quarter of the time. @returns the object files. */
+/** Compiles many sources as one, which is much faster. @returns the object files. */
 async function compileParts(folder) {
-  const changed = join(folder, 'db_impl.cc');
-  fs.writeFileSync(changed, withChanges(fs.readFileSync(join(LEVELDB, CHANGED), 'utf8')));
-  const project = fs.readFileSync(join(LEVELDB, '../leveldb.gyp'), 'utf8');
-  const sources = [...project.matchAll(/"leveldb-<\(ldbversion\)\/([\w/]+\.cc)"/g)]
-    .map(([, name]) => name)
-    .filter((name) => ![CHANGED, CHECKSUMS, SYSTEM_CALLS].includes(name));
-  const below = (...folders) =>
-    sources
-      .filter((name) => folders.includes(name.split('/')[0]))
-      .map((name) => join(LEVELDB, name));
-  const snappy = ['snappy', 'snappy-sinksource', 'snappy-stubs-internal'];
-  const parts = [
-    { files: [changed, ...below('db'), join(LEVELDB, SYSTEM_CALLS)] },
-    { files: below('table', 'util', 'port') },
-    { files: [join(PACKAGE, 'binding.cc')] },
-    { files: snappy.map((name) => join(SNAPPY, 'snappy', `${name}.cc`)) },
-    { files: [join(LEVELDB, CHECKSUMS)], more: checksumFlags },
+  const headers = [
+    ...[LEVELDB, `${LEVELDB}/include`, 'deps/snappy/linux', 'deps/snappy/snappy'].map((one) =>
+      inPackage(one),
+    ),
+    folderOf('napi-macros', inPackage('index.js')),
+    join(folderOf('node-api-headers'), 'include'),
   ];
+  const flags = [...`${LANGUAGE} ${DEFINES}`.split(' '), ...headers.map((one) => `-I${one}`)];
   const compiled = await Promise.allSettled(
-    parts.map(async ({ files, more = [] }, at) => {
+    partsIn(folder).map(async ({ files, more = [] }, at) => {
       const [source, object] = [join(folder, `${at}.cc`), join(folder, `${at}.o`)];
       fs.writeFileSync(source, files.map((file) => `#include "${file}"\n`).join(''));
       await compile([...flags, ...more, '-c', '-o', object, source]);
@@ -115,6 +106,26 @@ async function compileParts(folder) {
     if (one.status === 'rejected') throw one.reason;
     return one.value;
   });
+}
+
+/** Writes the changed source into the folder. @returns the groups of sources that are compiled together. */
+function partsIn(folder) {
+  const source = (name) => inPackage(LEVELDB, name);
+  const changed = join(folder, 'db_impl.cc');
+  fs.writeFileSync(changed, withChanges(fs.readFileSync(source(CHANGED), 'utf8')));
+  const project = fs.readFileSync(inPackage('deps/leveldb/leveldb.gyp'), 'utf8');
+  const names = [...project.matchAll(/"leveldb-<\(ldbversion\)\/([\w/]+\.cc)"/g)]
+    .map(([, name]) => name)
+    .filter((name) => ![CHANGED, CHECKSUMS, SYSTEM_CALLS].includes(name));
+  const below = (...folders) => names.filter((name) => folders.includes(dirname(name))).map(source);
+  const snappy = ['snappy', 'snappy-sinksource', 'snappy-stubs-internal'];
+  return [
+    { files: [changed, ...below('db'), source(SYSTEM_CALLS)] },
+    { files: below('table', 'util', 'port') },
+    { files: [inPackage('binding.cc')] },
+    { files: snappy.map((name) => inPackage('deps/snappy/snappy', `${name}.cc`)) },
+    { files: [source(CHECKSUMS)], more: checksumFlags },
+  ];
 }
 
 function withChanges(source) {
@@ -129,5 +140,5 @@ async function compile(args) {
   const compiler = spawn('c++', args, { stdio: ['ignore', 'ignore', 'pipe'] });
   const ended = new Promise((resolve) => compiler.once('close', resolve).once('error', resolve));
   const [output, status] = await Promise.all([text(compiler.stderr), ended]);
-  if (status !== 0) throw new Error(output || String(status));
+  if (status !== 0) throw new Error(output || `c++ does not run (${status}); install g++`);
 }
