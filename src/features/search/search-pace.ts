@@ -1,6 +1,6 @@
 import { BackgroundJob, type JobParts, type NextRound, runGuarded } from '../../jobs/index.ts';
 import type { Clock } from '../../lib/index.ts';
-import type { ScanPace } from '../../store/index.ts';
+import type { VaultBackend } from '../../vault/index.ts';
 import { BusyWrites } from './busy-writes.ts';
 import { SearchedNames } from './searched-names.ts';
 
@@ -28,7 +28,7 @@ export class SearchPace implements Disposable {
   readonly names: SearchedNames;
   readonly #parts: JobParts & { readonly clock: Clock };
   readonly #clock: Clock;
-  readonly #scans: ScanPace;
+  readonly #scans: VaultBackend['store']['scans'];
   readonly #busyWrites: BusyWrites;
   readonly #updateMetrics: () => void;
   #job: BackgroundJob | undefined;
