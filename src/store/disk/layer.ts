@@ -61,6 +61,8 @@ export class Layer {
   readonly #spares: Buffer[];
   /** The reference count: one for the tables that filled the layer, and one for each view. */
   #users = 1;
+  /** Whether later changes go into another layer. */
+  isSealed = false;
 
   /**
    * @param hash shared by all objects that look up the same keys in turn

@@ -109,8 +109,16 @@ export class PhysicalView implements Disposable {
     const isAbsent = this.#mayHold?.(key, this.revision) === false;
     const bytes = isAbsent ? undefined : this.#reads.get(this.#snapshot, key);
     if (bytes !== undefined) decodeData(key, bytes);
-    this.#values.cacheRead(text, this.revision, bytes, this.#writesBefore);
+    const writes = this.#isUnchanged(text) ? this.#values.writes : this.#writesBefore;
+    this.#values.cacheRead(text, this.revision, bytes, writes);
     return bytes;
+  }
+
+  /** Whether a key is certainly as it was when this view was opened. Other keys change while a record is preloaded. */
+  #isUnchanged(text: string): boolean {
+    if (this.#values.writes === this.#writesBefore) return true;
+    const [newest] = this.#layers;
+    return newest?.isSealed === false && newest.read(text, Number.MAX_SAFE_INTEGER) === undefined;
   }
 
   /**

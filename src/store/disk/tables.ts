@@ -194,6 +194,7 @@ export class Tables implements AsyncDisposable {
     this.settle();
     const state = meta();
     this.#sealed = this.#active;
+    this.#sealed.isSealed = true;
     this.#active = new Layer(this.#hash, this.#spares);
     this.#part = randomPart(PART_MIN);
     try {

@@ -89,10 +89,10 @@ export class ValueCache {
   }
 
   /**
-   * Caches a value that a view of `revision` has read. It is not cached if any key was written since the view was
-   * opened, because that write could have changed this key.
+   * Caches a value that a view of `revision` has read. It is not cached if any key was written since `writesBefore`,
+   * because that write could have changed this key.
    *
-   * @param writesBefore the value of `writes` when the view was opened.
+   * @param writesBefore the value of `writes` at the last moment at which the key is known to have had this value.
    */
   cacheRead(
     text: string,

@@ -1,8 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { utf8Text } from '../../../src/lib/index.ts';
+import { utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
 import type { LogIndex } from '../../../src/raft/index.ts';
 import { json, type SteppedClock, startVault } from '../../harness/vault.ts';
-import { commandAt, diskWith, members } from '../harness.ts';
+import {
+  commandAt,
+  commit,
+  diskWith,
+  members,
+  open,
+  put as putOf,
+  read as readIn,
+  tempDirectory,
+} from '../harness.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -97,4 +106,23 @@ it('reads that only waited for a processor do not make the disk count as slow', 
   await using cold = await vaultOnColdDisk({ isDiskBlamed: false });
   using view = cold.v.store.view();
   expect(view.isDiskSlow).toBe(false);
+});
+
+it('a record is cached although others were written while it was preloaded, but never an outdated one', async () => {
+  await using directory = await tempDirectory();
+  await using store = await open(directory.path);
+  const flush = () => store.persist(store.revision as number as LogIndex);
+  commit(store, { writes: ['same', 'changed', 'flushed'].map((key) => putOf(key, 'old')) });
+  await flush();
+  using view = store.view();
+  const readLate = (key: string) => utf8Text(view.get(utf8Bytes(key))?.value ?? new Uint8Array());
+  commit(store, { writes: [putOf('changed', 'new')] });
+  expect([readLate('same'), readLate('changed')]).toEqual(['old', 'old']);
+  await flush();
+  commit(store, { writes: [putOf('flushed', 'new')] });
+  expect(readLate('flushed')).toBe('old');
+  await flush();
+  using later = store.view();
+  expect(later.preload(utf8Bytes('same'))).toBeUndefined();
+  expect(['changed', 'flushed'].map((key) => readIn(store, key))).toEqual(['new', 'new']);
 });
