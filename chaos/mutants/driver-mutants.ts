@@ -126,7 +126,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'the state is replaced under the applier',
     file: driver('applier'),
-    search: 'return !this.#paused && !this.#waitsForCapacity && this.#queue.length > 0;',
+    search: 'return !this.#paused && !this.#waitsForDisk && this.#queue.length > 0;',
     replacement: 'return !this.#paused && this.#queue.length > 0;',
     why: 'entries pile up in memory faster than the disk takes them',
   },
