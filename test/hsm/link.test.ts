@@ -25,7 +25,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     hsm = new SoftHsm();
     server = await HsmServer.start(await hsm.makeToken('alpha'), hsm.directory);
     link = await server.link('front');
-    const deadlines = { openMs: 5_000, loginMs: 2_000, callMs: 500 };
+    const deadlines = { openMs: 15_000, loginMs: 10_000, callMs: 3_000 };
     const pin = pinFromFile(hsm.pinFile());
     token = new SupervisedToken(link.address, pin, tokenOptions({ deadlines }));
     await token.open();

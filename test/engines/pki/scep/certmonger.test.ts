@@ -27,7 +27,7 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
   async function withCertmonger(folder: string, commands: string): Promise<void> {
     const file = (name: string) => join(folder, name);
     for (const name of ['requests', 'cas', 'tmp']) mkdirSync(file(name));
-    writeFileSync(file('commands'), `set -ex; cd ${folder}\n${commands}`);
+    writeFileSync(file('commands'), `set -ex; cd ${folder}\n${commands}\ntouch done`);
     const options = ['-L', '-P', file('socket'), '-n', '-c', `sh ${file('commands')}`];
     const env = {
       ...process.env,
@@ -38,7 +38,9 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
       CERTMONGER_SYSTEM_LOCK_FILE: file('lock'),
       no_proxy: '*',
     };
-    await run('/usr/sbin/certmonger', options, { env, timeout: 60_000 });
+    const { stdout, stderr } = await run('/usr/sbin/certmonger', options, { env, timeout: 60_000 });
+    // Certmonger exits with 0 whatever the commands do.
+    expect(existsSync(file('done')), `${stdout}${stderr}`).toBe(true);
   }
 
   it('does what the manual shows', async () => {
