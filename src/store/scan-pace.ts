@@ -8,6 +8,8 @@ const WINDOW_MS = 100;
 const REST = { quiet: 3, busy: 29 } as const;
 /** The most work in one step of a scan. A step that took longer was waiting for its turn, which costs nothing. */
 const WORK_MS_MAX = 5;
+/** The longest pause, because a step may have included a time in which the whole machine was suspended. */
+const REST_MS_MAX = 1_000;
 
 /**
  * Sets the pauses of background scans that read the whole state. A scan of ten million secrets runs for many minutes,
@@ -49,5 +51,5 @@ export class ScanPace {
 
 /** The pause after a step of a scan whose result is needed soon, however busy the node is. */
 export function urgentRestMs(stepMs: number): number {
-  return REST.quiet * stepMs;
+  return Math.min(REST.quiet * stepMs, REST_MS_MAX);
 }

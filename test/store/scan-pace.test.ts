@@ -20,6 +20,7 @@ it('a scan takes a quarter of the time of a quiet node, and a thirtieth of that 
 
 it('a scan on an overloaded node is not punished for the time that it waited for its turn', () => {
   expect(afterSecondOf(10_000).scans.restMs(100)).toBe(300);
+  expect(afterSecondOf(10_000).scans.restMs(3_600_000)).toBe(1_000);
 });
 
 it('reads make a node busy, although they add nothing to the log', async () => {
