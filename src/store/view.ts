@@ -31,7 +31,7 @@ export interface View extends Disposable {
   get(key: Uint8Array): StoredValue | undefined;
   /** Whether `get` has lately had to wait for the disk, which stops the whole process. */
   readonly isDiskSlow: boolean;
-  /** Has another thread wait for the disk, so that `get` needn't; undefined if the record is in memory. */
+  /** Reads a record in another thread, so that `get` doesn't wait for the disk; undefined if it is in memory. */
   preload(key: Uint8Array): Promise<void> | undefined;
   range(options: RangeOptions): Promise<readonly StoredEntry[]>;
   /** Whether the range is known to be empty without reading the disk. */

@@ -97,7 +97,7 @@ export class Secret<Storage extends StorageView> {
     return this.#storage.get(this.#mount.area(kinds.data), this.dataPath(version));
   }
 
-  /** Has the secret's record read from the disk in another thread, see `StorageView.preload`. */
+  /** Preloads the secret's record, see `StorageView.preload`. */
   async preloadRecord(): Promise<void> {
     await this.#storage.preload(this.#mount.area(kinds.metadata), this.#segments);
   }

@@ -109,8 +109,7 @@ export class PhysicalView implements Disposable {
     const isAbsent = this.#mayHold?.(key, this.revision) === false;
     const bytes = isAbsent ? undefined : this.#reads.get(this.#snapshot, key);
     if (bytes !== undefined) decodeData(key, bytes);
-    const writes = this.#isUnchanged(text) ? this.#values.writes : this.#writesBefore;
-    this.#values.cacheRead(text, this.revision, bytes, writes);
+    if (this.#isUnchanged(text)) this.#values.cacheRead(text, this.revision, bytes);
     return bytes;
   }
 

@@ -88,19 +88,9 @@ export class ValueCache {
     this.#table.set(this.#hash, position, revision);
   }
 
-  /**
-   * Caches a value that a view of `revision` has read. It is not cached if any key was written since `writesBefore`,
-   * because that write could have changed this key.
-   *
-   * @param writesBefore the value of `writes` at the last moment at which the key is known to have had this value.
-   */
-  cacheRead(
-    text: string,
-    revision: number,
-    bytes: Uint8Array | undefined,
-    writesBefore: number,
-  ): void {
-    if (writesBefore !== this.#writes || this.#slabsMax === 0) return;
+  /** Caches a value that a view of `revision` has read. The key must not have been written since. */
+  cacheRead(text: string, revision: number, bytes: Uint8Array | undefined): void {
+    if (this.#slabsMax === 0) return;
     this.#hash.takeText(text);
     this.#append(revision, bytes);
   }

@@ -34,7 +34,7 @@ describe('the cache of values', () => {
             model.set(key, bytes);
           } else if (kind === 'read') {
             // A read finds the latest write.
-            cache.cacheRead(name(key), at, model.get(key), cache.writes);
+            cache.cacheRead(name(key), at, model.get(key));
           }
           const found = cache.get(name(key));
           if (found === undefined) continue;
@@ -48,17 +48,9 @@ describe('the cache of values', () => {
     );
   });
 
-  test('keeps nothing that may have changed since it was read', () => {
-    const cache = new ValueCache(MIB);
-    const before = cache.writes;
-    cache.write(name(1), 7, Uint8Array.of(2));
-    cache.cacheRead(name(1), 6, Uint8Array.of(1), before);
-    expect(cache.get(name(1))).toBeUndefined();
-  });
-
   test('returns copies, which stay unchanged when the value is overwritten', () => {
     const cache = new ValueCache(MIB);
-    cache.cacheRead(name(1), 1, Uint8Array.of(1, 1), cache.writes);
+    cache.cacheRead(name(1), 1, Uint8Array.of(1, 1));
     const found = cache.get(name(1));
     cache.write(name(1), 2, Uint8Array.of(2, 2));
     expect([...(found?.bytes ?? [])]).toEqual([1, 1]);
@@ -70,10 +62,10 @@ describe('the cache of values', () => {
     const value = new Uint8Array(400);
     let missed = 0;
     for (let key = 0; key < 200_000; key++) {
-      cache.cacheRead(name(key), 1, value, cache.writes);
+      cache.cacheRead(name(key), 1, value);
       if (key % 100 > 0 || cache.get(name(-1)) !== undefined) continue;
       missed++;
-      cache.cacheRead(name(-1), 1, value, cache.writes);
+      cache.cacheRead(name(-1), 1, value);
     }
     // The memory was reused 23 times. Sometimes a full bucket of the table evicts a key.
     expect(missed).toBeLessThan(10);
