@@ -50,6 +50,7 @@ export { isLike } from './glob.ts';
 export { goDuration } from './go-duration.ts';
 export { guessCosts } from './guess-costs.ts';
 export { homePath } from './home-path.ts';
+export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';

@@ -1,6 +1,7 @@
-import { RecentCache, utf8Bytes } from '../../../lib/index.ts';
+import { inTurns, RecentCache, utf8Text } from '../../../lib/index.ts';
 import type { OperationFace } from '../../../vault/index.ts';
 import { noPath } from '../failure.ts';
+import { JsonText } from '../fields/json.ts';
 import { allItems } from '../pages.ts';
 import {
   type Mounted,
@@ -15,17 +16,19 @@ import { type Sketch, sketch } from './sketch.ts';
 
 /** Maximum number of cached OpenAPI documents, which have 700 KB each. */
 const DOCUMENTS_MAX = 8;
+const ROUTES_PER_TURN = 50;
 
 /** Describes the API: the OpenAPI document, and the help of each path. */
 export class Catalogue {
   readonly #routes: readonly Route[];
   readonly #operations: ReadonlyMap<string, OperationFace>;
   #sketches: Promise<readonly Sketch[]> | undefined;
+  #tables: { readonly all: RouteTable; readonly unmounted: RouteTable } | undefined;
   /**
    * OpenAPI documents are cached, because anybody may request one, and generating it takes a tenth of a second. The key
    * contains everything that it depends on.
    */
-  readonly #documents = new RecentCache<string, Uint8Array>({ sizeMax: DOCUMENTS_MAX });
+  readonly #documents = new RecentCache<string, Promise<Uint8Array>>({ sizeMax: DOCUMENTS_MAX });
 
   constructor(routes: readonly Route[], operations: ReadonlyMap<string, OperationFace>) {
     this.#routes = routes.filter(({ isHint }) => isHint !== true);
@@ -42,12 +45,11 @@ export class Catalogue {
     });
   }
 
-  async #document(mounts: MountsByType, version: string): Promise<Uint8Array> {
+  #document(mounts: MountsByType, version: string): Promise<Uint8Array> {
     const key = JSON.stringify([version, [...mounts]]);
     const known = this.#documents.get(key);
     if (known !== undefined) return known;
-    const document = openApiDocument(await this.#all(), mounts, version);
-    const bytes = utf8Bytes(JSON.stringify(document));
+    const bytes = this.#all().then((all) => openApiDocument(all, mounts, version));
     this.#documents.set(key, bytes);
     return bytes;
   }
@@ -60,18 +62,12 @@ export class Catalogue {
     const all = await this.#all();
     // The help of a mount covers all paths below it.
     const isMount = mounted !== undefined && mounted.mount === path;
-    // An engine's paths are described only where such an engine is mounted.
-    const here =
-      mounted === undefined
-        ? all.filter(({ route: { template } }) => !template.includes('{mount}'))
-        : all;
-    const table = new RouteTable(here.map((one) => one.route));
     const isOwn = Object.hasOwn(OWN_MOUNTS, path);
     const fitting = isMount
       ? firstOfEach(all.filter(({ route: { type, template } }) => isOf(mounted, type, template)))
       : isOwn
         ? firstOfEach(all.filter(({ route: { template } }) => template.startsWith(`${path}/`)))
-        : here.filter((one) => table.find(one.route.verb, path, mounted)?.route === one.route);
+        : this.#matching(all, path, mounted);
     if (fitting.length === 0) {
       const { status, body } = noPath(path, mounted);
       return { status, bare: body };
@@ -81,18 +77,39 @@ export class Catalogue {
     const mounts: MountsByType = new Map(
       mounted === undefined ? [] : [[mounted.type, [mounted.mount.replace(/^auth\//, '')]]],
     );
+    const document = await openApiDocument(fitting, mounts, await versionOf(c));
     return {
       bare: {
         help: [...head, ...fitting.map(paragraph)].join('\n\n'),
         see_also: null,
-        openapi: openApiDocument(fitting, mounts, await versionOf(c)),
+        openapi: new JsonText(utf8Text(document)),
       },
     };
   }
 
+  /** Returns the route of each verb that a request for `path` would get. */
+  #matching(all: readonly Sketch[], path: string, mounted: Mounted | undefined): readonly Sketch[] {
+    // An engine's paths are described only where such an engine is mounted.
+    this.#tables ??= {
+      all: new RouteTable(this.#routes),
+      unmounted: new RouteTable(this.#routes.filter((one) => !one.template.includes('{mount}'))),
+    };
+    const table = mounted === undefined ? this.#tables.unmounted : this.#tables.all;
+    const verbs = new Set(this.#routes.map(({ verb }) => verb));
+    const found = [...verbs].map((verb) => table.find(verb, path, mounted)?.route);
+    return all.filter((one) => found.includes(one.route));
+  }
+
   #all(): Promise<readonly Sketch[]> {
-    this.#sketches ??= Promise.all(this.#routes.map((one) => sketch(one, this.#operations)));
+    this.#sketches ??= this.#sketchAll();
     return this.#sketches;
+  }
+
+  async #sketchAll(): Promise<readonly Sketch[]> {
+    const sketches: Sketch[] = [];
+    for await (const routes of inTurns(this.#routes, ROUTES_PER_TURN))
+      for (const one of routes) sketches.push(await sketch(one, this.#operations));
+    return sketches;
   }
 }
 

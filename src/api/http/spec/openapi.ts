@@ -1,11 +1,13 @@
+import { inTurns, utf8Bytes } from '../../../lib/index.ts';
 import type { OperationFace } from '../../../vault/index.ts';
-import type { Json, JsonObject } from '../fields/json.ts';
+import type { JsonObject } from '../fields/json.ts';
 import type { Verb } from '../route.ts';
 import { declaredField, type FieldKind, type Sketch } from './sketch.ts';
 
 /** The mount paths of each type, such as "kv" at "secret". A type without one can be anywhere. */
 export type MountsByType = ReadonlyMap<string, readonly string[]>;
 
+const PATHS_PER_TURN = 100;
 const METHODS: Readonly<Record<Verb, string>> = {
   read: 'get',
   list: 'get',
@@ -42,31 +44,30 @@ const ERRORS = {
   properties: { errors: { type: 'array', items: { type: 'string' } } },
 } as const;
 
-/** The document of the API (OpenAPI 3.0), generated from its routes and operations. */
-export function openApiDocument(
+/**
+ * Generates the document of the API (OpenAPI 3.0) from its routes and operations, as JSON. It lists the paths of every
+ * mount and can have tens of megabytes, so it is built and encoded over several turns of the event loop.
+ */
+export async function openApiDocument(
   sketches: readonly Sketch[],
   mounts: MountsByType,
   version: string,
-): JsonObject {
-  const paths = new Map<string, Record<string, Json>>();
-  const names = new Map<string, string>();
-  const shapes = new Set<string>();
-  const ids = new Set<string>();
-  for (const one of sketches) {
-    for (const path of pathsOf(one, mounts)) {
-      const method = METHODS[one.route.verb];
-      // The first route counts, as for requests. Paths that only differ in their parameter names are the same.
-      const anonymous = path.replace(/\{\w+\}/g, '{}');
-      const shape = `${method} ${anonymous}`;
-      if (shapes.has(shape)) continue;
-      shapes.add(shape);
-      const name = names.get(anonymous) ?? path;
-      names.set(anonymous, name);
-      const known = paths.get(name) ?? {};
-      known[method] = describe(one, name, ids);
-      paths.set(name, known);
-    }
+): Promise<Uint8Array> {
+  const paths = await describePaths(sketches, mounts);
+  const parts = [utf8Bytes(`{${encodeMembers(headOf(version))},"paths":{`)];
+  for await (const names of inTurns([...paths.keys()].sort(), PATHS_PER_TURN)) {
+    const members = encodeMembers(Object.fromEntries(names.map((name) => [name, paths.get(name)])));
+    parts.push(utf8Bytes(parts.length === 1 ? members : `,${members}`));
   }
+  return Buffer.concat([...parts, utf8Bytes('}}')]);
+}
+
+/** Encodes an object without its braces. */
+function encodeMembers(object: JsonObject): string {
+  return JSON.stringify(object).slice(1, -1);
+}
+
+function headOf(version: string): JsonObject {
   return {
     openapi: '3.0.2',
     info: {
@@ -77,12 +78,41 @@ export function openApiDocument(
     },
     servers: [{ url: '/v1' }],
     security: [{ token: [] }],
-    paths: Object.fromEntries([...paths].sort(([a], [b]) => (a < b ? -1 : 1))),
     components: {
       securitySchemes: { token: { type: 'apiKey', in: 'header', name: 'X-Vault-Token' } },
       schemas: { Answer: ENVELOPE, Errors: ERRORS },
     },
   };
+}
+
+/** Returns the descriptions of each path's methods. */
+async function describePaths(
+  sketches: readonly Sketch[],
+  mounts: MountsByType,
+): Promise<ReadonlyMap<string, JsonObject>> {
+  const paths = new Map<string, JsonObject>();
+  const names = new Map<string, string>();
+  const ids = new Set<string>();
+  for await (const batch of inTurns(mountedPaths(sketches, mounts), PATHS_PER_TURN)) {
+    for (const [one, path] of batch) {
+      const method = METHODS[one.route.verb];
+      // The first route counts, as for requests. Paths that only differ in their parameter names are the same.
+      const anonymous = path.replace(/\{\w+\}/g, '{}');
+      const name = names.get(anonymous) ?? path;
+      names.set(anonymous, name);
+      const known = paths.get(name);
+      if (known?.[method] === undefined)
+        paths.set(name, { ...known, [method]: describe(one, name, ids) });
+    }
+  }
+  return paths;
+}
+
+function* mountedPaths(
+  sketches: readonly Sketch[],
+  mounts: MountsByType,
+): Generator<readonly [Sketch, string]> {
+  for (const one of sketches) for (const path of pathsOf(one, mounts)) yield [one, path];
 }
 
 function pathsOf({ route: { template, type, verb } }: Sketch, mounts: MountsByType): string[] {
