@@ -1,14 +1,15 @@
 import type { Metric, Registry } from 'prom-client';
+import type { ExportedValue } from './exported-metric.ts';
 import type { Labels, MetricOptions } from './metrics.ts';
 
 /** The limit of label sets per metric. More would be a bug, which must not fill the memory. */
 const SERIES_MAX = 2000;
 
-interface ExportedValue {
-  readonly metricName?: string;
-  readonly labels: Readonly<Record<string, string | number>>;
-  readonly value: number;
-}
+type ExportSeries<Series> = (
+  series: Series,
+  labels: Labels,
+  name: string,
+) => readonly ExportedValue[];
 
 /**
  * One metric whose numbers are stored here and passed to prom-client when it is scraped. A request counts and observes
@@ -23,7 +24,7 @@ export class LocalMetric<Series> {
   readonly #alsoAs: NonNullable<MetricOptions['alsoAs']>;
   readonly #series = new Map<string, { readonly labels: Labels; readonly series: Series }>();
   readonly #make: () => Series;
-  readonly #exportSeries: (series: Series, labels: Labels) => readonly ExportedValue[];
+  readonly #exportSeries: ExportSeries<Series>;
   /** The series that was found last, and its labels. Busy callers pass the same object each time. */
   #latest: Series | undefined;
   #latestLabels: Labels | undefined;
@@ -33,7 +34,7 @@ export class LocalMetric<Series> {
     { name, help, labels = [], alsoAs = [] }: MetricOptions,
     parts: {
       readonly make: () => Series;
-      readonly exportSeries: (series: Series, labels: Labels) => readonly ExportedValue[];
+      readonly exportSeries: ExportSeries<Series>;
     },
   ) {
     this.name = name;
@@ -54,7 +55,7 @@ export class LocalMetric<Series> {
       const { type, aggregator } = this;
       const help = `The same as ${this.name}`;
       const get = () => {
-        const values = this.#values().map((one) => this.#renamed(one, name, labels));
+        const values = this.#values(name, labels);
         return Promise.resolve({ name, help, type, aggregator, values });
       };
       registry.registerMetric({ name, help, type, aggregator, get } as unknown as Metric);
@@ -87,25 +88,16 @@ export class LocalMetric<Series> {
   /** Called by prom-client's registry. */
   get(): Promise<unknown> {
     const { name, help, type, aggregator } = this;
-    return Promise.resolve({ name, help, type, aggregator, values: this.#values() });
+    const values = this.#values(name, this.#labelNames);
+    return Promise.resolve({ name, help, type, aggregator, values });
   }
 
-  #values(): readonly ExportedValue[] {
-    return [...this.#series.values()].flatMap(({ labels, series }) =>
-      this.#exportSeries(series, labels),
-    );
-  }
-
-  #renamed(one: ExportedValue, name: string, labelNames: readonly string[]): ExportedValue {
-    const labels = Object.entries(one.labels).map(([label, value]) => {
-      const at = this.#labelNames.indexOf(label);
-      return [labelNames[at] ?? label, value];
+  /** The values under the names of the metric and its labels, or under earlier ones. */
+  #values(name: string, labelNames: readonly string[]): readonly ExportedValue[] {
+    return [...this.#series.values()].flatMap(({ labels, series }) => {
+      const renamed = this.#labelNames.map((own, at) => [labelNames[at] ?? own, labels[own]]);
+      return this.#exportSeries(series, Object.fromEntries(renamed) as Labels, name);
     });
-    return {
-      ...one,
-      labels: Object.fromEntries(labels) as ExportedValue['labels'],
-      ...(one.metricName && { metricName: name + one.metricName.slice(this.name.length) }),
-    };
   }
 
   #keyOf(labels: Labels | undefined): string {
@@ -141,10 +133,10 @@ export interface LocalBuckets {
 export function localBuckets(
   options: MetricOptions & { readonly buckets: readonly number[] },
 ): LocalMetric<LocalBuckets> {
-  const { name, buckets } = options;
+  const { buckets } = options;
   return new LocalMetric<LocalBuckets>('histogram', options, {
     make: () => ({ sum: 0, counts: new Float64Array(buckets.length + 1) }),
-    exportSeries({ sum, counts }, labels) {
+    exportSeries({ sum, counts }, labels, name) {
       let count = 0;
       const values: ExportedValue[] = [...buckets, '+Inf'].map((le, at) => {
         count += counts[at] ?? 0;

@@ -1,5 +1,6 @@
 import { collectDefaultMetrics, Registry } from 'prom-client';
 import { invariant } from '../lib/index.ts';
+import { expositionText } from './exposition-text.ts';
 import { bucketOf, localBuckets, localNumber } from './local-metric.ts';
 import { reportLoopDelay } from './loop-delay.ts';
 import type { Counter, Gauge, Histogram, MetricOptions, Metrics } from './metrics.ts';
@@ -55,7 +56,7 @@ export function promMetrics(registry: Registry = new Registry()): PromMetrics {
     async text() {
       await Promise.all([...collectors].map((collector) => collector()));
       const others = (await Promise.all([...sources].map((collect) => collect()))).flat();
-      return await (others.length === 0 ? registry : await withOthers(registry, others)).metrics();
+      return await expositionText(await withOthers(await registry.getMetricsAsJSON(), others));
     },
     json: () => registry.getMetricsAsJSON(),
     addFrom(collect) {

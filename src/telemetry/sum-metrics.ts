@@ -1,18 +1,5 @@
-import { type Metric, Registry } from 'prom-client';
-
-interface ExportedMetric {
-  readonly name: string;
-  readonly help: string;
-  readonly type: string;
-  readonly aggregator?: string;
-  readonly values: readonly Value[];
-}
-
-interface Value {
-  readonly metricName?: string;
-  readonly labels: Readonly<Record<string, string | number>>;
-  readonly value: number;
-}
+import { inTurns } from '../lib/index.ts';
+import { type ExportedMetric, type ExportedValue, VALUES_PER_TURN } from './exported-metric.ts';
 
 /** The types of metrics that are summed over a node's processes. Gauges are usually the same in all. */
 const SUMMED = new Set(['counter', 'histogram']);
@@ -25,42 +12,49 @@ const PARTS = new Set([
   'strongroom_api_in_flight_calls',
 ]);
 
-/** Adds the metrics of other processes to those of this one, in a new registry. */
+/** Adds the metrics of other processes to those of this one. */
 export async function withOthers(
-  own: Registry,
+  own: readonly object[],
   others: readonly (readonly object[])[],
-): Promise<Registry> {
-  const sum = new Registry();
+): Promise<readonly ExportedMetric[]> {
   const byName = others.map(
     (one) => new Map((one as readonly ExportedMetric[]).map((at) => [at.name, at])),
   );
-  for (const metric of (await own.getMetricsAsJSON()) as unknown as readonly ExportedMetric[]) {
+  const metrics: ExportedMetric[] = [];
+  for (const metric of own as readonly ExportedMetric[]) {
     const isSummed = SUMMED.has(metric.type) || PARTS.has(metric.name);
     const added = isSummed ? byName.flatMap((one) => one.get(metric.name)?.values ?? []) : [];
-    const values = added.length === 0 ? metric.values : summed([...metric.values, ...added]);
-    const get = () => Promise.resolve({ ...metric, values });
-    sum.registerMetric({ ...metric, get } as unknown as Metric);
+    if (added.length === 0) {
+      metrics.push(metric);
+      continue;
+    }
+    const sums: Sums = new Map();
+    for await (const values of inTurns([...metric.values, ...added], VALUES_PER_TURN))
+      addTo(sums, values);
+    metrics.push({ ...metric, values: [...sums.values()] });
   }
-  return sum;
+  return metrics;
 }
 
 /** The counters and histograms of two processes that have ended, added up. */
 export function grownTogether(one: readonly object[], other: readonly object[]): readonly object[] {
-  const sums = new Map<string, ExportedMetric>();
+  const metrics = new Map<string, ExportedMetric>();
   for (const metric of [...one, ...other] as readonly ExportedMetric[]) {
     if (!SUMMED.has(metric.type)) continue;
-    const values = [...(sums.get(metric.name)?.values ?? []), ...metric.values];
-    sums.set(metric.name, { ...metric, values: summed(values) });
+    const sums: Sums = new Map();
+    addTo(sums, [...(metrics.get(metric.name)?.values ?? []), ...metric.values]);
+    metrics.set(metric.name, { ...metric, values: [...sums.values()] });
   }
-  return [...sums.values()];
+  return [...metrics.values()];
 }
 
-function summed(values: readonly Value[]): readonly Value[] {
-  const sums = new Map<string, Value>();
+/** The values of one metric, by their name and labels. */
+type Sums = Map<string, ExportedValue>;
+
+function addTo(sums: Sums, values: readonly ExportedValue[]): void {
   for (const one of values) {
     const labels = Object.entries(one.labels).sort(([a], [b]) => (a < b ? -1 : 1));
     const key = JSON.stringify([one.metricName, labels]);
     sums.set(key, { ...one, value: one.value + (sums.get(key)?.value ?? 0) });
   }
-  return [...sums.values()];
 }

@@ -119,6 +119,26 @@ export async function workOf(run: () => unknown): Promise<number> {
   }
 }
 
+/** Returns the work of `run`, and the most work that it does in one turn of the event loop. */
+export async function workByTurn(
+  run: () => unknown,
+): Promise<{ readonly total: number; readonly longest: number }> {
+  const turns: number[] = [];
+  const endTurn = () => {
+    const work = looked ?? 0;
+    looked = undefined;
+    turns.push(work + blocks());
+    looked = 0;
+    next = setImmediate(endTurn);
+  };
+  let next = setImmediate(endTurn);
+  const last = await workOf(run).finally(() => clearImmediate(next));
+  return {
+    total: turns.reduce((sum, work) => sum + work, last),
+    longest: Math.max(last, ...turns),
+  };
+}
+
 for (const [owner, cost = whole, only] of MEASURED) {
   for (const [name, found] of Object.entries(Object.getOwnPropertyDescriptors(owner))) {
     const call = found.value as Call | undefined;

@@ -1,3 +1,4 @@
+import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { promMetrics } from '../../src/telemetry/index.ts';
 
@@ -47,6 +48,25 @@ describe('promMetrics', () => {
     expect(text).toContain('strongroom_a_seconds_bucket{le="0.1"} 1');
     expect(text).toContain('strongroom_a_seconds_bucket{le="1"} 2');
     expect(text).toContain('strongroom_a_seconds_count 2');
+  });
+
+  it('formats thousands of values, and none, exactly as prom-client does', async () => {
+    const registry = new Registry();
+    const metrics = promMetrics(registry);
+    // Node's own metrics change between two scrapes.
+    registry.clear();
+    const options = { help: 'Two\nlines', labels: ['by'] };
+    metrics.counter({ ...options, name: 'own_unused_total' });
+    const seconds = metrics.histogram({
+      ...options,
+      name: 'own_seconds',
+      buckets: [1, 2],
+      alsoAs: [{ name: 'old_seconds', labels: ['of'] }],
+    });
+    for (let at = 0; at < 600; at++) seconds.observe(at % 3, { by: `"${at}"\n` });
+    const text = await metrics.text();
+    expect(text).toBe(await registry.metrics());
+    expect(text).toContain('old_seconds_bucket{le="1",of="\\"599\\"\\n"} 0');
   });
 
   it('measures the delay of the event loop', async () => {

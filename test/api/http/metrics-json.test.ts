@@ -10,7 +10,7 @@ it("gauges, counters and histograms have the JSON format that Vault's collectors
   count.add(3, { at: 'a "b"\\{c="d",}\n' });
   const spans = metrics.histogram({ name: 'own_seconds', help: '-', labels: ['by'], buckets: [1] });
   for (const seconds of [0.5, 2.5]) spans.observe(seconds, { by: 'x' });
-  const shown = metricsAsJson(await metrics.text(), Date.UTC(2026, 0, 2, 3, 4, 5));
+  const shown = await metricsAsJson(await metrics.text(), Date.UTC(2026, 0, 2, 3, 4, 5));
   const own = (name: string) =>
     (shown[name] as readonly { Name: string }[]).filter(({ Name }) => Name.startsWith('own_'));
   expect(shown['Timestamp']).toBe('2026-01-02 03:04:05 +0000 UTC');

@@ -1,5 +1,7 @@
+import { inTurns } from '../../../lib/index.ts';
 import type { JsonObject } from '../fields/json.ts';
 
+const LINES_PER_TURN = 1000;
 const SAMPLE = /^(\w+)(?:\{(.*)\})? (\S+)$/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 
@@ -8,18 +10,18 @@ const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
  * the start of the node. Histograms are reduced to their totals.
  * @param text the metrics in the format of Prometheus.
  */
-export function metricsAsJson(text: string, nowMs: number): JsonObject {
+export async function metricsAsJson(text: string, nowMs: number): Promise<JsonObject> {
   const gauges: JsonObject[] = [];
   const counters: JsonObject[] = [];
   const sums = new Map<string, number>();
   const samples: JsonObject[] = [];
   let kind = '';
   let family = '';
-  for (const line of text.split('\n')) {
+  const readLine = (line: string): void => {
     if (line.startsWith('# TYPE ')) [, , family = '', kind = ''] = line.split(' ');
     const [, name = '', labels = '', number = ''] = SAMPLE.exec(line) ?? [];
     const value = Number(number);
-    if (name === '' || !Number.isFinite(value)) continue;
+    if (name === '' || !Number.isFinite(value)) return;
     if (kind === 'gauge') gauges.push({ Name: name, Value: value, Labels: labelsOf(labels) });
     else if (kind === 'counter')
       // The count is rounded, because Vault's metric collectors reject fractions.
@@ -42,7 +44,8 @@ export function metricsAsJson(text: string, nowMs: number): JsonObject {
         Labels: labelsOf(labels),
       });
     }
-  }
+  };
+  for await (const lines of inTurns(text.split('\n'), LINES_PER_TURN)) lines.forEach(readLine);
   const timestamp = new Date(nowMs).toISOString().replace(/T(.*)\..*/, ' $1 +0000 UTC');
   return {
     Timestamp: timestamp,

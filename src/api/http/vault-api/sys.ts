@@ -61,7 +61,7 @@ export const sysRoutes = (wallMs: () => number, format: AnswerFormatter): readon
     const isPrometheus = /^application\/openmetrics-text|version=0\.0\.4/.test(c.accept);
     if ((c.query.text('format') ?? (isPrometheus ? 'prometheus' : '')) === 'prometheus')
       return { raw: { type: contentType ?? '', body: text } };
-    return { bare: metricsAsJson(text, wallMs()) };
+    return { bare: await metricsAsJson(text, wallMs()) };
   }),
   route('read', 'sys/internal/ui/resultant-acl', async (c) => {
     const { root, rules } = await c.invoke('namespace.ownRules');
