@@ -51,6 +51,9 @@ export class SoftHsm implements Disposable {
   }
 }
 
+/** NSS needs most of a second for a call, and several on a busy machine. Tests of deadlines set their own. */
+const GENEROUS_DEADLINES = { callMs: 30_000 };
+
 /** All options of a token, without log output, and with a guard of its own as in a new process. */
 export function tokenOptions(overrides: Partial<TokenOptions> = {}): TokenOptions {
   const random = new SystemRandom();
@@ -61,5 +64,6 @@ export function tokenOptions(overrides: Partial<TokenOptions> = {}): TokenOption
     metrics: quietMetrics,
     guard: createPinGuard(random),
     ...overrides,
+    deadlines: { ...GENEROUS_DEADLINES, ...overrides.deadlines },
   };
 }
