@@ -1,7 +1,6 @@
 import type { CoreState } from './core-state.ts';
 import { isMember } from './membership.ts';
-import type { Message, NodeId } from './message.ts';
-import { majority } from './quorum.ts';
+import type { Message } from './message.ts';
 import { type ConfirmedRead, STANDING_QUESTIONS } from './read-index.ts';
 import { sendHeartbeat, sendHeartbeats } from './replication.ts';
 
@@ -20,19 +19,7 @@ export function handleReadIndex(
   message: Extract<Message, { kind: 'read-index' }>,
 ): void {
   if (core.role !== 'leader' || !isMember(core.membership, message.from)) return;
-  const { from, context } = message;
-  if (confirmsItself(core, from)) release(core, { from, context, index: core.commit });
-  else core.rounds.add({ from, context });
-}
-
-/**
- * Whether a follower's request needs no round. It was sent in this term after its reads had arrived, so it proves as
- * much as a response to a heartbeat. With up to three voters, that follower and this leader are a majority.
- */
-function confirmsItself(core: CoreState, follower: NodeId): boolean {
-  const { electorate } = core;
-  const confirming = electorate.filter((voter) => voter === core.id || voter === follower);
-  return core.committedInOwnTerm && confirming.length >= majority(electorate.length);
+  core.rounds.add({ from: message.from, context: message.context });
 }
 
 export function handleReadIndexResponse(

@@ -187,6 +187,14 @@ describe('reads', () => {
   });
 });
 
+test('the request of a follower does not confirm the leader, because that follower may have lost its disk', () => {
+  const { cluster } = threeLedBy1();
+  cluster.drop((message) => message.kind === 'heartbeat-response');
+  cluster.node(3).core.readIndex(7);
+  cluster.run(3);
+  expect(cluster.node(3).reads).toEqual([]);
+});
+
 describe('reads at a busy leader', () => {
   /** A leader whose last heartbeats were answered by the peers in this order. */
   function busyLeader(order: readonly number[], voters = [1, 2, 3]) {
@@ -248,46 +256,5 @@ describe('reads at a busy leader', () => {
       cluster.run(1);
       expect([2, 3].map((node) => cluster.node(node).status.leader)).toEqual([1, 1]);
     }
-  });
-});
-
-describe('a read on a follower', () => {
-  /** The kinds of the leader's messages after the request of `node` has reached it. */
-  function responseTo(node: number, cluster: CoreCluster): readonly string[] {
-    cluster.node(node).core.readIndex(7);
-    cluster.settle();
-    cluster.deliverMatching((message) => message.kind === 'read-index');
-    return [...new Set(cluster.wire.map(({ kind }) => kind))];
-  }
-
-  test('needs no round if the follower and the leader are a majority', () => {
-    const { cluster, leader } = threeLedBy1();
-    expect(responseTo(3, cluster)).toEqual(['read-index-response']);
-    cluster.stabilize();
-    expect(cluster.node(3).reads).toEqual([{ context: 7, index: leader.status.commit }]);
-  });
-
-  test.each([
-    ['with four voters', { voters: [1, 2, 3, 4] }],
-    ['if it is a learner', { voters: [1, 2, 3], learners: [4] }],
-  ])('needs a round %s', (_, shape) => {
-    const cluster = new CoreCluster(shape);
-    cluster.elect(1);
-    expect(responseTo(4, cluster)).toEqual(['heartbeat']);
-  });
-
-  test('waits for the first commit of a new leader', () => {
-    const { cluster } = threeLedBy1();
-    cluster.drop((message) => message.kind === 'append');
-    cluster.node(1).crash();
-    cluster.elect(2);
-    cluster.run(15);
-    cluster.node(3).core.readIndex(5);
-    cluster.run(2);
-    expect(cluster.node(3).status.leader).toBe(2);
-    expect(cluster.node(3).reads).toEqual([]);
-    cluster.heal();
-    cluster.run(3);
-    expect(cluster.node(3).reads).toEqual([{ context: 5, index: cluster.node(2).status.commit }]);
   });
 });
