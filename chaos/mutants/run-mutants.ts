@@ -46,6 +46,7 @@ const CHECKS = {
       'test/raft/driver/founder-start.test.ts',
     ),
     simulate(200),
+    [...simulate(300), '--lost-disks'],
   ],
 } as const;
 type Part = keyof typeof CHECKS;

@@ -81,6 +81,7 @@ function drawChange(
   }
   const voter = one(voters);
   if (kind === 3 && learner !== undefined) return { kind: 'remove', node: learner };
-  if (voter === undefined || voters.length <= 1) return undefined;
+  const votersMin = config.forgetEveryMs > 0 ? 3 : 1;
+  if (voter === undefined || voters.length <= votersMin) return undefined;
   return { kind: 'demote', node: voter };
 }

@@ -7,7 +7,6 @@ const LOOK_MS = 20;
 export const forgetting = {
   'with witnesses': forgetfulMachine,
   'without the leader': absentWitness,
-  'under a former leader': staleLeader,
 } as const;
 
 /**
@@ -98,39 +97,6 @@ function absentWitness(cluster: SimulatedCluster): void {
       forgets.start();
       scheduler.after(4_000 + random.below(3_000), end);
     });
-  });
-}
-
-/** How long the leader is paused: long enough for the other nodes to elect a new one. */
-const STILL_MS = 4_000;
-
-/**
- * A leader is paused and replaced, and resumes without noticing. Meanwhile, the node that helped its successor to
- * commit has lost its disk, and it can only reach the old leader. It must not help the old leader to commit anything
- * else.
- */
-function staleLeader(cluster: SimulatedCluster): void {
-  const { random, scheduler, network } = cluster;
-  const previousLeader = cluster.leader();
-  if (previousLeader === undefined) return;
-  network.heal();
-  previousLeader.pause(STILL_MS);
-  scheduler.after(STILL_MS - 300, () => {
-    const next = cluster.leader();
-    const nodes = [...cluster.nodes.values()];
-    const forgets = nodes.find(
-      (one) => one !== previousLeader && one !== next && one.phase === 'up',
-    );
-    const isFit = !cluster.isCalm && !nodes.some((node) => node.isDamaged);
-    if (next === undefined || next === previousLeader || forgets === undefined || !isFit) return;
-    forgets.kill();
-    forgets.empty(random.below(2) === 0);
-    forgets.isDamaged = true;
-    cluster.checker.forgot(forgets.id);
-    cluster.count('formerLeaders');
-    cluster.isolate(next.id);
-    forgets.start();
-    scheduler.after(3_000 + random.below(3_000), () => network.heal());
   });
 }
 

@@ -4,6 +4,7 @@ import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
 import { errorMessage, InvariantError } from '../../src/lib/index.ts';
 import { type Logger, quietLogger } from '../../src/telemetry/index.ts';
 import { type SimulationOptions, simulate } from './simulation.ts';
+import { lostDisks } from './swarm.ts';
 
 const usage = `Usage: npm run chaos -- simulate [flags]
 
@@ -12,6 +13,7 @@ Whole clusters in one thread, each from one seed: what a seed finds, it finds ag
   --seeds COUNT    how many (100)
   --from SEED      the first of them (1)
   --keep-going     go on after a seed that fails
+  --lost-disks     every seed loses disks among random faults, as one in twenty does anyway
   --seed SEED      only this one, and what came of it
   --verbose        with it: what the nodes log
   --trace FILE     with it: what they did, for a model checker
@@ -23,6 +25,7 @@ const flags = {
   from: { type: 'string', default: '1' },
   trace: { type: 'string' },
   verbose: { type: 'boolean', default: false },
+  'lost-disks': { type: 'boolean', default: false },
   'keep-going': { type: 'boolean', default: false },
 } as const;
 
@@ -39,6 +42,7 @@ async function run(seed: number, values: Values): Promise<boolean> {
   const trace = values.trace === undefined ? undefined : createWriteStream(values.trace);
   const options: SimulationOptions = {
     seed,
+    ...(values['lost-disks'] ? { config: lostDisks(seed) } : {}),
     // The trace specification does not cover duplicated messages, or nodes that lose their memory or break the
     // protocol.
     ...(trace === undefined
@@ -68,7 +72,8 @@ async function run(seed: number, values: Values): Promise<boolean> {
     const facts = error instanceof InvariantError ? ` ${JSON.stringify(error.facts)}` : '';
     console.log(`seed ${seed} FAILED: ${errorMessage(error)}${facts}`);
     if (values.verbose && error instanceof Error) console.log(error.stack);
-    console.log(`replay: npm run chaos -- simulate --seed ${seed} --verbose`);
+    const mix = values['lost-disks'] ? ' --lost-disks' : '';
+    console.log(`replay: npm run chaos -- simulate --seed ${seed}${mix} --verbose`);
     return false;
   } finally {
     trace?.end();

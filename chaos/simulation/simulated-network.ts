@@ -64,6 +64,8 @@ export class SimulatedNetwork {
   readonly #linkFaults: (from: NodeId, to: NodeId) => LinkFaults | undefined;
   readonly connections: SimulatedConnections;
   delivered = 0;
+  /** Links that are cut for as long as a condition holds, even after `heal`. */
+  isHeld: (from: NodeId, to: NodeId) => boolean = () => false;
 
   constructor(
     scheduler: Scheduler,
@@ -137,6 +139,12 @@ export class SimulatedNetwork {
     this.#cut.add(`${from}>${to}`);
   }
 
+  /** Repairs both directions of one link. */
+  healLink(one: NodeId, other: NodeId): void {
+    this.#cut.delete(`${one}>${other}`);
+    this.#cut.delete(`${other}>${one}`);
+  }
+
   /** Repairs all cut links. Other faults continue. */
   heal(): void {
     this.#cut.clear();
@@ -149,7 +157,8 @@ export class SimulatedNetwork {
   }
 
   #isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cut.has(`${from}>${to}`) || this.#linkFaults(from, to)?.isBlocked === true;
+    if (this.#cut.has(`${from}>${to}`) || this.isHeld(from, to)) return true;
+    return this.#linkFaults(from, to)?.isBlocked === true;
   }
 
   #delayMs(from: NodeId, to: NodeId): number {

@@ -41,6 +41,12 @@ export interface DataImage {
   readonly index: number;
 }
 
+interface StoredMark {
+  readonly writes: number;
+  readonly lastIndex: number;
+  readonly recovering: boolean | 'forgetful';
+}
+
 /** One machine. Its disks outlive its processes, and it runs at most one process at a time. */
 export class SimulatedNode {
   readonly id: NodeId;
@@ -99,6 +105,7 @@ export class SimulatedNode {
       id: this.id,
       clusterId: CLUSTER_ID,
       groupId: 1,
+      incarnation: start,
       disk: this.logDisk.attach(fates),
       sidecarDisk: this.sidecarDisk.attach(fates),
       clock: time.clock,
@@ -216,17 +223,17 @@ export class SimulatedNode {
     if (!keepsState) this.#state = new DigestStorage();
   }
 
-  /** Returns the last index in the high-water mark. The node notices if entries up to this index are missing. */
-  markedIndex(): number {
-    let newest = { writes: -1, lastIndex: 0 };
+  /** Returns the stored high-water mark. The node notices if entries up to its last index are missing. */
+  mark(): StoredMark {
+    let newest: StoredMark = { writes: -1, lastIndex: 0, recovering: false };
     for (const name of this.sidecarDisk.names()) {
       const line = this.sidecarDisk.contentOf(name).toString('latin1');
       // A power cut may have torn one of the two copies. An intact one ends with a closing brace.
       if (!line.trimEnd().endsWith('}')) continue;
-      const mark = JSON.parse(line.slice(9)) as { writes: number; lastIndex: number };
+      const mark = JSON.parse(line.slice(9)) as StoredMark;
       if (mark.writes > newest.writes) newest = mark;
     }
-    return newest.lastIndex;
+    return newest;
   }
 
   #killDisks(): void {

@@ -12,6 +12,7 @@ import {
   transfer,
 } from './cluster-faults.ts';
 import { forgetting } from './forgetful-machine.ts';
+import { LostDisks } from './lost-disks.ts';
 import { breakRule } from './rule-breaker.ts';
 import { membersOf, SimulatedCluster } from './simulated-cluster.ts';
 import { StorageFaults } from './storage-faults.ts';
@@ -79,7 +80,9 @@ class Simulation {
     cluster.every(config.crashEveryMs, () => storage.crash());
     cluster.every(config.partitionEveryMs, () => partition(cluster));
     cluster.every(config.amnesiaEveryMs, () => storage.amnesia());
-    cluster.every(config.forgetEveryMs, () => forgetting[config.forgets](cluster));
+    const { forgets, forgetEveryMs } = config;
+    if (forgets !== 'at random') cluster.every(forgetEveryMs, () => forgetting[forgets](cluster));
+    else if (forgetEveryMs > 0) new LostDisks(cluster).start();
     cluster.every(config.ruleBreakEveryMs, () => breakRule(cluster));
     cluster.every(config.pauseEveryMs, () => pause(cluster));
     cluster.every(config.membershipEveryMs, () => changeMembership(cluster));

@@ -69,10 +69,10 @@ export class StorageFaults {
       if (bytes === 0) return;
       node.logDisk.flipBit(name, random.below(bytes), random.below(8));
       this.#cluster.count('bitFlips');
-    } else if (kind === 1 && node.markedIndex() > 0) {
+    } else if (kind === 1 && node.mark().lastIndex > 0) {
       node.wipe();
       this.#cluster.count('wipes');
-    } else if (kind === 2 && image !== undefined && node.markedIndex() > image.index) {
+    } else if (kind === 2 && image !== undefined && node.mark().lastIndex > image.index) {
       node.rollBack(image);
       this.#images.delete(node.id);
       this.#cluster.count('rollbacks');

@@ -36,7 +36,7 @@ export interface SwarmConfig {
    * loss.
    */
   readonly forgetEveryMs: number;
-  readonly forgets: 'with witnesses' | 'without the leader' | 'under a former leader';
+  readonly forgets: 'with witnesses' | 'without the leader' | 'at random';
   /** Mean time between forged messages, which a member that follows Raft would never send. */
   readonly ruleBreakEveryMs: number;
   /** Percentage of crashes that are power cuts. The others only end the process. */
@@ -122,12 +122,30 @@ export function drawSwarm(seed: number, random: SeededRandom): SwarmConfig {
     ruleBreakEveryMs: seed % 10 === 1 ? 700 : 0,
     ...drawConnections(seed),
   };
-  return seed % 5 === 3 ? { ...drawn, ...FORGETFUL, nodes: Math.max(drawn.nodes, 3) } : drawn;
+  if (seed % 5 !== 3) return drawn;
+  const forgetful = { ...drawn, ...FORGETFUL, nodes: Math.max(drawn.nodes, 3) };
+  return drawn.forgets === 'at random' ? { ...forgetful, ...lostDisks(seed) } : forgetful;
+}
+
+/** The settings with which a seed loses disks among random faults (see `LostDisks`). */
+export function lostDisks(seed: number) {
+  const random = new SeededRandom(seed + 2 ** 29);
+  return {
+    ...FORGETFUL,
+    forgets: 'at random',
+    nodes: [3, 3, 3, 4, 5, 5][random.below(6)] ?? 3,
+    // Long, because a story has many steps. Few requests keep it quick.
+    activeMs: 40_000,
+    forgetEveryMs: 2_000 + random.below(10_000),
+    proposeEveryMs: 40 + random.below(200),
+    readEveryMs: 40 + random.below(200),
+    ruleBreakEveryMs: 0,
+  } as const satisfies Partial<SwarmConfig>;
 }
 
 function drawForgetting(seed: number): SwarmConfig['forgets'] {
   if (seed % 10 === 8) return 'without the leader';
-  return seed % 20 === 13 ? 'under a former leader' : 'with witnesses';
+  return seed % 20 === 13 ? 'at random' : 'with witnesses';
 }
 
 /** Draws the connection faults with a separate generator, so the rest of each seed's configuration stays the same. */

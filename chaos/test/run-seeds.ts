@@ -10,9 +10,13 @@ interface Totals {
 }
 
 /** Runs seeds in a separate process, so that both cores are used. */
-function runSeeds(from: number, seeds: number): Promise<{ totals: Totals; output: string }> {
+function runSeeds(
+  from: number,
+  seeds: number,
+  flags: readonly string[],
+): Promise<{ totals: Totals; output: string }> {
   const main = ['chaos/simulation/main.ts', '--from', String(from), '--seeds', String(seeds)];
-  const child = spawn(process.execPath, [...main], {
+  const child = spawn(process.execPath, [...main, ...flags], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   return new Promise((resolve, reject) => {
@@ -37,8 +41,11 @@ function runSeeds(from: number, seeds: number): Promise<{ totals: Totals; output
  * Runs clusters through different mixtures of faults, two at a time. Fails if any guarantee is violated.
  * @returns how often each fault occurred.
  */
-export async function runAllSeeds(seedsEach: number): Promise<Readonly<Record<string, number>>> {
-  const runs = await Promise.all([runSeeds(1, seedsEach), runSeeds(100_001, seedsEach)]);
+export async function runAllSeeds(
+  seedsEach: number,
+  flags: readonly string[] = [],
+): Promise<Readonly<Record<string, number>>> {
+  const runs = await Promise.all([1, 100_001].map((from) => runSeeds(from, seedsEach, flags)));
   const faults: Record<string, number> = {};
   for (const { totals, output } of runs) {
     expect({ ...totals, output }).toMatchObject({ seeds: seedsEach, failures: 0 });

@@ -27,3 +27,8 @@ it('whole clusters keep every promise of Raft under 800 mixtures of faults, and 
   ].filter((fault) => (faults[fault] ?? 0) < 8);
   expect(rare).toEqual([]);
 }, 1_200_000);
+
+it('no lost or older disk costs a write under 800 random stories, many with a replaced leader', async () => {
+  const { setBacks = 0, emptied = 0, formerLeaders = 0 } = await runAllSeeds(400, ['--lost-disks']);
+  expect(Math.min(setBacks, emptied, formerLeaders)).toBeGreaterThan(400);
+}, 1_200_000);

@@ -109,7 +109,12 @@ export class LoneDriver {
   }
 
   /** `node` answers its greeting, and remembers the last entry that it acknowledged in its term. */
-  isReminded(node: number, end: { index: number; term: number }, acked = end): void {
+  isReminded(
+    node: number,
+    end: { index: number; term: number },
+    acked = end,
+    more: object = {},
+  ): void {
     this.handlers.reminded(node as NodeId, {
       pledge: {
         votedIn: 0 as Term,
@@ -119,6 +124,7 @@ export class LoneDriver {
       lastIndex: end.index as LogIndex,
       lastTerm: end.term as Term,
       voters: founders.voters,
+      ...more,
     });
   }
 

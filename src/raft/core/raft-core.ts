@@ -251,10 +251,10 @@ export class RaftCore {
     if (this.#core.role === 'leader') this.#core.forgetProgress(node);
   }
 
-  /** Aborts this node's campaign. */
-  abortCampaign(): void {
+  /** Ends this node's campaign or leadership. */
+  stepDown(): void {
     const { role, term } = this.#core;
-    if (role !== 'follower' && role !== 'leader') becomeFollower(this.#core, term, undefined);
+    if (role !== 'follower') becomeFollower(this.#core, term, undefined);
   }
 
   /** Records that this node voted in `term` but has forgotten for whom, so that it votes for nobody else. */

@@ -18,7 +18,7 @@ import { Proposals } from './proposals.ts';
 import type { RaftStatus } from './raft-node.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { Recovery } from './recovery.ts';
-import { type LogEnd, RollbackCheck } from './rollback-check.ts';
+import { RollbackCheck } from './rollback-check.ts';
 import { SnapshotIntake } from './snapshot-intake.ts';
 import { SnapshotSender } from './snapshots.ts';
 import { StandbyConnections } from './standby-connections.ts';
@@ -136,29 +136,15 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
     id: options.id,
     voters: membership.voters,
     isUnnecessary: opened.begins || options.transport.reminds !== true,
+    isForgetful: opened.recovering === 'forgetful',
     hard: opened.initial.hard,
-    lastIndex: raftLog.lastIndex(),
+    end: core.status(),
     ticks: tuning.electionTicks,
     log,
-    onForgottenVote: (term) => core.hasVotedIn(term),
-    onForgottenEntries: (because) => recovery.begin(because),
+    onForgotten: (because) => recovery.begin(because),
   });
-  const reaches = (end: LogEnd) => rollbackCheck.reaches(end);
-  const isReminded = () => rollbackCheck.isReminded;
-  const latestTerm = () => rollbackCheck.latestTerm;
   const recovery: Recovery = new Recovery(
-    {
-      core,
-      writer,
-      reads,
-      reaches,
-      isReminded,
-      latestTerm,
-      log,
-      onChange: onStatusDue,
-      wake,
-      isRunning,
-    },
+    { core, raftLog, writer, reads, rollbackCheck, log, onChange: onStatusDue, wake, isRunning },
     opened.recovering,
   );
   const ignoredPeers = new IgnoredPeers(clock, log, metrics.ignoredPeers);

@@ -28,6 +28,8 @@ export interface MessageFilterParts {
  */
 export class MessageFilter {
   readonly #parts: MessageFilterParts;
+  /** Nodes that have sent messages since the last tick, but no reminder yet. */
+  readonly #toGreet = new Set<NodeId>();
 
   constructor(parts: MessageFilterParts) {
     this.#parts = parts;
@@ -35,9 +37,9 @@ export class MessageFilter {
 
   accepts(message: Message): boolean {
     const { rollbackCheck, ignoredPeers, recovery } = this.#parts;
-    if (recovery.active) rollbackCheck.met(message.from);
-    if (!rollbackCheck.isOver || ignoredPeers.has(message.from) || !recovery.accepts(message))
-      return false;
+    if (!rollbackCheck.hasAnswered(message.from)) this.#toGreet.add(message.from);
+    if (!this.listensTo(message.from) || ignoredPeers.has(message.from)) return false;
+    if (!recovery.accepts(message)) return false;
     return rollbackCheck.mayElect || !isVoteRequest(message);
   }
 
@@ -47,9 +49,10 @@ export class MessageFilter {
     else this.#parts.ignoredPeers.add(message.from, breach);
   }
 
-  /** Whether snapshots are accepted. Accepting one acknowledges its entries. */
-  get acceptsSnapshots(): boolean {
-    return this.#parts.rollbackCheck.isOver;
+  /** Whether this node has checked its disk against what `node` remembers, and has waited enough for the others. */
+  listensTo(node: NodeId): boolean {
+    const { rollbackCheck } = this.#parts;
+    return rollbackCheck.isOver && rollbackCheck.hasAnswered(node);
   }
 
   get mayCampaign(): boolean {
@@ -72,7 +75,8 @@ export class MessageFilter {
     const pledge = pledges.greeted(node, incarnation);
     const lastIndex = raftLog.lastIndex();
     const lastTerm = raftLog.termOf(lastIndex) ?? (0 as Term);
-    return { pledge, lastIndex, lastTerm, voters: core.electorate };
+    const indexTerm = pledge.index > lastIndex ? lastTerm : raftLog.termOf(pledge.index);
+    return { pledge, lastIndex, lastTerm, indexTerm, voters: core.electorate };
   }
 
   /** Stores the pledges of other voters, but only if they come from the leader that this node follows. */
@@ -89,17 +93,22 @@ export class MessageFilter {
    *   these messages have no other effect on their receivers.
    */
   tick(): readonly Message[] {
-    const { id: from, rollbackCheck, core, recovery } = this.#parts;
-    if (rollbackCheck.mayElect && !recovery.active) return [];
-    const { term } = core.status();
-    rollbackCheck.tick(core.electorate);
-    return rollbackCheck.toQuery.map((to) => ({
-      kind: 'read-index',
-      from,
-      to,
-      term,
-      context: NO_QUESTION,
-    }));
+    const { id: from, rollbackCheck, core } = this.#parts;
+    if (!this.mayCampaign) {
+      rollbackCheck.tick(core.electorate, core.status().membership.removed);
+      for (const node of rollbackCheck.missing) this.#toGreet.add(node);
+    }
+    const greetings = [...this.#toGreet].map(
+      (to): Message => ({
+        kind: 'read-index',
+        from,
+        to,
+        term: core.status().term,
+        context: NO_QUESTION,
+      }),
+    );
+    this.#toGreet.clear();
+    return greetings;
   }
 }
 

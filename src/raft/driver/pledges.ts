@@ -16,6 +16,8 @@ export interface Reminder {
   /** The end of the sender's log, which contains everything that the other node ever acknowledged to the sender. */
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
+  /** The term of the sender's entry at the pledge's index, or of its last entry if its log ends before, if known. */
+  readonly indexTerm?: Term | undefined;
   /** The voters that the sender knows of; empty from older versions. */
   readonly voters: readonly NodeId[];
 }
@@ -64,7 +66,8 @@ export class Pledges {
   greeted(node: NodeId, incarnation: number): Pledge {
     const known = this.#of(node);
     replace(known, incarnation);
-    return known.earlier;
+    // A lower incarnation means that the node's disk and clock were both set back.
+    return incarnation < known.incarnation ? later(known.earlier, known.present) : known.earlier;
   }
 
   /** Stores another node's promises, which the leader passed on. */
@@ -105,6 +108,7 @@ export class Pledges {
       case 'vote':
       case 'append':
       case 'heartbeat':
+      case 'snapshot':
         // A candidate or leader has voted for itself.
         this.#voted(message.from, message.term);
         return;
@@ -121,8 +125,10 @@ export class Pledges {
       .filter(({ pledge }) => pledge.votedIn + pledge.ackedIn > 0)
       .sort((a, b) => b.pledge.ackedIn - a.pledge.ackedIn || b.pledge.index - a.pledge.index);
     let text = '';
-    for (const { node, incarnation, pledge } of peers) {
-      const numbers = [node, incarnation, pledge.votedIn, pledge.ackedIn, pledge.index];
+    for (const { node, incarnation, present, pledge } of peers) {
+      // A process that has promised nothing must still be reminded after this node's restart.
+      const madeBy = present.votedIn + present.ackedIn > 0 ? incarnation : incarnation - 1;
+      const numbers = [node, madeBy, pledge.votedIn, pledge.ackedIn, pledge.index];
       const more = `${text === '' ? '' : ' '}${numbers.map((it) => it.toString(36)).join('.')}`;
       if (text.length + more.length > charactersMax) break;
       text += more;

@@ -273,9 +273,14 @@ export class RaftDriver implements RaftNode {
   // Handlers of input. Each is guarded, because a broken invariant stops the node.
 
   #receive(message: Message): void {
-    if (!this.#messageFilter.accepts(message)) return;
+    if (!this.#messageFilter.accepts(message)) {
+      // The next tick may have to greet the sender.
+      this.#endQuietTicks();
+      return;
+    }
     if (message.kind === 'append' && message.entries.length > 0 && this.#isFull) return;
-    if (isHeartbeatTraffic(message)) this.#stepQuietly(message);
+    if (isHeartbeatTraffic(message))
+      this.#stepQuietly(this.#recovery.withoutUnprovenCommit(message));
     else this.#step(message);
     if (message.kind === 'removed') this.#statusDue = true;
   }
@@ -298,7 +303,7 @@ export class RaftDriver implements RaftNode {
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     this.#requireRunning();
-    if (!this.#messageFilter.acceptsSnapshots) throw snapshotBusy();
+    if (!this.#messageFilter.listensTo(message.from)) throw snapshotBusy();
     await this.#intake.take(message, chunks, this.#term);
     this.#offerSnapshot();
     this.#step(message);

@@ -1,26 +1,22 @@
 import type { Logger } from '../../telemetry/index.ts';
 import {
   type LogIndex,
+  type LogReader,
   type Message,
   NO_QUESTION,
   type RaftCore,
-  type Term,
 } from '../core/index.ts';
 import type { HighWater } from './log/high-water.ts';
 import type { ReadRounds } from './read-rounds.ts';
-import type { LogEnd } from './rollback-check.ts';
+import type { RollbackCheck } from './rollback-check.ts';
 import type { StorageWriter } from './storage-writer.ts';
 
 export interface RecoveryOptions {
   readonly core: RaftCore;
+  readonly raftLog: Pick<LogReader, 'termOf'>;
   readonly writer: StorageWriter;
   readonly reads: ReadRounds;
-  /** Whether a log contains everything that this node can have acknowledged; false while that is unknown. */
-  readonly reaches: (end: LogEnd) => boolean;
-  /** Whether enough other nodes have reported the terms that they know. */
-  readonly isReminded: () => boolean;
-  /** The latest term of the entries that the other nodes have reported. */
-  readonly latestTerm: () => Term;
+  readonly rollbackCheck: RollbackCheck;
   readonly log: Logger;
   /** The status changed: the node stopped voting, or votes again. */
   readonly onChange: () => void;
@@ -28,55 +24,71 @@ export interface RecoveryOptions {
   readonly isRunning: () => boolean;
 }
 
+/** One attempt to catch up. It is replaced if the loss turns out to be greater, because its target is then unproven. */
+interface Attempt {
+  /** Whether the node has also lost the record of the terms in which it made promises. */
+  readonly isForgetful: boolean;
+  isRequested?: boolean;
+  /** The entry that the log must reach before this node votes again, according to a leader. */
+  target?: LogIndex;
+  isLeaving?: boolean;
+}
+
 /**
  * The state of a node that lost a part of its log. It takes part in no election until it has caught up with a leader
- * that does not rely on the lost part.
+ * that does not rely on the lost part. docs/raft-edge-cases.md explains why these rules are safe.
  */
 export class Recovery {
   readonly #options: RecoveryOptions;
-  #active: boolean;
-  #isForgetful: boolean;
-  /** The entry that the log must reach before this node votes again, according to a leader. */
-  #target: LogIndex | undefined;
-  #requested = false;
-  #isLeaving = false;
+  #attempt: Attempt | undefined;
 
   constructor(options: RecoveryOptions, found: HighWater['recovering']) {
     this.#options = options;
-    this.#active = found !== false;
-    this.#isForgetful = found === 'forgetful';
+    if (found !== false) this.#attempt = { isForgetful: found === 'forgetful' };
   }
 
   get active(): boolean {
-    return this.#active;
+    return this.#attempt !== undefined;
   }
 
   /**
-   * Whether this node may have acknowledged entries to a later leader than the present one. If so, it must not help the
-   * present one to commit other entries in their place, or to prove that it leads.
+   * Whether this node may have made promises to a later leader or candidate than the present leader. If so, it must not
+   * help the present one to commit entries, or to prove that it leads.
    */
-  get isBound(): boolean {
-    return this.#active && this.#isForgetful && !this.#options.isReminded();
+  get #isBound(): boolean {
+    if (this.#attempt?.isForgetful !== true) return false;
+    return !this.#options.rollbackCheck.isReminded && !this.#hasNewCommit;
+  }
+
+  /**
+   * Whether the other voters have committed an entry that the leader created after it heard of this process. A
+   * candidate with a forgotten vote of this node lacks that entry, so it cannot win any more.
+   */
+  get #hasNewCommit(): boolean {
+    const { core, raftLog, rollbackCheck } = this.#options;
+    const { leader, term } = core.status();
+    if (leader === undefined || raftLog.termOf(core.secured) !== term) return false;
+    return rollbackCheck.exceeds({ lastIndex: core.secured, lastTerm: term });
   }
 
   /** Handles a reminder, in which another node reports what it knows of this one's promises. */
   reminded(): void {
-    const { core, latestTerm } = this.#options;
+    const { core, rollbackCheck } = this.#options;
     // This node must no longer support a leader from before that term.
-    if (this.#active && this.#isForgetful) core.hasVotedIn(latestTerm());
+    if (this.#attempt?.isForgetful === true) core.hasVotedIn(rollbackCheck.latestTerm);
   }
 
   /** Starts the recovery. @param because the reason, as a sentence for the log. */
   begin(because: string): void {
-    this.#isForgetful = true;
-    if (this.#active) return;
-    const { core, log, writer, onChange } = this.#options;
+    if (this.#attempt?.isForgetful === true) return;
+    const { core, rollbackCheck, log, writer, onChange } = this.#options;
     log.error(
       { code: 'raft.log-corrupt', because },
       'Part of what this node acknowledged is lost; it does not vote until it has caught up',
     );
-    this.#active = true;
-    core.abortCampaign();
+    this.#attempt = { isForgetful: true };
+    // A leader counts itself, so it may stay only if all voters have responded. It may be the only one.
+    if (core.leadingTerm === undefined || !rollbackCheck.isReminded) core.stepDown();
     this.reminded();
     onChange();
     void writer.setRecovering('forgetful');
@@ -92,42 +104,51 @@ export class Recovery {
    * log that does not begin after it yet, because the term changed during the transfer.
    */
   check(): void {
-    if (!this.#active) return;
-    const target = this.#target;
-    if (target === undefined) this.#requestTarget();
-    else if (this.#options.core.secured >= target && !this.#isLeaving) this.#leave(target);
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.isLeaving === true) return;
+    const { target } = attempt;
+    if (target === undefined) this.#requestTarget(attempt);
+    else if (this.#options.core.secured >= target && !this.#isBoundVoter(target)) {
+      void this.#leave(attempt);
+    }
   }
 
-  #requestTarget(): void {
+  /** A learner need not wait for the voters that are down, because no majority counts on it. */
+  #isBoundVoter(target: LogIndex): boolean {
+    const { node, applied, membership } = this.#options.core.status();
+    return this.#isBound && (applied < target || membership.voters.includes(node));
+  }
+
+  #requestTarget(attempt: Attempt): void {
     const { core, reads, wake } = this.#options;
-    if (this.#requested || core.status().leader === undefined) return;
-    this.#requested = true;
+    if (attempt.isRequested === true || core.status().leader === undefined) return;
+    attempt.isRequested = true;
     reads.add(undefined).then(
       (index) => {
-        this.#target = index;
+        attempt.target = index;
         wake();
       },
       () => {
         // No leader is known yet, or it does not count this node. The next turn tries again.
-        this.#requested = false;
+        attempt.isRequested = false;
       },
     );
   }
 
-  #leave(target: LogIndex): void {
+  async #leave(attempt: Attempt): Promise<void> {
     const { core, writer, log, onChange, wake, isRunning } = this.#options;
-    this.#isLeaving = true;
-    void writer.setRecovering(false).then(() => {
-      if (!isRunning()) return;
-      this.#isLeaving = false;
-      this.#active = false;
-      this.#target = undefined;
-      this.#requested = false;
-      core.logRecovered();
-      onChange();
-      log.info({ index: target }, 'Caught up with the leader: may vote again');
-      wake();
-    });
+    const isCurrent = () => isRunning() && this.#attempt === attempt;
+    attempt.isLeaving = true;
+    // The mark is written before waiting writes, but the term that this node was reminded of must be durable first.
+    await writer.idle();
+    if (!isCurrent()) return;
+    await writer.setRecovering(false);
+    if (!isCurrent()) return;
+    this.#attempt = undefined;
+    core.logRecovered();
+    onChange();
+    log.info({ index: attempt.target }, 'Caught up with the leader: may vote again');
+    wake();
   }
 
   /**
@@ -136,11 +157,11 @@ export class Recovery {
    * majority was rolled back at the same time.
    */
   accepts(message: Message): boolean {
-    if (!this.#active) return true;
+    if (!this.active) return true;
     switch (message.kind) {
       case 'vote':
       case 'pre-vote':
-        return this.#options.reaches(message);
+        return this.#options.rollbackCheck.reaches(message);
       case 'timeout-now':
         return false;
       default:
@@ -148,12 +169,26 @@ export class Recovery {
     }
   }
 
+  /**
+   * Removes a heartbeat's commit index, unless an entry of the leader's term proves that the logs match (Raft 5.3). The
+   * leader may have sent it before it heard of the restart, and so relied on an acknowledgement that is lost.
+   */
+  withoutUnprovenCommit(message: Message): Message {
+    if (!this.active || message.kind !== 'heartbeat') return message;
+    const isProven = this.#options.core.status().lastTerm === message.term;
+    return isProven ? message : { ...message, commit: 0 as LogIndex };
+  }
+
   /** Marks this node's responses as recovering, because a leader must not promote a node that grants no votes. */
   marked(messages: readonly Message[]): readonly Message[] {
-    if (!this.#active) return messages;
-    if (!this.isBound) return messages.map(markRecovering);
-    const { secured } = this.#options.core;
-    return messages.map((message) => markRecovering(withoutPromise(message, secured)));
+    if (!this.active) return messages;
+    const { core, rollbackCheck } = this.#options;
+    const isBound = this.#isBound;
+    return messages.map((message) => {
+      // A response to a replaced leader may have waited for the disk while the last reminder arrived.
+      const isVoid = isBound || message.term < rollbackCheck.latestTerm;
+      return markRecovering(isVoid ? withoutPromise(message, core.secured) : message);
+    });
   }
 }
 

@@ -14,16 +14,17 @@ export interface RollbackCheckOptions {
   readonly voters: readonly NodeId[];
   /** Skips the check, because this node cannot have forgotten anything, or its transport does not support reminders. */
   readonly isUnnecessary: boolean;
+  /** Whether this node knows at its start that it has lost promises. */
+  readonly isForgetful: boolean;
   /** This node's stored term, vote and commit index at its start. */
   readonly hard: HardState;
-  readonly lastIndex: LogIndex;
+  /** The end of this node's log at its start. */
+  readonly end: LogEnd;
   /** An election timeout: how long to wait for nodes that do not respond. */
   readonly ticks: number;
   readonly log: Logger;
-  /** Called if this node voted in `term` but has no record of it. */
-  readonly onForgottenVote: (term: Term) => void;
-  /** Called if this node acknowledged entries but no longer has them. */
-  readonly onForgottenEntries: (because: string) => void;
+  /** Called at most once, if another node remembers a promise that this node's disk lacks. */
+  readonly onForgotten: (because: string) => void;
 }
 
 /**
@@ -33,29 +34,35 @@ export interface RollbackCheckOptions {
 const ELECTION_WAITS = 3;
 
 /**
- * When a voter starts, it asks the others for its own promises before it takes part. Its own disk cannot show that it
+ * When a node starts, it asks the others for its own promises before it takes part. Its own disk cannot show that it
  * was rolled back as a whole, because a restored copy of a machine or volume is consistent.
  *
- * It does not wait long for nodes that do not respond, or one dead node would keep another from returning. This is safe
- * because the leader shares all voters' promises with every voter, so the other nodes remember the same. But an
- * election needs enough responses to form a majority with this node. Without them, it could not be won anyway.
+ * It never listens to a node that has not responded. But it does not wait long for the others, or one dead node would
+ * keep another from returning. The leader shares all voters' promises with every voter, so each one remembers nearly
+ * the same. docs/raft-edge-cases.md states when that is not enough.
  */
 export class RollbackCheck {
   readonly #options: RollbackCheckOptions;
+  /** The voters that this node waits for at its start. */
   #voters: readonly NodeId[];
+  /** Every voter that this node or a responding one has known of, because this node may have promised to any of them. */
+  readonly #possibleVoters: Set<NodeId>;
   readonly #answered = new Set<NodeId>();
-  readonly #met = new Set<NodeId>();
   #ticks = 0;
+  #isForgetful: boolean;
   /** Whether this node may take part in elections. It stays true, even if the voters change. */
   #mayElect = false;
   /** The reminder with the longest log among the responses. */
   #furthest: Reminder | undefined;
-  /** A node responded without a reminder, as older versions do. */
+  #latestTerm = 0 as Term;
+  /** A node responded without a reminder, as the first release does. */
   #isPartial = false;
 
   constructor(options: RollbackCheckOptions) {
     this.#options = options;
     this.#voters = options.voters;
+    this.#possibleVoters = new Set(options.voters);
+    this.#isForgetful = options.isForgetful;
     this.#judge();
   }
 
@@ -64,91 +71,85 @@ export class RollbackCheck {
     return this.#mayElect || this.#ticks >= this.#options.ticks;
   }
 
-  /** Whether this node may take part in an election. */
+  /** Whether this node may take part in an election, as far as this check is concerned. `Recovery` has its own rules. */
   get mayElect(): boolean {
     return this.#mayElect;
   }
 
-  /** Voters that have not responded yet. */
+  hasAnswered(node: NodeId): boolean {
+    return this.#options.isUnnecessary || this.#answered.has(node);
+  }
+
+  /** The possible voters that have not responded yet. */
   get missing(): readonly NodeId[] {
-    const { id } = this.#options;
-    if (!this.#voters.includes(id)) return [];
-    return this.#voters.filter((voter) => voter !== id && !this.#answered.has(voter));
-  }
-
-  /** Records that `node` has contacted this node, which may not know any voters itself. */
-  met(node: NodeId): void {
-    this.#met.add(node);
-  }
-
-  /** The nodes to greet, because a greeted node responds with a reminder. */
-  get toQuery(): readonly NodeId[] {
-    const met = [...this.#met].filter((node) => !this.#answered.has(node));
-    return [...new Set([...this.missing, ...met])];
+    return this.#unanswered([...this.#possibleVoters]);
   }
 
   /**
-   * Whether at least one of the nodes that responded must know the last relevant leader that this node acknowledged
-   * entries to. That leader had a majority, and this many of the other nodes overlap with every majority that includes
-   * this node.
+   * Whether every node that may count on a promise of this one has responded. A majority is not enough, because a
+   * candidate that has this node's forgotten vote may collect the other votes later.
    */
   get isReminded(): boolean {
     const { isUnnecessary, id } = this.#options;
-    const count = this.#voters.length;
-    if (isUnnecessary) return true;
-    return this.#voters.includes(id) && count - 1 - this.missing.length > count - majority(count);
+    return isUnnecessary || (this.#possibleVoters.has(id) && this.missing.length === 0);
   }
 
-  /** The term of the last entry in the longest reported log. */
+  /** The latest term in the reported logs and promises. */
   get latestTerm(): Term {
-    return this.#furthest?.lastTerm ?? (0 as Term);
+    return this.#latestTerm;
   }
 
   /** Advances time by one tick. `voters` are the present ones, because those from the start may be gone. */
-  tick(voters: readonly NodeId[]): void {
+  tick(voters: readonly NodeId[], removed: readonly NodeId[]): void {
+    const { id, ticks, log } = this.#options;
     this.#ticks += 1;
     // A node that does not know that it is a voter trusts the longest log, because there may be no majority without
     // this node.
-    const isKnown = voters.includes(this.#options.id);
-    this.#voters = isKnown ? voters : (this.#furthest?.voters ?? voters);
+    this.#voters = voters.includes(id) ? voters : (this.#furthest?.voters ?? voters);
+    for (const voter of voters) this.#possibleVoters.add(voter);
+    for (const node of removed) this.#possibleVoters.delete(node);
     this.#judge();
+    const { missing } = this;
+    if (this.#ticks !== ticks || missing.length === 0) return;
+    log.info({ missing }, 'Some voters have not reported the earlier promises of this node');
   }
 
   #judge(): void {
-    if (this.#options.isUnnecessary) this.#mayElect = true;
-    const missing = this.missing.length;
-    const isLate = this.#ticks >= ELECTION_WAITS * this.#options.ticks;
-    const isEnough = this.#voters.length - missing >= majority(this.#voters.length);
+    const { isUnnecessary, ticks } = this.#options;
+    // Waiting only serves to find out whether promises are lost.
+    if (isUnnecessary || this.#isForgetful) this.#mayElect = true;
+    if (this.#voters.length === 0) return;
+    const missing = this.#unanswered(this.#voters).length;
+    const count = new Set([...this.#voters, this.#options.id]).size;
+    const isLate = this.#ticks >= ELECTION_WAITS * ticks;
+    const isEnough = count - missing >= majority(count);
     this.#mayElect ||= missing === 0 || (isLate && isEnough);
   }
 
-  /** Handles a node's response to this one's greeting. Older versions send no `reminder`. */
+  #unanswered(nodes: readonly NodeId[]): readonly NodeId[] {
+    return nodes.filter((node) => node !== this.#options.id && !this.#answered.has(node));
+  }
+
+  /** Handles a node's response to this one's greeting. Each new connection repeats it. */
   answered(node: NodeId, reminder: Reminder | undefined): void {
     this.#answered.add(node);
+    if (reminder === undefined) this.#isPartial = true;
+    else this.#compare(node, reminder);
     this.#judge();
-    if (reminder === undefined) {
-      this.#isPartial = true;
-      return;
-    }
-    if (this.#furthest === undefined || isUpTo(reminder, this.#furthest)) this.#furthest = reminder;
-    const { hard, lastIndex, log, onForgottenVote, onForgottenEntries } = this.#options;
+  }
+
+  #compare(node: NodeId, reminder: Reminder): void {
+    const { hard, end, onForgotten } = this.#options;
     const { votedIn, ackedIn, index } = reminder.pledge;
-    const isVoteGone = votedIn > 0 && votedIn === hard.term && hard.vote === undefined;
-    const lostVote = votedIn > hard.term || isVoteGone;
-    const lostEntries = ackedIn > hard.term || (ackedIn === hard.term && index > lastIndex);
-    if (!lostVote && !lostEntries) return;
-    log.warn(
-      { peer: node, ...reminder.pledge, term: hard.term, lastIndex },
-      'Another node remembers more about this one than its own disk does',
+    if (this.#furthest === undefined || isUpTo(reminder, this.#furthest)) this.#furthest = reminder;
+    this.#latestTerm = Math.max(this.#latestTerm, reminder.lastTerm, votedIn, ackedIn) as Term;
+    for (const voter of reminder.voters) this.#possibleVoters.add(voter);
+    if (this.#isForgetful || !isLost(reminder, hard, end)) return;
+    // One lost promise proves the rollback. There may be others that no reachable node knows of.
+    this.#isForgetful = true;
+    onForgotten(
+      `node ${node} knows that this node voted in term ${votedIn} and acknowledged entry ${index} in term ${ackedIn}, but this disk ends at entry ${end.lastIndex} in term ${hard.term}: it was set back to an older copy, or emptied`,
     );
-    // A node that acknowledged entries to the leader of a term had entered that term, even if it voted for another
-    // candidate.
-    onForgottenVote(Math.max(votedIn, ackedIn) as Term);
-    if (lostEntries) {
-      onForgottenEntries(
-        `node ${node} knows that entry ${index} of term ${ackedIn} was safe here, but this disk ends at entry ${lastIndex} in term ${hard.term}: it was set back to an older copy, or emptied`,
-      );
-    }
   }
 
   /**
@@ -156,10 +157,25 @@ export class RollbackCheck {
    * mattered is also in another node's log. False until all nodes have responded.
    */
   reaches(end: LogEnd): boolean {
-    const hasQueried = this.#voters.includes(this.#options.id) && this.missing.length === 0;
-    if (!hasQueried || this.#isPartial || this.#furthest === undefined) return false;
+    if (!this.isReminded || this.#isPartial || this.#furthest === undefined) return false;
     return isUpTo(end, this.#furthest);
   }
+
+  /** Whether a log goes beyond all that were reported so far. */
+  exceeds(end: LogEnd): boolean {
+    return !this.#isPartial && this.#furthest !== undefined && !isUpTo(this.#furthest, end);
+  }
+}
+
+/** Whether a disk lacks a promise that the reminder names. */
+function isLost({ pledge, indexTerm }: Reminder, hard: HardState, end: LogEnd): boolean {
+  const { votedIn, ackedIn, index } = pledge;
+  if (Math.max(votedIn, ackedIn) > hard.term) return true;
+  if (votedIn > 0 && votedIn === hard.term && hard.vote === undefined) return true;
+  // A later leader may have replaced the entries of an earlier term.
+  if (ackedIn < hard.term) return false;
+  // A log that is long enough may still end with the uncommitted entries of an earlier leader.
+  return index > end.lastIndex || (indexTerm === ackedIn && end.lastTerm < ackedIn);
 }
 
 /** Whether the first log is at least as up to date as the other (Raft 5.4.1). */

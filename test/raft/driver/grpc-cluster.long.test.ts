@@ -135,6 +135,27 @@ describe('three nodes over mutual TLS', () => {
     expect(node.status()).toMatchObject({ role: 'leader', term });
   });
 
+  it('do not accept a greeting that a stopped node could answer only without its reminder', async () => {
+    await using cluster = await PeerCluster.create(fast);
+    await startThree(cluster);
+    const leader = await cluster.leader();
+    const [stopped, other] = [...cluster.nodes.values()].filter((peer) => peer !== leader);
+    const id = other?.node.status().node ?? 0;
+    const { index } = await leader.node.propose(utf8Bytes('a write'));
+    await other?.stop();
+    await cluster.wipe(id);
+    // Its port stays open, as it does for a moment while a process ends.
+    await stopped?.node.stop();
+    const emptied = await cluster.start(id);
+    await appliedUpTo(emptied.node, index);
+    const helped = leader.node.propose(utf8Bytes('only with the emptied node'));
+    const outcome = helped.then(() => 'committed');
+    const timeout = passMs(4 * fast.tickMs * fast.electionTicks, 'not committed');
+    expect(await Promise.race([outcome.catch(() => 'not committed'), timeout])).toBe(
+      'not committed',
+    );
+  });
+
   it('remind a node whose whole disk was rolled back of its promises, and catch it up', async () => {
     await using cluster = await PeerCluster.create(fast);
     await startThree(cluster);

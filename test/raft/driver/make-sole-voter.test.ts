@@ -64,6 +64,7 @@ describe('a node without a vote, after all voters are lost,', () => {
       digest: 0,
     });
     await driver.start();
+    driver.isReminded(1, { index: 0, term: 0 });
     await driver.hears(appendOf(1, 2, ['a', 'b', 'c']), 'append-response');
     expect(driver.node.status()).toMatchObject({ lastIndex: 3, commit: 0 });
     driver.kill();

@@ -70,3 +70,19 @@ it('the pledges of as many peers as fit into the mark are stored, the latest fir
   }
   expect(NO_HIGH_WATER.pledges).toBe('');
 });
+
+it('a node is reminded of everything if its clock was set back with its disk', () => {
+  const pledges = new Pledges('', () => {});
+  pledges.greeted(node(2), 7);
+  pledges.heard(acknowledged(2, 3, 40));
+  expect(pledges.greeted(node(2), 5)).toMatchObject({ ackedIn: 3, index: 40 });
+});
+
+it('a reminder that was lost on its way is repeated after a restart', () => {
+  const pledges = new Pledges('', () => {});
+  pledges.greeted(node(2), 7);
+  pledges.heard(acknowledged(2, 3, 40));
+  pledges.greeted(node(2), 8);
+  const again = new Pledges(pledges.written(PLEDGES_CHARACTERS_MAX), () => {});
+  expect(again.greeted(node(2), 8)).toMatchObject({ ackedIn: 3, index: 40 });
+});

@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DigestStorage } from '../../../chaos/simulation/index.ts';
 import { deferred } from '../../../src/lib/index.ts';
-import { DEFAULT_TUNING } from '../../../src/raft/index.ts';
+import { DEFAULT_TUNING, type NodeId } from '../../../src/raft/index.ts';
 import {
   appendOf,
   founders,
@@ -27,7 +27,8 @@ async function withLostLog(): Promise<LoneDriver> {
 it('a voter that lost its log gives no vote while a snapshot has brought it the state alone', async () => {
   const driver = await withLostLog();
   const heartbeat = { kind: 'heartbeat', from: 1, term: 1, commit: 0, context: 0 } as const;
-  // The first message is a greeting without a question.
+  for (const node of [1, 2]) driver.isReminded(node, { index: 2, term: 1 }, { index: 0, term: 0 });
+  await driver.pass(100);
   const asked = await driver.hears(heartbeat, 'read-index');
   const question = asked.find(({ context }) => context > 0);
   const target = { context: question?.context, index: 2 };
@@ -97,4 +98,121 @@ it('a voter that forgot even the membership votes once it has learned that, and 
   expect(await driver.hears(asked, 'vote-response')).toEqual([]);
   driver.isReminded(2, end, { index: 0, term: 0 });
   expect(await driver.hears(asked, 'vote-response')).toMatchObject([{ to: 1, reject: false }]);
+});
+
+describe('a voter with an older disk', () => {
+  const five = { ...founders, voters: [1, 2, 3, 4, 5] as NodeId[] };
+  const nothing = { index: 0, term: 0 };
+  const end = { index: 2, term: 1 };
+  const heartbeat = { kind: 'heartbeat', from: 1, term: 1, commit: 2, context: 7 } as const;
+  /** An append of the entry at `index`. */
+  const entry = (index: number, commit: number) => {
+    const all = appendOf(1, 1, ['one', 'two', 'three']);
+    const entries = all.entries.slice(index - 1, index);
+    return { ...all, prevIndex: index - 1, prevTerm: Math.min(index - 1, 1), entries, commit };
+  };
+
+  /** The node starts with one entry of two. */
+  async function setBack(membership = founders): Promise<LoneDriver> {
+    const driver = new LoneDriver();
+    await driver.start(membership);
+    await driver.hears(entry(1, 0), 'append-response');
+    driver.kill();
+    await driver.start();
+    return driver;
+  }
+
+  /** Node 1 sends the second entry and answers the request for a read index. */
+  async function catchUp(driver: LoneDriver): Promise<void> {
+    const asked = await driver.hears(entry(2, 2), 'read-index');
+    const { context } = asked.find((question) => question.context > 0) ?? {};
+    const answer = { kind: 'read-index-response', from: 1, term: 1, context, index: 2 } as const;
+    await driver.hears(answer, 'vote-response');
+  }
+
+  const confirms = async (driver: LoneDriver) =>
+    (await driver.hears(heartbeat, 'heartbeat-response'))[0]?.context === heartbeat.context;
+
+  it('withholds a response to a replaced leader that was waiting when the last reminder came', async () => {
+    const driver = await setBack();
+    driver.isReminded(1, end);
+    await driver.hears(entry(2, 2), 'append-response');
+    const responses = driver.hears(entry(3, 2), 'append-response');
+    driver.isReminded(2, { index: 9, term: 2 }, { index: 9, term: 2 });
+    expect(await responses).toMatchObject([{ to: 1, index: 2 }]);
+  });
+
+  it('commits none of its own entries because of a heartbeat that relies on a lost acknowledgement', async () => {
+    const driver = await setBack();
+    driver.isReminded(1, end);
+    await driver.hears(entry(2, 1), 'append-response');
+    driver.isReminded(2, { index: 2, term: 2 });
+    const late = { ...heartbeat, from: 2, term: 2 };
+    expect(await driver.hears(late, 'heartbeat-response')).toHaveLength(1);
+    expect(driver.node.status()).toMatchObject({ commit: 1, applied: 1 });
+  });
+
+  it('counts for nothing while one of five voters may hold its forgotten vote', async () => {
+    const driver = await setBack(five);
+    for (const node of [1, 2, 4]) driver.isReminded(node, end);
+    await catchUp(driver);
+    expect(await confirms(driver)).toBe(false);
+    expect(driver.node.status().role).toBe('recovering');
+    driver.isReminded(5, end);
+    await driver.pass(100);
+    expect(driver.node.status().role).toBe('follower');
+  });
+
+  it('recovers without that voter once the others have committed a new entry', async () => {
+    const driver = await setBack(five);
+    for (const node of [1, 2, 4]) driver.isReminded(node, end);
+    await catchUp(driver);
+    expect(await driver.hears(entry(3, 2), 'append-response')).toMatchObject([{ index: 2 }]);
+    expect(driver.node.status().role).toBe('recovering');
+    await driver.hears(entry(3, 3), 'append-response');
+    expect(driver.node.status().role).toBe('follower');
+  });
+
+  it('also waits for the voters that joined after its disk was copied', async () => {
+    const driver = await setBack();
+    driver.isReminded(1, end);
+    driver.isReminded(2, end, end, { voters: five.voters });
+    await driver.hears(entry(2, 2), 'append-response');
+    expect(await confirms(driver)).toBe(false);
+    for (const node of [4, 5]) driver.isReminded(node, end);
+    expect(await confirms(driver)).toBe(true);
+  });
+
+  it('recovers once, although each new connection repeats the reminder', async () => {
+    const driver = await setBack();
+    for (const node of [1, 2]) driver.isReminded(node, end);
+    await catchUp(driver);
+    expect(driver.node.status().role).toBe('follower');
+    driver.isReminded(2, end);
+    expect(driver.node.status().role).toBe('follower');
+  });
+
+  it('remembers after a restart that its mark was old, if its log was lost as well', async () => {
+    const driver = await withLostLog();
+    driver.isReminded(1, { index: 3, term: 1 });
+    await driver.pass(100);
+    driver.kill();
+    await driver.start();
+    driver.isReminded(1, end, nothing);
+    await driver.pass(DEFAULT_TUNING.electionTicks * DEFAULT_TUNING.tickMs);
+    await driver.hears(entry(2, 2), 'append-response');
+    expect(await confirms(driver)).toBe(false);
+  });
+
+  it.each([
+    ['goes on leading as the only voter', [3], 'leader'],
+    ['stops leading while another voter is missing', [1, 3], 'recovering'],
+  ])('%s, if it is reminded late', async (_name, voters, role) => {
+    const driver = await setBack({ ...founders, voters: [3 as NodeId] });
+    await driver.pass(5_000);
+    expect(driver.node.status().role).toBe('leader');
+    driver.isReminded(2, end, { index: 9, term: 1 }, { voters });
+    await driver.pass(5_000);
+    expect(driver.node.status().role).toBe(role);
+  });
 });

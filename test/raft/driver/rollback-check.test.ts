@@ -3,7 +3,13 @@ import { NO_PLEDGE } from '../../../src/raft/driver/pledges.ts';
 import { RollbackCheck } from '../../../src/raft/driver/rollback-check.ts';
 import { DEFAULT_TUNING, type LogIndex, type NodeId, type Term } from '../../../src/raft/index.ts';
 import { quietLogger } from '../../../src/telemetry/index.ts';
-import { appendOf, founders, LoneDriver, voteRequest } from '../../harness/lone-driver.ts';
+import {
+  appendOf,
+  founders,
+  LoneDriver,
+  snapshotFrom,
+  voteRequest,
+} from '../../harness/lone-driver.ts';
 
 const nothing = { index: 0, term: 0 };
 const first = { index: 1, term: 1 };
@@ -14,12 +20,12 @@ const unbound = {
   id: 3 as NodeId,
   voters: founders.voters,
   hard: { term: 0 as Term, vote: undefined, commit: 0 as LogIndex },
-  lastIndex: 0 as LogIndex,
+  end: { lastIndex: 0 as LogIndex, lastTerm: 0 as Term },
   ticks: 12,
   isUnnecessary: false,
+  isForgetful: false,
   log: quietLogger,
-  onForgottenVote: () => undefined,
-  onForgottenEntries: () => undefined,
+  onForgotten: () => undefined,
 };
 
 /** The node has acknowledged two entries, but all its disks were restored to the time when it had one. */
@@ -61,8 +67,7 @@ describe('a voter that starts', () => {
   it('does not vote again in a term in which it has voted', async () => {
     const driver = await setBack();
     driver.isReminded(2, first, nothing);
-    const pledge = { votedIn: 4, ackedIn: 0, index: 0 };
-    driver.handlers.reminded(1 as never, { pledge, lastIndex: 1, lastTerm: 1 } as never);
+    driver.isReminded(1, first, nothing, { pledge: { votedIn: 4, ackedIn: 0, index: 0 } });
     await driver.pass(60);
     const refused = [{ reject: true }];
     expect(await driver.hears(voteRequest(2, 4, second), 'vote-response')).toMatchObject(refused);
@@ -70,12 +75,75 @@ describe('a voter that starts', () => {
     expect(await driver.hears(voteRequest(2, 5, second), 'vote-response')).toMatchObject(granted);
   });
 
+  it('greets a node before it listens to it, however long ago it started', async () => {
+    const driver = await setBack();
+    const { tickMs, electionTicks } = DEFAULT_TUNING;
+    driver.isReminded(2, first, nothing);
+    await driver.pass(10 * electionTicks * tickMs);
+    const heartbeat = { kind: 'heartbeat', from: 1, term: 1, commit: 0, context: 7 } as const;
+    expect(await driver.hears(heartbeat, 'heartbeat-response')).toEqual([]);
+    expect(driver.saidOf('read-index')).toMatchObject([{ to: 1 }]);
+    const vote = { ...voteRequest(1, 2, second), transfer: true };
+    expect(await driver.hears(vote, 'vote-response')).toEqual([]);
+    const { message } = snapshotFrom(1, 1, 2, 1);
+    await expect(
+      driver.handlers.snapshot(message, (async function* () {})()),
+    ).rejects.toMatchObject({ code: 'raft.overloaded' });
+    expect(driver.node.status()).toMatchObject({ term: 1, applied: 0 });
+  });
+
+  it('is recovering if it has lost a vote, because it may have lost more', async () => {
+    const driver = await setBack();
+    driver.isReminded(1, first, nothing, { pledge: { votedIn: 2, ackedIn: 0, index: 0 } });
+    expect(driver.node.status().role).toBe('recovering');
+  });
+
+  it.each([
+    ['has lost entries of the term in which it acknowledged them', 2, 'recovering'],
+    ['has only acknowledged entries of an earlier term', 1, 'follower'],
+  ])('can tell from a log that is long enough that it %s', async (_name, indexTerm, role) => {
+    const driver = new LoneDriver();
+    await driver.start(founders);
+    await driver.hears(appendOf(1, 1, ['one', 'two']), 'append-response');
+    const heartbeat = { kind: 'heartbeat', from: 2, term: 2, commit: 0, context: 0 } as const;
+    await driver.hears(heartbeat, 'heartbeat-response');
+    driver.kill();
+    await driver.start();
+    driver.isReminded(2, { index: 3, term: 2 }, { index: 2, term: 2 }, { indexTerm });
+    expect(driver.node.status().role).toBe(role);
+  });
+
+  it('reports the term of the entry that another node has acknowledged', async () => {
+    const driver = new LoneDriver();
+    await driver.start(founders);
+    await driver.hears(appendOf(1, 4, ['one', 'two']), 'append-response');
+    for (const index of [1, 9]) {
+      const pledge = { node: 2, incarnation: index, votedIn: 0, ackedIn: 4, index };
+      driver.handlers.receivePledges(1 as NodeId, [pledge as never]);
+      const reminder = driver.handlers.greeted(2 as NodeId, index + 1);
+      expect(reminder).toMatchObject({ pledge: { index }, indexTerm: 4 });
+    }
+  });
+
+  it.each([
+    ['a learner', [1, 2]],
+    ['not yet a member', []],
+  ])('waits for the voters if it was %s when its disk was copied', (_name, known) => {
+    const rollbackCheck = new RollbackCheck({ ...unbound, voters: known as NodeId[] });
+    expect(rollbackCheck.mayElect).toBe(false);
+    const reminder = { pledge: NO_PLEDGE, ...unbound.end, voters: founders.voters };
+    rollbackCheck.answered(1 as NodeId, reminder);
+    rollbackCheck.tick(known as NodeId[], []);
+    expect(rollbackCheck.mayElect).toBe(false);
+    rollbackCheck.answered(2 as NodeId, reminder);
+    expect(rollbackCheck.mayElect).toBe(true);
+  });
+
   it('has forgotten nothing when it never promised anything', () => {
     const forgotten: string[] = [];
     const rollbackCheck = new RollbackCheck({
       ...unbound,
-      onForgottenVote: () => void forgotten.push('vote'),
-      onForgottenEntries: () => void forgotten.push('entries'),
+      onForgotten: (because) => void forgotten.push(because),
     });
     const end = { lastIndex: 9 as LogIndex, lastTerm: 1 as Term, voters: founders.voters };
     rollbackCheck.answered(1 as NodeId, { pledge: NO_PLEDGE, ...end });
@@ -105,7 +173,8 @@ describe('a voter that starts', () => {
   it('queries the current voters if those that it knew are gone', () => {
     const rollbackCheck = new RollbackCheck({ ...unbound, voters: founders.voters });
     const after = [3, 4, 5] as NodeId[];
-    for (let tick = 0; tick < 10 * unbound.ticks; tick++) rollbackCheck.tick(after);
+    const gone = [1, 2] as NodeId[];
+    for (let tick = 0; tick < 10 * unbound.ticks; tick++) rollbackCheck.tick(after, gone);
     expect(rollbackCheck.missing).toEqual([4, 5]);
     expect(rollbackCheck.mayElect).toBe(false);
     rollbackCheck.answered(4 as NodeId, undefined);

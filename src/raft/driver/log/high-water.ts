@@ -116,7 +116,8 @@ export class HighWaterFile {
 
 /**
  * The incarnation for the next start of this node. It must be higher than every earlier one, including those that its
- * disk has lost. So it follows the wall time, and only counts up if that has not advanced.
+ * disk has lost. So it follows the wall time. If that is behind, it counts up by a step that depends on the time, because
+ * two starts from the same copy of a disk must not look like one process.
  */
 export async function nextIncarnation(
   sidecar: Disk,
@@ -124,7 +125,9 @@ export async function nextIncarnation(
   clock: Pick<Clock, 'wallMs'> = systemClock,
 ): Promise<number> {
   const file = await HighWaterFile.open(sidecar, identity);
-  return Math.max((file.current()?.incarnation ?? 0) + 1, Math.floor(clock.wallMs()));
+  const last = file.current()?.incarnation ?? 0;
+  const nowMs = Math.floor(clock.wallMs());
+  return nowMs > last ? nowMs : last + 1 + (nowMs % 10_000);
 }
 
 /**

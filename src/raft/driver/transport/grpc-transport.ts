@@ -268,8 +268,8 @@ export class GrpcTransport implements Transport {
   ): AcceptedPeer {
     const { self, requirePeerCertificate } = this.#options;
     // A connection that was still being established during the server's shutdown outlives the server, and a peer that
-    // greeted there would get no responses.
-    if (this.#closed) throw stopped(self.node);
+    // greeted there would get no responses. Without a group, the peer would conclude that nothing is remembered of it.
+    if (this.#closed || this.#groups.size === 0) throw stopped(self.node);
     const options = { requirePeerCertificate, incarnations: this.#incarnations };
     const known = this.#incarnations.highestOf((hello?.from ?? 0) as NodeId);
     const peer = acceptHello(call, hello, self, options);
@@ -281,8 +281,8 @@ export class GrpcTransport implements Transport {
 
   #remindersFor({ node, incarnation }: AcceptedPeer): readonly GroupReminder[] {
     return [...this.#groups].map(([groupId, handlers]) => {
-      const { pledge, ...own } = handlers.greeted(node, incarnation);
-      return { groupId, ...pledge, ...own };
+      const { pledge, indexTerm = 0, ...own } = handlers.greeted(node, incarnation);
+      return { groupId, ...pledge, indexTerm, ...own };
     });
   }
 
@@ -367,11 +367,12 @@ interface Inbound {
 }
 
 function asReminder(reminder: GroupReminder): Reminder {
-  const { votedIn, ackedIn, index, lastIndex, lastTerm, voters } = reminder;
+  const { votedIn, ackedIn, index, lastIndex, lastTerm, indexTerm, voters } = reminder;
   return {
     pledge: { votedIn: votedIn as Term, ackedIn: ackedIn as Term, index: index as LogIndex },
     lastIndex: lastIndex as LogIndex,
     lastTerm: lastTerm as Term,
+    indexTerm: indexTerm as Term,
     voters: voters as readonly NodeId[],
   };
 }

@@ -39,6 +39,7 @@ export interface GroupReminder {
   readonly index: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
+  readonly indexTerm: number;
   readonly voters: readonly number[];
 }
 

@@ -8,6 +8,7 @@ import { type Disk, nodeDisk } from '../../../../src/raft/driver/disk.ts';
 import {
   HighWaterFile,
   NO_HIGH_WATER,
+  nextIncarnation,
   PLEDGES_CHARACTERS_MAX,
 } from '../../../../src/raft/driver/log/high-water.ts';
 
@@ -69,5 +70,16 @@ describe('the high-water mark', () => {
     for (const index of [6, 7]) await file.write(markAt(index));
     await file.close();
     expect(await found()).toEqual(markAt(7));
+  });
+
+  test('gives two starts from one copy different, higher incarnations, although the clock is behind', async () => {
+    const file = await HighWaterFile.open(disk, identity);
+    await file.write({ ...markAt(1), incarnation: 2e12 });
+    await file.close();
+    const startAt = (wallMs: number) => nextIncarnation(disk, identity, { wallMs: () => wallMs });
+    const [first, second] = [await startAt(1e12), await startAt(1e12 + 60_001)];
+    expect(Math.min(first, second)).toBeGreaterThan(2e12);
+    expect(first).not.toBe(second);
+    expect(await startAt(3e12)).toBe(3e12);
   });
 });
