@@ -154,8 +154,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'nobody waits to be reminded',
     file: driver('rollback-check'),
-    search: 'this.#mayElect ||= missing === 0 || (isLate && isEnough);',
-    replacement: 'this.#mayElect = missing >= 0;',
+    search: 'this.#mayElect ||= this.missing.length === 0 || (isLate && isEnough);',
+    replacement: 'this.#mayElect = true;',
     why: 'a restored machine votes before the others can tell it what it forgot',
   },
   {

@@ -29,8 +29,8 @@ interface Loss {
  * Sets disks back or empties them, among pauses, cut links, kills, transfers and changes of members. Each seed uses a
  * random subset of these faults, at its own rates.
  *
- * Only the limits that docs/raft-edge-cases.md states are respected: one disk is lost at a time, and the first voter
- * that answers a node with an older disk has a record of a later promise.
+ * The faults stay clear of what docs/raft-edge-cases.md calls impossible to notice: one disk is lost at a time, and the
+ * first voter that answers a node with an older disk has a record of a later promise.
  */
 export class LostDisks {
   readonly #cluster: SimulatedCluster;

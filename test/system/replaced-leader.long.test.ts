@@ -9,6 +9,8 @@ const STOPS_WAITING = 'Some voters have not reported';
 /** Longer than a leader needs to give up on a request: two election timeouts. */
 const timeoutMs = 6_000;
 
+const UNAVAILABLE = /^(raft\..*|.*\.(unreachable|cancelled|deadline-exceeded))$/;
+
 const remove = (folder: string) => rm(folder, { recursive: true, force: true });
 const copyOf = ({ dataDir }: NodeProcess) => `${dataDir}.copy`;
 
@@ -81,11 +83,13 @@ test.each(Object.entries(losses))(
         stale.call('token.lookupSelf', {}, { token, timeoutMs }),
         stale.kv.put('k', { value: 'another second' }, { timeoutMs }),
       ]);
-    const refused = Array(3).fill({ status: 'rejected' });
+    const refused = Array(3).fill({ reason: { code: expect.stringMatching(UNAVAILABLE) } });
     // The first requests are waiting when the leader resumes. The others arrive after it has met the voter.
     const waiting = attempts();
     await replaced.signal('SIGCONT');
     expect(await waiting).toMatchObject(refused);
+    const onlySuccessor = `"missing":[${cluster.nodes.indexOf(successor) + 1}]`;
+    await eventually(() => hasLogged(onlySuccessor), 'the voter has met the replaced leader');
     expect(await attempts()).toMatchObject(refused);
     expect(await hasLogged('may vote again')).toBe(false);
 

@@ -141,7 +141,7 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
     end: core.status(),
     ticks: tuning.electionTicks,
     log,
-    onForgotten: (because) => recovery.begin(because),
+    onForgotten: (because) => recovery.begin(because, 'reminder'),
   });
   const recovery: Recovery = new Recovery(
     { core, raftLog, writer, reads, rollbackCheck, log, onChange: onStatusDue, wake, isRunning },

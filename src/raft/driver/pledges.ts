@@ -108,7 +108,6 @@ export class Pledges {
       case 'vote':
       case 'append':
       case 'heartbeat':
-      case 'snapshot':
         // A candidate or leader has voted for itself.
         this.#voted(message.from, message.term);
         return;

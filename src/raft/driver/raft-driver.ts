@@ -366,7 +366,9 @@ export class RaftDriver implements RaftNode {
       this.#isCutOff = status.isCutOff;
       this.#statusDue = true;
     }
-    if (status.logLost) this.#recovery.begin('this node acknowledged entries that its disk lacks');
+    if (status.logLost) {
+      this.#recovery.begin('this node acknowledged entries that its disk lacks', 'heartbeat');
+    }
     if (status.removed) this.#end(removed(this.#options.id));
     observeStatus(
       this.#options.metrics,

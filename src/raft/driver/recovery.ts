@@ -28,6 +28,8 @@ export interface RecoveryOptions {
 interface Attempt {
   /** Whether the node has also lost the record of the terms in which it made promises. */
   readonly isForgetful: boolean;
+  /** Whether only a reminder shows the loss, so that the log may lack nothing. */
+  readonly mayBeWhole?: boolean;
   isRequested?: boolean;
   /** The entry that the log must reach before this node votes again, according to a leader. */
   target?: LogIndex;
@@ -78,17 +80,21 @@ export class Recovery {
     if (this.#attempt?.isForgetful === true) core.hasVotedIn(rollbackCheck.latestTerm);
   }
 
-  /** Starts the recovery. @param because the reason, as a sentence for the log. */
-  begin(because: string): void {
+  /**
+   * Starts the recovery.
+   *
+   * @param because the reason, as a sentence for the log.
+   * @param shownBy a reminder may concern only a vote, but a leader's heartbeat proves that entries are lost.
+   */
+  begin(because: string, shownBy: 'reminder' | 'heartbeat'): void {
     if (this.#attempt?.isForgetful === true) return;
-    const { core, rollbackCheck, log, writer, onChange } = this.#options;
+    const { core, log, writer, onChange } = this.#options;
     log.error(
       { code: 'raft.log-corrupt', because },
       'Part of what this node acknowledged is lost; it does not vote until it has caught up',
     );
-    this.#attempt = { isForgetful: true };
-    // A leader counts itself, so it may stay only if all voters have responded. It may be the only one.
-    if (core.leadingTerm === undefined || !rollbackCheck.isReminded) core.stepDown();
+    this.#attempt = { isForgetful: true, mayBeWhole: shownBy === 'reminder' && !this.active };
+    core.stepDown();
     this.reminded();
     onChange();
     void writer.setRecovering('forgetful');
@@ -107,10 +113,17 @@ export class Recovery {
     const attempt = this.#attempt;
     if (attempt === undefined || attempt.isLeaving === true) return;
     const { target } = attempt;
-    if (target === undefined) this.#requestTarget(attempt);
+    if (attempt.mayBeWhole === true && this.#isFurthest) void this.#leave(attempt);
+    else if (target === undefined) this.#requestTarget(attempt);
     else if (this.#options.core.secured >= target && !this.#isBoundVoter(target)) {
       void this.#leave(attempt);
     }
+  }
+
+  /** Whether no other voter has anything that this node lacks. With one or two voters, no other one could lead then. */
+  get #isFurthest(): boolean {
+    const { core, rollbackCheck } = this.#options;
+    return rollbackCheck.isOnlyVoter || rollbackCheck.reaches(core.status());
   }
 
   /** A learner need not wait for the voters that are down, because no majority counts on it. */

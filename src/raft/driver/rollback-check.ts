@@ -43,12 +43,13 @@ const ELECTION_WAITS = 3;
  */
 export class RollbackCheck {
   readonly #options: RollbackCheckOptions;
-  /** The voters that this node waits for at its start. */
+  /** The voters of which a majority must have responded before an election. */
   #voters: readonly NodeId[];
   /** Every voter that this node or a responding one has known of, because this node may have promised to any of them. */
   readonly #possibleVoters: Set<NodeId>;
   readonly #answered = new Set<NodeId>();
   #ticks = 0;
+  #loggedMissing = '';
   #isForgetful: boolean;
   /** Whether this node may take part in elections. It stays true, even if the voters change. */
   #mayElect = false;
@@ -94,6 +95,11 @@ export class RollbackCheck {
     return isUnnecessary || (this.#possibleVoters.has(id) && this.missing.length === 0);
   }
 
+  /** Whether no node knows of another voter than this one. */
+  get isOnlyVoter(): boolean {
+    return this.isReminded && this.#possibleVoters.size === 1;
+  }
+
   /** The latest term in the reported logs and promises. */
   get latestTerm(): Term {
     return this.#latestTerm;
@@ -110,7 +116,9 @@ export class RollbackCheck {
     for (const node of removed) this.#possibleVoters.delete(node);
     this.#judge();
     const { missing } = this;
-    if (this.#ticks !== ticks || missing.length === 0) return;
+    if (this.#ticks < ticks || missing.length === 0 || missing.join() === this.#loggedMissing)
+      return;
+    this.#loggedMissing = missing.join();
     log.info({ missing }, 'Some voters have not reported the earlier promises of this node');
   }
 
@@ -119,11 +127,10 @@ export class RollbackCheck {
     // Waiting only serves to find out whether promises are lost.
     if (isUnnecessary || this.#isForgetful) this.#mayElect = true;
     if (this.#voters.length === 0) return;
-    const missing = this.#unanswered(this.#voters).length;
     const count = new Set([...this.#voters, this.#options.id]).size;
     const isLate = this.#ticks >= ELECTION_WAITS * ticks;
-    const isEnough = count - missing >= majority(count);
-    this.#mayElect ||= missing === 0 || (isLate && isEnough);
+    const isEnough = count - this.#unanswered(this.#voters).length >= majority(count);
+    this.#mayElect ||= this.missing.length === 0 || (isLate && isEnough);
   }
 
   #unanswered(nodes: readonly NodeId[]): readonly NodeId[] {

@@ -16,6 +16,43 @@ async function startThree(cluster: PeerCluster): Promise<void> {
   await Promise.all(voters.map((id) => cluster.start(id, { voters })));
 }
 
+/** Sends an append from a read replica to node 1, and waits until that closes the stream. */
+async function sendUntilRefused(cluster: PeerCluster, port: number, term: number) {
+  const replica = 4 as NodeId;
+  const tls = await cluster.tlsOf(replica, 'replica');
+  const transport = new GrpcTransport({
+    self: { clusterId: cluster.clusterId, node: replica, incarnation: 1 },
+    credentials: () => cluster.clientCredentials(tls),
+    addressOf: () => `127.0.0.1:${port}`,
+    log: quietLogger,
+    metrics: quietMetrics,
+    requirePeerCertificate: true,
+  });
+  const refused = deferred<void>();
+  let reminders = 0;
+  const link = transport.attach(1, {
+    message: () => {},
+    snapshot: async () => {},
+    restarted: () => {},
+    greeted: () => ({
+      pledge: NO_PLEDGE,
+      lastIndex: 0 as LogIndex,
+      lastTerm: 0 as Term,
+      voters: [],
+    }),
+    reminded: () => {
+      reminders += 1;
+    },
+    receivePledges: () => {},
+    unreachable: () => refused.resolve(),
+  });
+  const place = { prevIndex: 0, prevTerm: 0, commit: 0, entries: [] };
+  link.send([{ kind: 'append', from: replica, to: 1, term, ...place } as unknown as Message]);
+  await refused.promise;
+  transport.close();
+  return { reminders };
+}
+
 describe('three nodes over mutual TLS', () => {
   it('elect a leader, commit, read, hand over, and lose no write when the leader is killed', async () => {
     await using cluster = await PeerCluster.create(fast);
@@ -102,58 +139,16 @@ describe('three nodes over mutual TLS', () => {
     const { port, node } = await cluster.start(1, { voters: [1] });
     await cluster.leader();
     const { term } = node.status();
-    const replica = 4 as NodeId;
-    const tls = await cluster.tlsOf(replica, 'replica');
-    const transport = new GrpcTransport({
-      self: { clusterId: cluster.clusterId, node: replica, incarnation: 1 },
-      credentials: () => cluster.clientCredentials(tls),
-      addressOf: () => `127.0.0.1:${port}`,
-      log: quietLogger,
-      metrics: quietMetrics,
-      requirePeerCertificate: true,
-    });
-    const refused = deferred<void>();
-    const link = transport.attach(1, {
-      message: () => {},
-      snapshot: async () => {},
-      restarted: () => {},
-      greeted: () => ({
-        pledge: NO_PLEDGE,
-        lastIndex: 0 as LogIndex,
-        lastTerm: 0 as Term,
-        voters: [],
-      }),
-      reminded: () => {},
-      receivePledges: () => {},
-      unreachable: () => refused.resolve(),
-    });
-    const place = { prevIndex: 0, prevTerm: 0, commit: 0, entries: [] };
-    const append = { kind: 'append', from: replica, to: 1, term: term + 7, ...place };
-    link.send([append as unknown as Message]);
-    await refused.promise;
-    transport.close();
+    await sendUntilRefused(cluster, port, term + 7);
     expect(node.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('do not accept a greeting that a stopped node could answer only without its reminder', async () => {
+  it('refuse a greeting once they have stopped, because an answer would lack the reminder', async () => {
     await using cluster = await PeerCluster.create(fast);
-    await startThree(cluster);
-    const leader = await cluster.leader();
-    const [stopped, other] = [...cluster.nodes.values()].filter((peer) => peer !== leader);
-    const id = other?.node.status().node ?? 0;
-    const { index } = await leader.node.propose(utf8Bytes('a write'));
-    await other?.stop();
-    await cluster.wipe(id);
+    const { port, node } = await cluster.start(1, { voters: [1] });
     // Its port stays open, as it does for a moment while a process ends.
-    await stopped?.node.stop();
-    const emptied = await cluster.start(id);
-    await appliedUpTo(emptied.node, index);
-    const helped = leader.node.propose(utf8Bytes('only with the emptied node'));
-    const outcome = helped.then(() => 'committed');
-    const timeout = passMs(4 * fast.tickMs * fast.electionTicks, 'not committed');
-    expect(await Promise.race([outcome.catch(() => 'not committed'), timeout])).toBe(
-      'not committed',
-    );
+    await node.stop();
+    expect(await sendUntilRefused(cluster, port, 1)).toEqual({ reminders: 0 });
   });
 
   it('remind a node whose whole disk was rolled back of its promises, and catch it up', async () => {

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import type { Message } from '../../../src/raft/core/index.ts';
 import { NO_HIGH_WATER, PLEDGES_CHARACTERS_MAX } from '../../../src/raft/driver/log/high-water.ts';
-import { NO_PLEDGE, Pledges } from '../../../src/raft/driver/pledges.ts';
+import { PledgeSharing } from '../../../src/raft/driver/pledge-sharing.ts';
+import { NO_PLEDGE, type PeerPledge, Pledges } from '../../../src/raft/driver/pledges.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
+import { CoreCluster } from '../../harness/core-cluster.ts';
 
 const acknowledged = (from: number, term: number, index: number) =>
   ({ kind: 'append-response', from, term, index, reject: false }) as unknown as Message;
@@ -85,4 +87,22 @@ it('a reminder that was lost on its way is repeated after a restart', () => {
   pledges.greeted(node(2), 8);
   const again = new Pledges(pledges.written(PLEDGES_CHARACTERS_MAX), () => {});
   expect(again.greeted(node(2), 8)).toMatchObject({ ackedIn: 3, index: 40 });
+});
+
+it('a leader sends each voter the promises of the others, and its own', () => {
+  const cluster = new CoreCluster({ voters: [1, 2, 3] });
+  cluster.elect(1);
+  const pledges = new Pledges('', () => {});
+  pledges.heard(acknowledged(2, 1, 1));
+  const sharing = new PledgeSharing({
+    id: node(1),
+    incarnation: 7,
+    core: cluster.node(1).core,
+    pledges,
+  });
+  const sent = new Map<number, readonly PeerPledge[]>();
+  for (let tick = 0; tick < 4; tick++)
+    sharing.tick({ sendPledges: (to, all) => void sent.set(to, all) });
+  expect(sent.get(2)).toMatchObject([{ node: 1, incarnation: 7, votedIn: 1 }]);
+  expect(sent.get(3)).toMatchObject([{ node: 2, ackedIn: 1, index: 1 }, { node: 1 }]);
 });

@@ -130,8 +130,11 @@ describe('a voter with an older disk', () => {
     await driver.hears(answer, 'vote-response');
   }
 
-  const confirms = async (driver: LoneDriver) =>
-    (await driver.hears(heartbeat, 'heartbeat-response'))[0]?.context === heartbeat.context;
+  async function confirms(driver: LoneDriver): Promise<boolean> {
+    const responses = await driver.hears(heartbeat, 'heartbeat-response');
+    expect(responses).toHaveLength(1);
+    return responses[0]?.context === heartbeat.context;
+  }
 
   it('withholds a response to a replaced leader that was waiting when the last reminder came', async () => {
     const driver = await setBack();
@@ -205,14 +208,33 @@ describe('a voter with an older disk', () => {
   });
 
   it.each([
-    ['goes on leading as the only voter', [3], 'leader'],
+    ['leads again as the only voter', [3], 'leader'],
     ['stops leading while another voter is missing', [1, 3], 'recovering'],
   ])('%s, if it is reminded late', async (_name, voters, role) => {
     const driver = await setBack({ ...founders, voters: [3 as NodeId] });
     await driver.pass(5_000);
     expect(driver.node.status().role).toBe('leader');
-    driver.isReminded(2, end, { index: 9, term: 1 }, { voters });
+    const later = { index: 9, term: 7 };
+    driver.isReminded(2, later, later, { voters });
     await driver.pass(5_000);
     expect(driver.node.status().role).toBe(role);
+  });
+
+  it('campaigns as one of two voters if it has lost only a vote, and has the longer log', async () => {
+    const voters = [1, 3] as NodeId[];
+    const driver = await setBack({ ...founders, voters });
+    driver.isReminded(1, nothing, nothing, {
+      voters,
+      pledge: { votedIn: 2, ackedIn: 0, index: 0 },
+    });
+    await driver.pass(5_000);
+    expect(driver.saidOf('pre-vote')[0]).toMatchObject({ to: 1, term: 3 });
+  });
+
+  it('does not campaign with a damaged log, although no other voter has more', async () => {
+    const driver = await withLostLog();
+    for (const node of [1, 2]) driver.isReminded(node, nothing, end);
+    await driver.pass(5_000);
+    expect(driver.node.status().role).toBe('recovering');
   });
 });

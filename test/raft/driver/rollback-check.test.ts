@@ -139,6 +139,14 @@ describe('a voter that starts', () => {
     expect(rollbackCheck.mayElect).toBe(true);
   });
 
+  it('greets and waits for the voters that joined after its disk was copied', async () => {
+    const driver = await setBack();
+    for (const node of [1, 2]) driver.isReminded(node, first, nothing, { voters: [1, 2, 3, 4, 5] });
+    const vote = { ...voteRequest(1, 2, first), transfer: true };
+    expect(await driver.hears(vote, 'vote-response')).toEqual([]);
+    expect(new Set(driver.saidOf('read-index').map(({ to }) => to))).toEqual(new Set([4, 5]));
+  });
+
   it('has forgotten nothing when it never promised anything', () => {
     const forgotten: string[] = [];
     const rollbackCheck = new RollbackCheck({
