@@ -147,7 +147,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a voter believes its own disk',
     file: driver('rollback-check'),
-    search: 'if (this.#isForgetful || !isLost(reminder, hard, end)) return;',
+    search: 'if (isKnown || !isLost(reminder, hard, end)) return;',
     replacement: 'if (end.lastIndex >= 0) return;',
     why: 'a restored machine helps to elect a leader without what it had acknowledged',
   },
@@ -245,7 +245,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'each reminder starts a recovery',
     file: driver('rollback-check'),
-    search: 'this.#isForgetful || !isLost',
+    search: 'isKnown || !isLost',
     replacement: '!isLost',
     why: 'healthy voters stop voting after a reconnection, until no leader can be elected',
   },

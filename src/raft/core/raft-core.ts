@@ -44,6 +44,7 @@ import {
   type TransferOutcome,
   transferLeadership,
 } from './transfer.ts';
+import { possibleVoters } from './unapplied-change.ts';
 
 export interface CorePeer {
   readonly node: NodeId;
@@ -235,6 +236,11 @@ export class RaftCore {
   /** The voters that count towards a majority: all except those that were written off. */
   get electorate(): readonly NodeId[] {
     return this.#core.electorate;
+  }
+
+  /** The electorate, and the voters that unapplied entries add. It reads all unapplied entries. */
+  possibleVoters(): readonly NodeId[] {
+    return possibleVoters(this.#core);
   }
 
   /** The log is durable and committed up to here. */

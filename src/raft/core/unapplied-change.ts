@@ -1,5 +1,6 @@
 import type { CoreState } from './core-state.ts';
-import type { LogIndex } from './message.ts';
+import { membershipAfter } from './membership.ts';
+import type { LogIndex, NodeId } from './message.ts';
 
 /** Entries read at a time while searching for an unapplied membership change. */
 const SCAN_BYTES_MAX = 1024 * 1024;
@@ -21,4 +22,19 @@ export function hasUnappliedChange(core: CoreState): boolean {
     from = (from + entries.length) as LogIndex;
   }
   return false;
+}
+
+/** The present voters, and those that unapplied entries add, because other nodes may have applied these already. */
+export function possibleVoters(core: CoreState): readonly NodeId[] {
+  let { membership } = core;
+  let from = (core.apply.applied + 1) as LogIndex;
+  const to = (core.log.lastIndex() + 1) as LogIndex;
+  for (;;) {
+    const entries = core.log.slice(from, to, SCAN_BYTES_MAX) ?? [];
+    if (entries.length === 0) break;
+    membership = membershipAfter(membership, entries);
+    from = (from + entries.length) as LogIndex;
+  }
+  const voters = new Set([...core.electorate, ...membership.voters]);
+  return [...voters].filter((voter) => !core.writtenOff.has(voter));
 }

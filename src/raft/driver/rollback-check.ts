@@ -23,7 +23,7 @@ export interface RollbackCheckOptions {
   /** An election timeout: how long to wait for nodes that do not respond. */
   readonly ticks: number;
   readonly log: Logger;
-  /** Called at most once, if another node remembers a promise that this node's disk lacks. */
+  /** Called if another node remembers a promise that this node's disk lacks. */
   readonly onForgotten: (because: string) => void;
 }
 
@@ -53,8 +53,8 @@ export class RollbackCheck {
   #isForgetful: boolean;
   /** Whether this node may take part in elections. It stays true, even if the voters change. */
   #mayElect = false;
-  /** The reminder with the longest log among the responses. */
-  #furthest: Reminder | undefined;
+  /** The latest reminder of each node. */
+  readonly #reminders = new Map<NodeId, Reminder>();
   #latestTerm = 0 as Term;
   /** A node responded without a reminder, as the first release does. */
   #isPartial = false;
@@ -111,7 +111,8 @@ export class RollbackCheck {
     this.#ticks += 1;
     // A node that does not know that it is a voter trusts the longest log, because there may be no majority without
     // this node.
-    this.#voters = voters.includes(id) ? voters : (this.#furthest?.voters ?? voters);
+    const reported = this.#furthest?.voters ?? [];
+    this.#voters = voters.includes(id) || reported.length === 0 ? voters : reported;
     for (const voter of voters) this.#possibleVoters.add(voter);
     for (const node of removed) this.#possibleVoters.delete(node);
     this.#judge();
@@ -148,10 +149,13 @@ export class RollbackCheck {
   #compare(node: NodeId, reminder: Reminder): void {
     const { hard, end, onForgotten } = this.#options;
     const { votedIn, ackedIn, index } = reminder.pledge;
-    if (this.#furthest === undefined || isUpTo(reminder, this.#furthest)) this.#furthest = reminder;
+    const wasOnlyVoter = this.isOnlyVoter;
+    this.#reminders.set(node, reminder);
     this.#latestTerm = Math.max(this.#latestTerm, reminder.lastTerm, votedIn, ackedIn) as Term;
     for (const voter of reminder.voters) this.#possibleVoters.add(voter);
-    if (this.#isForgetful || !isLost(reminder, hard, end)) return;
+    // The only voter has recovered without a leader, which was wrong if there are others.
+    const isKnown = this.#isForgetful && (!wasOnlyVoter || this.isOnlyVoter);
+    if (isKnown || !isLost(reminder, hard, end)) return;
     // One lost promise proves the rollback. There may be others that no reachable node knows of.
     this.#isForgetful = true;
     onForgotten(
@@ -164,13 +168,24 @@ export class RollbackCheck {
    * mattered is also in another node's log. False until all nodes have responded.
    */
   reaches(end: LogEnd): boolean {
-    if (!this.isReminded || this.#isPartial || this.#furthest === undefined) return false;
-    return isUpTo(end, this.#furthest);
+    const furthest = this.#furthest;
+    return this.isReminded && !this.#isPartial && furthest !== undefined && isUpTo(end, furthest);
   }
 
-  /** Whether a log goes beyond all that were reported so far. */
+  /** Whether a log goes beyond those that the voters have reported so far. */
   exceeds(end: LogEnd): boolean {
-    return !this.#isPartial && this.#furthest !== undefined && !isUpTo(this.#furthest, end);
+    const furthest = this.#furthest;
+    return !this.#isPartial && furthest !== undefined && !isUpTo(furthest, end);
+  }
+
+  /** The voter's reminder with the longest log. An entry that only learners have is not committed. */
+  get #furthest(): Reminder | undefined {
+    let furthest: Reminder | undefined;
+    for (const [node, reminder] of this.#reminders) {
+      if (!this.#possibleVoters.has(node)) continue;
+      if (furthest === undefined || isUpTo(reminder, furthest)) furthest = reminder;
+    }
+    return furthest;
   }
 }
 

@@ -220,13 +220,24 @@ describe('a voter with an older disk', () => {
     expect(driver.node.status().role).toBe(role);
   });
 
+  it('stops leading as the only voter when a later reminder names other voters', async () => {
+    const driver = await setBack({ ...founders, voters: [3 as NodeId] });
+    const later = { index: 9, term: 7 };
+    driver.isReminded(2, later, later, { voters: [3] });
+    await driver.pass(5_000);
+    expect(driver.node.status().role).toBe('leader');
+    driver.isReminded(1, { index: 90, term: 9 }, later);
+    await driver.pass(5_000);
+    expect(driver.node.status().role).toBe('recovering');
+  });
+
   it('campaigns as one of two voters if it has lost only a vote, and has the longer log', async () => {
     const voters = [1, 3] as NodeId[];
     const driver = await setBack({ ...founders, voters });
-    driver.isReminded(1, nothing, nothing, {
-      voters,
-      pledge: { votedIn: 2, ackedIn: 0, index: 0 },
-    });
+    const more = { voters, pledge: { votedIn: 2, ackedIn: 0, index: 0 } };
+    // The longer log of a learner does not count.
+    driver.isReminded(4, { index: 2, term: 2 }, nothing, more);
+    driver.isReminded(1, nothing, nothing, more);
     await driver.pass(5_000);
     expect(driver.saidOf('pre-vote')[0]).toMatchObject({ to: 1, term: 3 });
   });

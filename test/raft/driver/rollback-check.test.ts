@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { encodeMembershipChange } from '../../../src/raft/core/index.ts';
 import { NO_PLEDGE } from '../../../src/raft/driver/pledges.ts';
 import { RollbackCheck } from '../../../src/raft/driver/rollback-check.ts';
 import { DEFAULT_TUNING, type LogIndex, type NodeId, type Term } from '../../../src/raft/index.ts';
@@ -145,6 +146,17 @@ describe('a voter that starts', () => {
     const vote = { ...voteRequest(1, 2, first), transfer: true };
     expect(await driver.hears(vote, 'vote-response')).toEqual([]);
     expect(new Set(driver.saidOf('read-index').map(({ to }) => to))).toEqual(new Set([4, 5]));
+  });
+
+  it('reports a voter whose promotion it has not applied, because that one may have led since', async () => {
+    const driver = new LoneDriver();
+    await driver.start({ ...founders, learners: [4 as NodeId] });
+    const data = encodeMembershipChange({ kind: 'promote', node: 4 as NodeId });
+    const entries = [{ term: 1, index: 1, kind: 'membership', data }];
+    const append = { ...appendOf(1, 1, []), entries };
+    await driver.hears(append, 'append-response');
+    expect(driver.node.status().membership.voters).toEqual([1, 2, 3]);
+    expect(driver.handlers.greeted(2 as NodeId, 9).voters).toEqual([1, 2, 3, 4]);
   });
 
   it('has forgotten nothing when it never promised anything', () => {
