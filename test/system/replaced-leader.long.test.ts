@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { Loopback, type NodeProcess } from '../../chaos/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 
-/** What a node logs when it stops waiting for voters that it cannot reach. */
+/** A node logs this text when it stops waiting for voters that it cannot reach. */
 const STOPS_WAITING = 'Some voters have not reported';
 /** Longer than a leader needs to give up on a request: two election timeouts. */
 const timeoutMs = 6_000;
