@@ -85,7 +85,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('a device in trouble', 
     module.fail('C_Initialize', HANGS);
     const token = supervised({ deadlines: { openMs: 200 } });
     for (const ms of [200, 400]) {
-      await expect(token.open()).rejects.toThrow(`did not respond to open in ${ms} ms`);
+      await expect(token.open()).rejects.toThrow(`did not respond to open within ${ms} ms`);
     }
   });
 
