@@ -17,7 +17,7 @@ const addresses = `
   people?show=teams people?show=programs people?show=policies add/person add/team add/program
   logins password second-factor nodes seal backups audit load policy policy/default
   folder/secret folder/secret/team secret/secret/team/db edit/secret/team/db new/secret/team
-  access/secret/team/db person/ana`
+  access/secret/team/db`
   .trim()
   .split(/\s+/)
   .map((name) => `/ui/${name}`);
@@ -68,7 +68,8 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', { timeo
         path: `team/${name}`,
         data: utf8Bytes(JSON.stringify({ user: 'app', password: 'x'.repeat(200) })),
       });
-    await vault.call('identity.putEntityByName', { name: 'ana' });
+    const { id } = await vault.call('identity.putEntityByName', { name: 'ana' });
+    addresses.push(`/ui/person/${id}`);
   });
   afterAll(() => fixture?.[Symbol.asyncDispose]());
 
