@@ -43,24 +43,25 @@ function indentedCode(md: MarkdownRenderer): void {
 function diagrams(md: MarkdownRenderer): void {
   const { fence } = md.renderer.rules;
   md.renderer.rules.fence = (tokens, at, ...rest) =>
-    tokens[at].info === 'mermaid'
+    tokens[at]?.info === 'mermaid'
       ? `<MermaidDiagram source="${encodeURIComponent(tokens[at].content)}" />`
       : (fence?.(tokens, at, ...rest) ?? '');
 }
 
 /** Marks wide tables and labels each cell with its column, so that the style sheet can stack the cells of a row. */
 function tablesForPhones(md: MarkdownRenderer): void {
-  md.renderer.rules.table_open = (tokens, start) => {
+  md.renderer.rules['table_open'] = (tokens, start) => {
     const labels: string[] = [];
     let [column, characters, isWide] = [0, 0, false];
-    for (let at = start; tokens[at].type !== 'table_close'; at += 1) {
+    for (let at = start; ; at += 1) {
       const token = tokens[at];
+      if (token === undefined || token.type === 'table_close') break;
       if (token.type === 'tr_open') [column, characters] = [0, 0];
       if (token.tag !== 'th' && token.tag !== 'td') continue;
       if (token.nesting !== 1) continue;
-      const text = (tokens[at + 1].children ?? []).map(({ content }) => content).join('');
+      const text = (tokens[at + 1]?.children ?? []).map(({ content }) => content).join('');
       if (token.tag === 'th') labels.push(text);
-      else token.attrSet('data-label', labels[column++]);
+      else token.attrSet('data-label', labels[column++] ?? '');
       characters += text.length + 3;
       isWide ||= characters > ROW_CHARACTERS_MAX;
     }

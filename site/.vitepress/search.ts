@@ -1,7 +1,7 @@
 import type { DefaultTheme } from 'vitepress';
 
 /** VitePress sends the functions in `miniSearch` to the browser as text, so they cannot use anything outside them. */
-export const search: DefaultTheme.Config['search'] = {
+export const search: NonNullable<DefaultTheme.Config['search']> = {
   provider: 'local',
   options: {
     detailedView: true,
@@ -12,7 +12,9 @@ export const search: DefaultTheme.Config['search'] = {
         ? source.replace(/^## Messages$[\s\S]*|^(\||Request:|Response:).*$/gm, '')
         : source;
       const html = md.render(text, env);
-      return env.frontmatter?.search === false || env.relativePath === 'docs/README.md' ? '' : html;
+      return env.frontmatter?.['search'] === false || env.relativePath === 'docs/README.md'
+        ? ''
+        : html;
     },
     miniSearch: {
       options: {

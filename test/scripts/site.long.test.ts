@@ -84,6 +84,13 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
     rmSync(folder, { recursive: true });
   });
 
+  // `npm run check` cannot do this, because only `npm run docs` installs the site's packages.
+  it('has no type errors', () => {
+    const tsc = resolve('node_modules/.bin/tsc');
+    const { status, stdout } = spawnSync(tsc, ['-p', 'site'], { cwd: folder, encoding: 'utf8' });
+    expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+  });
+
   /** Opens a page. The test fails if it logs an error or requests anything from another host. */
   async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
     const page = await browser.newPage(options);
