@@ -113,6 +113,32 @@ test.each(releases)(
   },
 );
 
+// The first case of "Roll back" in docs/upgrade.md.
+test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {
+  const program = programIn(await buildRelease(releases.at(-1) ?? ''));
+  await using cluster = await TestCluster.start({ voters: 3, program });
+  await using client = await cluster.client();
+  const status = () => client.call('cluster.status', {});
+  const [before] = (await status()).members;
+  const follower = (await status()).members.find(({ role }) => role === 'follower');
+  const upgraded = cluster.node(Number(follower?.node));
+  await upgraded.stop();
+  upgraded.useProgram(present);
+  await upgraded.start();
+  await cluster.untilSettled();
+  await client.kv.put('meanwhile', { count: 1 }, { address: upgraded.ready.apiAddress });
+
+  await upgraded.stop();
+  upgraded.useProgram(program);
+  await cluster.replace(upgraded);
+  await cluster.untilSettled();
+
+  const { members } = await status();
+  expect(members.map(({ version }) => version)).toEqual(Array(3).fill(before?.version));
+  const { data } = await client.kv.get('meanwhile', { address: upgraded.ready.apiAddress });
+  expect(data).toEqual({ count: 1 });
+});
+
 async function expectAllOf(writer: Writer, { kv }: StrongroomClient, address: string) {
   const { folder, acknowledged } = writer;
   const counts = Array.from({ length: acknowledged }, (_, count) => ({ count }));
