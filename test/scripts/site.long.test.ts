@@ -87,6 +87,8 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
   // `npm run check` cannot do this, because only `npm run docs` installs the site's packages.
   it('has no type errors', () => {
     const tsc = resolve('node_modules/.bin/tsc');
+    // The checkout lacks our packages, which have Node's types.
+    symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
     const { status, stdout } = spawnSync(tsc, ['-p', 'site'], { cwd: folder, encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
