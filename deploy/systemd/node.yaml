@@ -24,3 +24,4 @@ audit:
   files:
     - name: main
       path: /var/log/strongroom/audit.log
+      rotate: true

@@ -10,6 +10,7 @@ import { missingForHsmLink } from './hsm-link.ts';
 import type { HsmRoutes, ServeHsm } from './hsm-routes.ts';
 import type { Equipment } from './local-cluster.ts';
 import { NodeFaults } from './node-faults.ts';
+import { mayBeOlder } from './other-build.ts';
 import { ProxiedHsm } from './proxied-hsm.ts';
 import { ClusterToken, hsmsOf, missingForSeal } from './seal-slots.ts';
 
@@ -93,7 +94,10 @@ export class Interposers implements AsyncDisposable {
         : await NodeShim.create(this.#library, join(this.#folder, `${name}.faults`), dataDir);
     if (shim !== undefined) this.#shims.set(name, shim);
     const isForEngines = slots !== undefined && this.#needs.has('hsm.keys');
+    // The checkers look for every request in this one file.
+    const audit = { files: [{ name: 'file', path: join(dataDir, 'audit.log'), rotate: false }] };
     return {
+      ...(mayBeOlder() ? {} : { audit }),
       ...(slots === undefined ? {} : { slots }),
       ...(isForEngines ? { hsms: hsmsOf(slots) } : {}),
       ...(shim === undefined ? {} : { environment: shim.environment }),

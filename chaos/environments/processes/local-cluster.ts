@@ -53,6 +53,8 @@ export interface Equipment {
   readonly environment?: Readonly<Record<string, string>>;
   readonly slots?: Slots;
   readonly hsms?: NonNullable<NodeConfigInput['hsms']>;
+  /** Only for this build, because an older one may not know its fields. */
+  readonly audit?: NonNullable<NodeConfigInput['audit']>;
 }
 
 interface Placement {
@@ -300,7 +302,14 @@ export class LocalCluster implements AsyncDisposable {
     });
     const node = new NodeProcess(
       folder,
-      { ...own, ...config, ...(equipment.hsms === undefined ? {} : { hsms: equipment.hsms }) },
+      {
+        ...own,
+        ...(equipment.audit === undefined || program !== undefined
+          ? {}
+          : { audit: equipment.audit }),
+        ...config,
+        ...(equipment.hsms === undefined ? {} : { hsms: equipment.hsms }),
+      },
       { ...environment, ...equipment.environment },
       { program, launch: this.#site.launch(name) },
     );

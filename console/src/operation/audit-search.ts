@@ -31,6 +31,8 @@ export interface Found {
   readonly records: readonly AuditFound[];
   /** Whether results are missing, because a node did not answer or has not searched all its records. */
   readonly isPartial: boolean;
+  /** Older records were deleted or moved on some node; 0 if the search needed none of those. */
+  readonly missingBeforeMs: number;
   readonly mayHaveMore: boolean;
 }
 
@@ -48,7 +50,7 @@ export async function searchAudit(
 ): Promise<Found> {
   const { path, who, only } = filter;
   const last = known.at(-1);
-  const { records, isPartial } = await call('audit.search', {
+  const { records, isPartial, missingBeforeMs } = await call('audit.search', {
     path,
     who,
     only,
@@ -65,6 +67,7 @@ export async function searchAudit(
   return {
     records: fresh,
     isPartial,
+    missingBeforeMs,
     mayHaveMore: records.length === LIMIT && fresh.length > 0,
   };
 }
@@ -89,6 +92,7 @@ export async function searchFurther(filter: AuditFilter, found: Found): Promise<
   return {
     records: [...found.records, ...next.records],
     isPartial: found.isPartial || next.isPartial,
+    missingBeforeMs: next.missingBeforeMs,
     mayHaveMore: next.mayHaveMore,
   };
 }

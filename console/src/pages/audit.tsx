@@ -11,7 +11,7 @@ import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
-import { When } from '../components/when.tsx';
+import { exactly, When } from '../components/when.tsx';
 import {
   type AuditFilter,
   type AuditFound,
@@ -107,7 +107,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return <p class="soft">Searching</p>;
   const found = further ?? loaded.value;
-  const { records, mayHaveMore, isPartial } = found;
+  const { records, mayHaveMore, isPartial, missingBeforeMs } = found;
   const more = () =>
     run(async () => {
       if (count >= records.length) setFurther(await searchFurther(filter, found));
@@ -130,6 +130,12 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
       {isPartial && (
         <p class="soft">
           Records may be missing, because some nodes did not respond or returned partial results.
+        </p>
+      )}
+      {missingBeforeMs > 0 && (
+        <p class="soft">
+          Records from before {exactly(missingBeforeMs)} are missing, because they were deleted or
+          moved on some nodes.
         </p>
       )}
       <div class="secret-table">

@@ -51,7 +51,7 @@ export async function findAudits(
   for (const member of members) {
     const node = member.name;
     try {
-      const records = await searchMember(cli, member.apiAddress, request, limit);
+      const records = await searchMember(cli, member, request, limit);
       found.push(...records.map((record) => ({ node, ...record })));
     } catch (error) {
       const isSilent = error instanceof StrongroomError && error.traits.retry !== 'never';
@@ -68,7 +68,7 @@ export async function findAudits(
 
 async function searchMember(
   cli: Cli,
-  address: string,
+  { name, apiAddress: address }: { readonly name: string; readonly apiAddress: string },
   request: RequestOf<'audit.search'>,
   limit: number,
 ): Promise<readonly messages.AuditFound[]> {
@@ -87,6 +87,10 @@ async function searchMember(
     );
     records.push(...response.records);
     before = response.before;
+    if (response.missingBeforeMs > 0)
+      cli.io.err(
+        `Warning: node ${name} has no records from before ${timeText(response.missingBeforeMs)}: they were deleted or moved\n`,
+      );
   } while (before !== 0 && (limit === 0 || records.length < limit));
   return records;
 }

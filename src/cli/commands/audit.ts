@@ -119,6 +119,8 @@ export const auditCommands: CommandTable = {
       '--first-record <number>': flag.count(
         'the files begin with this record; older ones are archived elsewhere',
       ),
+      '--deleted':
+        'accept that the oldest records are gone, if the log says that the node deleted them',
       '--shortened': 'accept records that were truncated for a target with a size limit',
     },
     run: verify,
@@ -151,6 +153,7 @@ async function verify(cli: Cli, ...files: string[]): Promise<number> {
   const verdict = await verifyAuditFiles(oldestFirst(files), {
     ...heads,
     firstRecord: cli.options.number('first-record') ?? 1,
+    mayBeDeleted: cli.options.flag('deleted'),
     mayBeShortened: cli.options.flag('shortened'),
     signal: cli.io.signal,
   });

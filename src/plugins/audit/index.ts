@@ -1,4 +1,5 @@
 export { type FileSink, type FileSinkOptions, openFileSink } from './file/file-sink.ts';
+export { rotatedFiles } from './file/rotated-files.ts';
 export { type FoundRecord, searchAudit } from './search/search-audit.ts';
 export { httpReceiver, sendByPost } from './ship/http-receiver.ts';
 export { type Receiver, type ReceiverAddress, undelivered } from './ship/receiver.ts';

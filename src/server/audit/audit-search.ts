@@ -26,7 +26,7 @@ export async function findRecords(
   const { correlationId, operation, remoteAddress, only } = request;
   const isAs = (record: FoundRecord, field: string, wanted: string) =>
     wanted === '' || record[field] === wanted;
-  const { records, before } = await searchAudit(file, {
+  const { records, ...progress } = await searchAudit(file, {
     fromMs: request.fromMs,
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
     before: request.before,
@@ -44,7 +44,7 @@ export async function findRecords(
       (who === undefined || isOf(record, who)),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
   });
-  return { before, records: records.map(describeRecord) };
+  return { ...progress, records: records.map(describeRecord) };
 }
 
 /** All values by which a record can name the wanted person; undefined if any person will do. */

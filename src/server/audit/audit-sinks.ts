@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import type { Clock } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import { type FileSink, openFileSink } from '../../plugins/audit/index.ts';
@@ -29,6 +29,14 @@ export async function openSinks(deps: SinkDeps): Promise<FileSink[]> {
   const sinks: FileSink[] = [];
   for (const file of files) sinks.push(await openSink(deps, file));
   return sinks;
+}
+
+/** Whether the node rotates a configured file. Outside its data directory, another program may be doing that. */
+export function isRotated(
+  { audit, dataDir }: Pick<NodeConfig, 'audit' | 'dataDir'>,
+  { name, target }: Pick<FileSink, 'name' | 'target'>,
+): boolean {
+  return audit.files.find((file) => file.name === name)?.rotate ?? target.startsWith(dataDir + sep);
 }
 
 export async function openSink(

@@ -210,7 +210,14 @@ export const nodeConfigSchema = z
     audit: z
       .strictObject({
         files: z
-          .array(z.strictObject({ name, path, sync: z.boolean().default(false) }))
+          .array(
+            z.strictObject({
+              name,
+              path,
+              sync: z.boolean().default(false),
+              rotate: z.boolean().optional(),
+            }),
+          )
           .max(LIST_ITEMS_MAX)
           .refine(unique, 'two files have the same name')
           .refine(

@@ -2,12 +2,14 @@ import { invariant } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { type FileSink, type Shipper, stdoutReceiver } from '../../plugins/audit/index.ts';
 import { AuditDevices } from '../audit/audit-devices.ts';
-import { openSink, openSinks, type SinkDeps } from '../audit/audit-sinks.ts';
+import { AuditRotation } from '../audit/audit-rotation.ts';
+import { isRotated, openSink, openSinks, type SinkDeps } from '../audit/audit-sinks.ts';
 import { forgetTarget, openTarget, openTargets } from '../audit/audit-targets.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
 
 const DEVICES_LOOK_MS = 1_000;
+const ROTATION_LOOK_MS = 5_000;
 
 /** Opens this node's audit log, and the targets to which its records are forwarded. */
 export async function openAuditLog(foundation: Foundation, closers: Closers) {
@@ -18,6 +20,17 @@ export async function openAuditLog(foundation: Foundation, closers: Closers) {
   const targets = await openTargets({ config, sinks, clock, log, metrics });
   const devices = openDevices(parts, { sinks, targets }, closers);
   for (const target of targets) closers.add('audit target', () => target.close());
+  for (const sink of sinks.filter((file) => isRotated(config, file))) {
+    const own = targets.filter((target) => target.sink === sink);
+    const rotation = new AuditRotation({
+      sink,
+      targets: own,
+      log: log.child({ part: 'audit' }),
+      metrics,
+    });
+    const job = { name: 'audit-rotation', everyMs: ROTATION_LOOK_MS, run: () => rotation.run() };
+    closers.own('audit rotation', new BackgroundJob(foundation, job));
+  }
   return { sinks, devices, targets };
 }
 

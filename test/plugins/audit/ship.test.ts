@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
+import { chainFiles, openListed } from '../../../src/plugins/audit/file/chain-files.ts';
 import {
   httpReceiver,
   openFileSink,
@@ -285,4 +286,33 @@ test('standard output gets each record on its own line, and reports when it is b
   await expect(receiver.deliver(Buffer.from('{"n":3}\n'))).rejects.toMatchObject({
     code: 'audit.sink-failed',
   });
+});
+
+test('every record is shipped once and in order, while the sink rotates after each one', async () => {
+  using folder = temporaryFolder();
+  await using there = await listener();
+  const receiver = socketReceiver({ to: `tcp://127.0.0.1:${there.port}` });
+  await using s = await shipping(folder.path('audit.log'), receiver, {});
+  const numbers = Array.from({ length: 100 }, (_, at) => at + 1);
+  for (const n of numbers) {
+    await s.write(n);
+    await s.sink.rotate();
+  }
+  await vi.waitFor(() => expect(there.text()).toMatch(/"sequence":100,.*\n/), 20_000);
+  expect([...there.text().matchAll(/"sequence":(\d+)/g)].map(([, n]) => Number(n))).toEqual(
+    numbers,
+  );
+});
+
+test('a reader gets the file that it listed, even if a new one has its name by now', async () => {
+  using folder = temporaryFolder();
+  const path = folder.path('audit.log');
+  const sink = await openFileSink(sinkOptions(path));
+  await sink.append(recordOf(1));
+  const [listed = { path, start: 0 }] = chainFiles(path);
+  await sink.rotate();
+  await sink.append(recordOf(2));
+  await sink.close();
+  await using handle = await openListed(path, listed);
+  expect(sequences(String(await handle?.readFile()))).toEqual([1]);
 });

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { rename } from 'node:fs/promises';
 import {
   type Clock,
   deferred,
@@ -10,11 +12,14 @@ import type { AuditRecord, AuditSink } from '../../../vault/index.ts';
 import {
   CHAIN_BYTES_MAX,
   type ChainHead,
+  DELETION_EVENT,
   EMPTY_CHAIN,
   LINE_BYTES_MAX,
 } from '../verify/chained-line.ts';
 import { type ChainFile, type OpenFile, openChainFile, type TornEnd } from './chain-file.ts';
+import { inodeOf } from './chain-files.ts';
 import { LineBuffer } from './line-buffer.ts';
+import { rotatedFiles, rotatedPath } from './rotated-files.ts';
 import { SinkHealth } from './sink-health.ts';
 import { type Batch, WaitingBatches, type WaitingRecord } from './waiting-batches.ts';
 
@@ -56,6 +61,15 @@ export interface FileSink extends AuditSink {
    * @throws StrongroomError `audit.sink-failed`; in that case the sink continues with the old file.
    */
   reopen(): Promise<void>;
+  /** The size of the file that is being written. */
+  readonly fileBytes: number;
+  /**
+   * Names the file after its last record, and continues the chain in a new one.
+   * @throws StrongroomError `audit.sink-failed`; in that case the sink continues with the old file.
+   */
+  rotate(): Promise<void>;
+  /** Records in the chain that the node deletes its records up to this one. */
+  recordDeletion(until: number): Promise<void>;
 }
 
 /**
@@ -65,7 +79,7 @@ export interface FileSink extends AuditSink {
  */
 export async function openFileSink(options: FileSinkOptions): Promise<FileSink> {
   const file = await openNamed(options);
-  const sink = new ChainedFileSink(options, file);
+  const sink = new ChainedFileSink(options, file, file.last ?? (await headBefore(options)));
   const { torn } = file;
   if (torn === undefined) return sink;
   // A full disk causes torn lines. It must not keep the node from starting, because the node has to run for an operator
@@ -83,6 +97,18 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
     });
   });
   return sink;
+}
+
+/** Where the chain continues in an empty file. After a rotation, the rotated file is ahead of the committed heads. */
+async function headBefore({ path, startAfter = EMPTY_CHAIN }: FileSinkOptions): Promise<ChainHead> {
+  const newest = (await rotatedFiles(path)).at(-1);
+  if (newest === undefined || newest.last <= startAfter.sequence) return startAfter;
+  const { handle, last = EMPTY_CHAIN } = await openChainFile({
+    path: newest.path,
+    isSynced: false,
+  });
+  await handle.close();
+  return last.sequence > startAfter.sequence ? last : startAfter;
 }
 
 class ChainedFileSink implements FileSink {
@@ -106,10 +132,10 @@ class ChainedFileSink implements FileSink {
   #hanging = deferred<void>();
   #isHanging = false;
 
-  constructor(options: FileSinkOptions, file: ChainFile) {
+  constructor(options: FileSinkOptions, file: ChainFile, head: ChainHead) {
     this.#options = options;
     this.#file = file;
-    this.#head = file.last ?? options.startAfter ?? EMPTY_CHAIN;
+    this.#head = head;
     const { name, clock, log, metrics } = options;
     const probe = (refused: number) => this.#probe(refused);
     this.#health = new SinkHealth({ name, clock, log, metrics, probe });
@@ -150,6 +176,10 @@ class ChainedFileSink implements FileSink {
     return this.#health.isWell;
   }
 
+  get fileBytes(): number {
+    return this.#file.wholeBytes;
+  }
+
   onHealthChange(listener: () => void): () => void {
     return this.#health.onChange(listener);
   }
@@ -171,6 +201,10 @@ class ChainedFileSink implements FileSink {
     );
     const { bytes: tornBytes, sha256: tornSha256 } = torn;
     await this.#appendSinkEvent({ event: 'torn-end-removed', tornBytes, tornSha256 });
+  }
+
+  recordDeletion(until: number): Promise<void> {
+    return this.#appendSinkEvent({ event: DELETION_EVENT, until });
   }
 
   /** Tests a failed sink by appending a record that says how many requests it has rejected. */
@@ -201,11 +235,36 @@ class ChainedFileSink implements FileSink {
         await next.handle.close();
         throw this.#failure('reopen', undefined, 'the file holds another chain, move it away');
       }
-      const old = this.#file;
-      this.#file = next;
-      this.#needsRepair = false;
-      await old.handle.close();
+      await this.#continueIn(next);
     });
+  }
+
+  rotate(): Promise<void> {
+    return this.#enqueue(async () => {
+      const { path } = this.#options;
+      const rotated = rotatedPath(path, this.#head.sequence);
+      // If another program has moved the file, its SIGHUP follows.
+      if (this.#isClosed || (await inodeOf(path)) !== this.#file.inode) return;
+      if (existsSync(rotated)) throw this.#failure('rotate', undefined, `${rotated} exists`);
+      try {
+        await this.#repair();
+        await rename(path, rotated);
+      } catch (error) {
+        throw this.#failure('rotate', error);
+      }
+      const next = await openNamed(this.#options).catch(async (error: unknown) => {
+        await rename(rotated, path);
+        throw error;
+      });
+      await this.#continueIn(next);
+    });
+  }
+
+  async #continueIn(next: ChainFile): Promise<void> {
+    const old = this.#file;
+    this.#file = next;
+    this.#needsRepair = false;
+    await old.handle.close();
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,6 @@
-import { open } from 'node:fs/promises';
 import type { Payload } from '../../../lib/index.ts';
-import { chainFiles } from '../file/chain-files.ts';
+import { type ChainFile, chainFiles, openListed } from '../file/chain-files.ts';
+import { offsetAfter } from '../file/record-offset.ts';
 import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
@@ -33,36 +33,53 @@ export interface AuditFinds {
   readonly records: readonly FoundRecord[];
   /** Where to continue: before this record; 0 if everything was searched. */
   readonly before: number;
+  /** The time of the oldest record in the files, if the search needed older ones that are gone; otherwise 0 or absent. */
+  readonly missingBeforeMs?: number;
 }
 
 /** Searches the files of the audit sink that writes to `path`, from the newest record to the oldest. */
 export async function searchAudit(path: string, query: AuditQuery): Promise<AuditFinds> {
   const records: FoundRecord[] = [];
   let { before } = query;
-  for (const file of [...chainFiles(path)].reverse()) {
+  const files = chainFiles(path);
+  for (const file of files.toReversed()) {
     if (before !== 0 && file.start >= before) continue;
-    for await (const lines of chunksFromEnd(file.path)) {
+    for await (const lines of chunksFromEnd(path, file, before)) {
       for (const record of foundIn(lines, query)) {
-        if (before !== 0 && record.sequence >= before) continue;
         records.push(record);
         if (records.length === query.limit) return { records, before: record.sequence };
       }
       const oldest = parsed(lines, 0);
       if (oldest === undefined) continue;
       if (Date.parse(oldest.time) < query.fromMs - DISORDER_MS) return { records, before: 0 };
-      before = before === 0 ? oldest.sequence : Math.min(before, oldest.sequence);
+      before = oldest.sequence;
       if (query.isOver()) return { records, before };
     }
   }
-  return { records, before: 0 };
+  const beginMs = await beginOfRest(path, files[0]);
+  return { records, before: 0, missingBeforeMs: beginMs > query.fromMs ? beginMs : 0 };
 }
 
-/** The whole lines of a file, the last ones first. */
-async function* chunksFromEnd(path: string): AsyncIterable<Buffer> {
-  const file = await open(path, 'r');
+/** The time of the oldest record, if there were older ones; otherwise 0. */
+async function beginOfRest(path: string, oldest: ChainFile | undefined): Promise<number> {
+  if (oldest === undefined || oldest.start === 1) return 0;
+  for await (const line of chunksFromEnd(path, oldest, oldest.start + 1))
+    return Date.parse(parsed(line, 0)?.time ?? '') || 0;
+  return 0;
+}
+
+/** The whole lines of a file that precede the record `before`, or all if that is 0. The last ones come first. */
+async function* chunksFromEnd(
+  path: string,
+  listed: ChainFile,
+  before: number,
+): AsyncIterable<Buffer> {
+  const file = await openListed(path, listed);
+  if (file === undefined) return;
   try {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    let { size: end } = await file.stat();
+    const { size } = await file.stat();
+    let end = before === 0 ? size : await offsetAfter(file, size, before - 1);
     while (end > 0) {
       const start = Math.max(0, end - CHUNK_BYTES);
       const { bytesRead } = await file.read(buffer, 0, end - start, start);

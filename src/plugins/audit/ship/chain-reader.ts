@@ -1,12 +1,11 @@
-import { type FileHandle, open, stat } from 'node:fs/promises';
-import { type ChainFile, chainFiles } from '../file/chain-files.ts';
-import { chainStartOf, LINE_BYTES_MAX } from '../verify/chained-line.ts';
+import type { FileHandle } from 'node:fs/promises';
+import { type ChainFile, chainFiles, inodeOf, openListed } from '../file/chain-files.ts';
+import { offsetAfter, sequenceAt } from '../file/record-offset.ts';
+import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
 /** The size of one read. It fits the longest line including its newline. */
 const READ_BYTES = LINE_BYTES_MAX + 1;
-/** The first bytes of a line, which contain its position in the chain. */
-const HEAD_BYTES = 192;
 
 /** Consecutive whole lines. */
 export interface ReadLines {
@@ -50,8 +49,8 @@ export class ChainReader {
     const rest = await this.#read(this.#file);
     if (rest !== undefined) return rest;
     await this.close();
-    this.#file = await openFile(following, this.#after);
-    return await this.#read(this.#file);
+    this.#file = await openFile(this.#path, following, this.#after);
+    return this.#file === undefined ? undefined : await this.#read(this.#file);
   }
 
   /** Continues after this record. */
@@ -69,7 +68,7 @@ export class ChainReader {
   async #openAfter(after: number): Promise<OpenFile | undefined> {
     const files = chainFiles(this.#path);
     const file = files.findLast(({ start }) => start <= after + 1) ?? files[0];
-    return file === undefined ? undefined : await openFile(file, after);
+    return file === undefined ? undefined : await openFile(this.#path, file, after);
   }
 
   async #read(file: OpenFile): Promise<ReadLines | undefined> {
@@ -86,8 +85,14 @@ export class ChainReader {
   }
 }
 
-async function openFile({ path, start }: ChainFile, after: number): Promise<OpenFile> {
-  const handle = await open(path, 'r');
+async function openFile(
+  path: string,
+  file: ChainFile,
+  after: number,
+): Promise<OpenFile | undefined> {
+  const { start } = file;
+  const handle = await openListed(path, file);
+  if (handle === undefined) return undefined;
   try {
     const { ino, size } = await handle.stat({ bigint: true });
     const offset = after < start ? 0 : await offsetAfter(handle, Number(size), after);
@@ -96,43 +101,4 @@ async function openFile({ path, start }: ChainFile, after: number): Promise<Open
     await handle.close();
     throw error;
   }
-}
-
-/** The start of the first line with a greater sequence number. The lines are in order, so a binary search finds it. */
-async function offsetAfter(handle: FileHandle, size: number, after: number): Promise<number> {
-  const buffer = Buffer.allocUnsafe(READ_BYTES + HEAD_BYTES);
-  // Every line that begins before `low` is too old; no line that begins at `high` or later is.
-  let low = 0;
-  let high = size;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    const line = await lineFrom(handle, middle, buffer);
-    if (line === undefined || line.at >= high || line.sequence > after) high = middle;
-    else low = line.at + 1;
-  }
-  return (await lineFrom(handle, low, buffer))?.at ?? size;
-}
-
-/** The first line that begins at or after `from`. */
-async function lineFrom(
-  handle: FileHandle,
-  from: number,
-  buffer: Buffer,
-): Promise<{ readonly at: number; readonly sequence: number } | undefined> {
-  // Reading starts one byte earlier, because only a preceding newline shows that a line begins.
-  const start = Math.max(0, from - 1);
-  const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);
-  const found = buffer.subarray(0, bytesRead);
-  const at = from === 0 ? 0 : found.indexOf(NEWLINE) + 1;
-  if (from !== 0 && at === 0) return undefined;
-  const sequence = sequenceAt(found, at);
-  return sequence === undefined ? undefined : { at: start + at, sequence };
-}
-
-function sequenceAt(lines: Buffer, at: number): number | undefined {
-  return chainStartOf(lines.subarray(at, at + HEAD_BYTES));
-}
-
-async function inodeOf(path: string): Promise<bigint | undefined> {
-  return (await stat(path, { bigint: true }).catch(() => undefined))?.ino;
 }

@@ -86,6 +86,10 @@ export class Shipper {
     return this.#options.target;
   }
 
+  get sink(): ShipperOptions['sink'] {
+    return this.#options.sink;
+  }
+
   /** False from a failed delivery until the next successful one. */
   get isHealthy(): boolean {
     return this.#isHealthy;
@@ -95,6 +99,11 @@ export class Shipper {
   get behind(): number {
     const sent = this.#lostAtOnce < LOST_MAX ? this.#sent : this.#certain;
     return Math.max(0, this.#options.sink.head().sequence - sent);
+  }
+
+  /** The sequence number up to which the target needs no record again. */
+  get arrived(): number {
+    return this.#certain;
   }
 
   async start(): Promise<void> {

@@ -23,6 +23,8 @@ export type AuditProblem =
       readonly line: number;
       readonly sequence: number;
       readonly missing: number;
+      /** The chain says that the node deleted them. */
+      readonly isDeleted?: boolean;
     }
   /** A record that comes too late or twice: inserted, repeated or moved. */
   | {
@@ -89,7 +91,7 @@ export function describeProblem(problem: AuditProblem): string {
     case 'shortened':
       return `${at(problem)} (record ${problem.sequence}) is shortened: use --shortened for records from a target with a size limit`;
     case 'dropped':
-      return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing`;
+      return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing${problem.isDeleted === true ? ': the node deleted them to free disk space, which --deleted accepts' : ''}`;
     case 'out-of-order':
       return `${at(problem)} is record ${problem.sequence} where ${problem.expected} belongs: inserted, repeated or moved`;
     case 'broken-link':

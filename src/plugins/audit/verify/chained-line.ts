@@ -71,6 +71,19 @@ export function chainStartOf(beginning: Buffer): number | undefined {
   return sequence === undefined ? undefined : Number(sequence);
 }
 
+/** The event by which a sink records that the node deletes its oldest records. */
+export const DELETION_EVENT = 'records-deleted';
+/** It begins at the start of the line, so no text in a request can imitate it. */
+const DELETION = new RegExp(
+  `^\\{"sequence":\\d+,"previous":"\\w+","type":"sink","time":"[^"]*","event":"${DELETION_EVENT}","until":(\\d+),`,
+);
+
+/** The last record that the node has deleted according to this line; 0 if it is about something else. */
+export function deletedUntil(line: Uint8Array): number {
+  const beginning = Buffer.from(line.subarray(0, CHAIN_BYTES_MAX)).toString('latin1');
+  return Number(DELETION.exec(beginning)?.[1] ?? 0);
+}
+
 export function sha256(bytes: string | Uint8Array): string {
   return hash('sha256', bytes, 'hex');
 }

@@ -1,7 +1,13 @@
 import { createReadStream } from 'node:fs';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import type { AuditProblem } from './audit-problem.ts';
-import { type ChainHead, EMPTY_CHAIN, LINE_BYTES_MAX, readChainedLine } from './chained-line.ts';
+import {
+  type ChainHead,
+  deletedUntil,
+  EMPTY_CHAIN,
+  LINE_BYTES_MAX,
+  readChainedLine,
+} from './chained-line.ts';
 import { type SignedHead, verifyHead } from './signed-head.ts';
 
 /** The most problems that are listed; further ones are only counted. */
@@ -17,6 +23,8 @@ export interface VerifyOptions {
   readonly firstRecord?: number;
   /** The files come from a target that does not accept long records. */
   readonly mayBeShortened?: boolean;
+  /** The files may begin after records that the node has deleted, if the chain says so. */
+  readonly mayBeDeleted?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -94,6 +102,9 @@ class ChainCheck {
   #records = 0;
   #shortened = 0;
   readonly #mayBeShortened: boolean;
+  readonly #mayBeDeleted: boolean;
+  /** The required records before the first one. A later record may say that the node deleted them. */
+  #missingStart: Extract<AuditProblem, { kind: 'dropped' }> | undefined;
   #headsChecked = 0;
   #lastHeadSequence = 0;
 
@@ -101,6 +112,7 @@ class ChainCheck {
     const { heads = [], publicKey, firstRecord = Number.MAX_SAFE_INTEGER } = options;
     this.#firstWanted = firstRecord;
     this.#mayBeShortened = options.mayBeShortened ?? false;
+    this.#mayBeDeleted = options.mayBeDeleted ?? false;
     for (const head of heads) {
       const isOfKey = publicKey === undefined || equalBytes(publicKey, head.publicKey);
       if (!isOfKey || !verifyHead(head)) {
@@ -129,7 +141,7 @@ class ChainCheck {
     if (isFirst && sequence > 1) {
       // Older files were not provided, which is fine unless the caller required them.
       const missing = sequence - this.#firstWanted;
-      if (missing > 0) this.#addProblem({ kind: 'dropped', file, line, sequence, missing });
+      if (missing > 0) this.#missingStart = { kind: 'dropped', file, line, sequence, missing };
     } else if (sequence > expected) {
       this.#addProblem({ kind: 'dropped', file, line, sequence, missing: sequence - expected });
     } else if (sequence < expected) {
@@ -143,6 +155,9 @@ class ChainCheck {
     // check continues with the claimed hash, so that one changed record is reported once.
     if (isFirst || sequence >= expected) this.#last = found;
     this.#compareHeads(found);
+    const start = this.#missingStart;
+    if (start !== undefined && found.isIntact && deletedUntil(bytes) >= start.sequence - 1)
+      this.#missingStart = this.#mayBeDeleted ? undefined : { ...start, isDeleted: true };
   }
 
   torn(file: string, line: number): void {
@@ -151,6 +166,10 @@ class ChainCheck {
 
   verdict(): AuditVerdict {
     const first = this.#firstSequence ?? 1;
+    if (this.#missingStart !== undefined) {
+      this.#problems.unshift(this.#missingStart);
+      this.#problemCount += 1;
+    }
     if (this.#lastHeadSequence > this.#last.sequence) {
       this.#addProblem({
         kind: 'cut',

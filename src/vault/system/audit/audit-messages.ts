@@ -98,6 +98,11 @@ export const auditSearchResponse = {
     type: 'bool',
     about: 'With `everywhere`: a node did not respond, or has not searched all its records',
   },
+  missingBeforeMs: {
+    type: 'uint64',
+    about:
+      'Records before this time were not searched, because they were deleted or moved; 0: none are missing',
+  },
 } as const satisfies MessageSpec;
 
 export const auditHeadsRequest = {

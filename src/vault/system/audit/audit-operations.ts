@@ -202,5 +202,6 @@ function newestOf(responses: readonly (Found | undefined)[], limit: number): Fou
       response === undefined ||
       ((response.before ?? 0) !== 0 && (response.records?.length ?? 0) < limit),
   );
-  return { records: records.slice(0, limit), isPartial };
+  const missingBeforeMs = Math.max(...responses.map((response) => response?.missingBeforeMs ?? 0));
+  return { records: records.slice(0, limit), isPartial, missingBeforeMs };
 }
