@@ -8,12 +8,17 @@ import { expect, onTestFinished, test } from 'vitest';
 import { DiskSpace, missingForFullDisk } from '../../chaos/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { requirement } from '../harness/requirements.ts';
 
 const VOLUME_BYTES = 64 * 1024 * 1024;
 /** The records of this many reads take about a tenth of the volume. */
 const READS = 3_500;
 const IN_FLIGHT = 50;
-const canFillDisk = missingForFullDisk() === undefined;
+const canFillDisk = requirement(
+  'full disks',
+  missingForFullDisk() === undefined,
+  'run the tests as root',
+);
 
 /** One node on a small volume of its own. Its configuration names no audit file. */
 async function smallNode(audit: object) {
