@@ -139,6 +139,13 @@ describe('a configuration that was written for Vault', () => {
     expect(names()).toEqual([]);
   });
 
+  it('lets an audit file turn its rotation off', () => {
+    const audit = 'audit "file" "a" { options { file_path = "/x/a.log" rotate = "false" } }';
+    expect(translate(`${LISTENER}${INMEM}${audit}`).config.audit.files).toMatchObject([
+      { rotate: false },
+    ]);
+  });
+
   it.each([
     ['ui = true', /no web console/],
     ['plugin_directory = "/x"', /setting plugin_directory/],

@@ -72,7 +72,7 @@ test.runIf(canFillDisk)(
     expect((await kv.put('app/db', { password: 'y' })).version).toBe(2);
 
     const search = await strongroom(cluster, ['audit', 'search', '--operation', 'kv.put']);
-    expect(search.err).toMatch(/node n1 has no records from before .*: they were deleted/);
+    expect(search.err).toMatch(/node n1 lacks records from before .*: they were deleted/);
     const client = await cluster.client();
     const hasHead = async () => (await client.call('audit.heads', {})).heads.length > 0;
     await eventually(hasHead, 'the node has committed a head');
@@ -86,7 +86,7 @@ test.runIf(canFillDisk)(
     });
     expect(await strongroom(cluster, verify)).toMatchObject({
       status: 3,
-      err: expect.stringContaining('the node deleted them'),
+      err: expect.stringContaining('the node deleted its records'),
     });
   },
 );
@@ -115,10 +115,7 @@ test.runIf(canFillDisk)(
     // The node also writes a reserve file, which must not tip a later round over.
     await eventually(async () => readdirSync(node.dataDir).includes('reserve'), 'it has a reserve');
     while (freeShare() > 0.24) await read();
-    await eventually(
-      () => hasLogged('that a target has not received'),
-      'the node names the target',
-    );
+    await eventually(() => hasLogged('has not received it'), 'the node names the target');
     expect(await hasLogged('Deleted the oldest')).toBe(false);
 
     isDown = false;

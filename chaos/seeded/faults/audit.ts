@@ -39,8 +39,8 @@ export const auditFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'plugins/audit/file/file-sink',
-        search: 'this.#head = file.last ?? options.startAfter ?? EMPTY_CHAIN;',
-        replacement: 'this.#head = options.startAfter ?? EMPTY_CHAIN;',
+        search: 'const head = file.last ?? previous?.last ?? options.startAfter ?? EMPTY_CHAIN;',
+        replacement: 'const head = options.startAfter ?? EMPTY_CHAIN;',
       },
     ],
     trials: [trial('restarts')],

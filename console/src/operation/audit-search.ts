@@ -92,7 +92,7 @@ export async function searchFurther(filter: AuditFilter, found: Found): Promise<
   return {
     records: [...found.records, ...next.records],
     isPartial: found.isPartial || next.isPartial,
-    missingBeforeMs: next.missingBeforeMs,
+    missingBeforeMs: Math.max(found.missingBeforeMs, next.missingBeforeMs),
     mayHaveMore: next.mayHaveMore,
   };
 }

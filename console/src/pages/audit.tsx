@@ -11,7 +11,7 @@ import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
-import { exactly, When } from '../components/when.tsx';
+import { When } from '../components/when.tsx';
 import {
   type AuditFilter,
   type AuditFound,
@@ -26,6 +26,7 @@ import {
   searchToEnd,
   TIMES,
 } from '../operation/audit-search.ts';
+import { MissingRecords } from '../operation/missing-records.tsx';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { actionOf } from '../secret/actions.ts';
 
@@ -132,12 +133,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
           Records may be missing, because some nodes did not respond or returned partial results.
         </p>
       )}
-      {missingBeforeMs > 0 && (
-        <p class="soft">
-          Records from before {exactly(missingBeforeMs)} are missing, because they were deleted or
-          moved on some nodes.
-        </p>
-      )}
+      <MissingRecords beforeMs={missingBeforeMs} />
       <div class="secret-table">
         <Table
           caption="Audit log"

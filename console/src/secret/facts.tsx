@@ -8,6 +8,7 @@ import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { exactly, When } from '../components/when.tsx';
+import { MissingRecords } from '../operation/missing-records.tsx';
 import { SyncState } from '../secret-sync/sync-state.tsx';
 import { actionOf } from './actions.ts';
 import type { SecretLocation } from './location.ts';
@@ -26,7 +27,7 @@ export function LastRequests({ path }: { readonly path: string }) {
   );
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return null;
-  const { records, isPartial } = loaded.value;
+  const { records, isPartial, missingBeforeMs } = loaded.value;
   return (
     <>
       {isPartial && (
@@ -35,6 +36,7 @@ export function LastRequests({ path }: { readonly path: string }) {
           them, run <Command words={['audit', 'search', path]} />
         </p>
       )}
+      <MissingRecords beforeMs={missingBeforeMs} />
       <Table
         caption="Recent requests"
         rows={records}

@@ -89,7 +89,7 @@ async function searchMember(
     before = response.before;
     if (response.missingBeforeMs > 0)
       cli.io.err(
-        `Warning: node ${name} has no records from before ${timeText(response.missingBeforeMs)}: they were deleted or moved\n`,
+        `Warning: node ${name} lacks records from before ${timeText(response.missingBeforeMs)}: they were deleted or moved\n`,
       );
   } while (before !== 0 && (limit === 0 || records.length < limit));
   return records;

@@ -1,6 +1,6 @@
 /**
  * Keeps an audit file from filling its volume. Records are only deleted when the volume needs their space, and when
- * every target has them. Only sizes decide, so a wrong clock deletes nothing.
+ * no target waits for them. Only sizes decide, so a wrong clock deletes nothing.
  */
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -29,8 +29,10 @@ export interface AuditRotationOptions {
 export class AuditRotation {
   readonly #options: AuditRotationOptions;
   readonly #deleted: Counter;
-  /** The target that prevented a deletion in the last round. */
-  #waitsFor: string | undefined;
+  /** What prevented a deletion in the last round. It is logged once. */
+  #obstacle: string | undefined;
+  /** The last deletion that the chain has. */
+  #recorded = 0;
 
   constructor(options: AuditRotationOptions) {
     this.#options = options;
@@ -44,62 +46,70 @@ export class AuditRotation {
 
   /** Deletes and rotates what is due. Deleting comes first, because a new file may need the space. */
   async run(): Promise<void> {
-    const { sink, spaceOf = spaceAt } = this.#options;
+    const { sink, log, spaceOf = spaceAt } = this.#options;
     const { freeBytes, sizeBytes } = await spaceOf(dirname(sink.target));
     const fileBytes = Math.min(sizeBytes * FILE_SHARE, FILE_BYTES_MAX);
     // Some network file systems report no size.
     if (fileBytes === 0) return;
-    await this.#free(FREE_FILES * fileBytes - freeBytes, RETAINED_FILES * fileBytes);
-    if (sink.fileBytes >= fileBytes) await sink.rotate();
+    try {
+      const obstacle = await this.#free(
+        FREE_FILES * fileBytes - freeBytes,
+        RETAINED_FILES * fileBytes,
+      );
+      if (obstacle !== undefined && obstacle !== this.#obstacle)
+        log.error(
+          { sink: sink.name, obstacle },
+          'The disk is filling up, and the oldest audit file cannot be deleted',
+        );
+      this.#obstacle = obstacle;
+    } finally {
+      if (sink.fileBytes >= fileBytes) await sink.rotate();
+    }
   }
 
-  async #free(lackingBytes: number, retainedBytes: number): Promise<void> {
-    const { sink, targets, log } = this.#options;
-    const waitedFor = this.#waitsFor;
-    this.#waitsFor = undefined;
-    if (lackingBytes <= 0) return;
-    // Files with higher numbers belong to an earlier chain.
-    const own = (await rotatedFiles(sink.target)).filter(
-      ({ last }) => last <= sink.head().sequence,
-    );
+  /** Deletes the oldest files. Returns what prevents that, if an operator can change it. */
+  async #free(lackingBytes: number, retainedBytes: number): Promise<string | undefined> {
+    if (lackingBytes <= 0) return undefined;
+    const { sink, targets } = this.#options;
     const files = await Promise.all(
-      own.map(async (file) => ({ ...file, bytes: (await stat(file.path)).size })),
+      (await rotatedFiles(sink.target)).map(async (file) => ({
+        ...file,
+        bytes: (await stat(file.path)).size,
+      })),
     );
     const storedBytes = files.reduce((sum, { bytes }) => sum + bytes, sink.fileBytes);
     let freedBytes = 0;
     for (const { path, last, bytes } of files) {
-      if (freedBytes >= lackingBytes || storedBytes - freedBytes - bytes < retainedBytes) return;
-      this.#waitsFor = targets.find(({ arrived }) => arrived < last)?.name;
-      if (this.#waitsFor === undefined) {
-        await this.#delete(path, last);
-        freedBytes += bytes;
-        continue;
+      if (freedBytes >= lackingBytes) break;
+      const behind = targets.find(({ arrived }) => arrived < last);
+      if (behind !== undefined)
+        return `target "${behind.name}" has not received it: repair the target, or remove it from audit.targets`;
+      if (storedBytes - freedBytes - bytes < retainedBytes) {
+        // A file that grew before it was rotated may take more space than is left for its successors.
+        return bytes > retainedBytes
+          ? `${path} also has the newest records: move it to an archive`
+          : undefined;
       }
-      if (this.#waitsFor !== waitedFor)
-        log.error(
-          { sink: sink.name, target: this.#waitsFor },
-          'The disk is filling up with audit records that a target has not received: repair the target, or remove it from audit.targets',
-        );
-      return;
+      await this.#delete(path, last);
+      freedBytes += bytes;
     }
+    return undefined;
   }
 
   async #delete(path: string, last: number): Promise<void> {
-    const { sink, targets, log } = this.#options;
+    const { sink, log } = this.#options;
+    const record = async () => {
+      if (this.#recorded !== last) await sink.recordDeletion(last);
+      this.#recorded = last;
+    };
     // The record comes first, so that a crash cannot leave a deletion without it. A full disk only takes it afterwards.
-    const isRecorded = await sink.recordDeletion(last).then(
-      () => true,
-      () => false,
-    );
+    await record().catch(() => undefined);
     await rm(path);
     this.#deleted.add(1, { sink: sink.name });
-    const facts = { sink: sink.name, file: path };
-    if (targets.length > 0) log.info(facts, 'Deleted the oldest audit file to free disk space');
-    else
-      log.warn(
-        facts,
-        'Deleted the oldest audit file to free disk space. No target has its records: set audit.targets to keep them',
-      );
-    if (!isRecorded) await sink.recordDeletion(last);
+    log.warn(
+      { sink: sink.name, file: path },
+      'Deleted the oldest audit file to free disk space. Only what was forwarded or archived remains of it',
+    );
+    await record();
   }
 }

@@ -1,6 +1,15 @@
-import { existsSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { deferred, SecretBytes } from '../../../src/lib/index.ts';
 import { type Logger, quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import { chainFiles } from '../../../src/plugins/audit/file/chain-files.ts';
 import {
@@ -9,8 +18,10 @@ import {
   openFileSink,
   rotatedFiles,
   searchAudit,
+  signHead,
   verifyAuditFiles,
 } from '../../../src/plugins/audit/index.ts';
+import { NO_HASH } from '../../../src/plugins/audit/verify/chained-line.ts';
 import { AuditRotation } from '../../../src/server/audit/audit-rotation.ts';
 import { isRotated } from '../../../src/server/audit/audit-sinks.ts';
 import { linesOf, sinkOptions, temporaryFolder } from '../../plugins/audit/chain-fixture.ts';
@@ -87,7 +98,7 @@ test('a log of three times the volume leaves a quarter free, and uses the rest',
   await using disk = await volume();
   await disk.rounds(300);
   expect(disk.freeBytes() / VOLUME_BYTES).toBeCloseTo(0.255, 1);
-  expect(disk.log.warn.mock.lastCall?.[1]).toContain('No target has its records');
+  expect(disk.log.warn.mock.lastCall?.[1]).toContain('Deleted the oldest audit file');
 });
 
 test('verification tells the files that the node deleted from those that somebody else did', async () => {
@@ -95,7 +106,7 @@ test('verification tells the files that the node deleted from those that somebod
   await disk.rounds(80);
   expect(await disk.verify(true)).toMatchObject({ isIntact: true });
   expect(describeProblems((await disk.verify()).problems)).toEqual([
-    expect.stringMatching(/missing: the node deleted them .* --deleted/),
+    expect.stringMatching(/missing: the log says that the node deleted .* --deleted/),
   ]);
 
   rmSync(disk.files()[0] ?? '');
@@ -113,7 +124,7 @@ test('records stay until every target has them, and the log names the target onc
   await disk.rounds(90);
   expect(await disk.verify(true)).toMatchObject({ isIntact: true, firstSequence: 2 * ROUND + 1 });
   expect(disk.log.error.mock.calls).toEqual([
-    [{ sink: 'main', target: 'siem' }, expect.anything()],
+    [{ sink: 'main', obstacle: expect.stringContaining('"siem"') }, expect.anything()],
   ]);
 
   siem.arrived = disk.sink.head().sequence;
@@ -130,9 +141,9 @@ test('a program that fills the volume cannot erase the newest records', async ()
   expect(disk.usedBytes()).toBeLessThan(0.07 * VOLUME_BYTES);
 });
 
-test("other programs' files, and those of an earlier chain, are never deleted", async () => {
+test("other programs' files are never deleted", async () => {
   await using disk = await volume();
-  const names = ['.1', '-20260101.gz', '.until-0000000000000001.gz', '.until-0000000009999999'];
+  const names = ['.1', '-20260101.gz', '.until-0000000000000001.gz'];
   for (const name of names) writeFileSync(disk.path + name, 'evidence');
   disk.otherBytes = VOLUME_BYTES;
   await disk.rounds(20);
@@ -186,6 +197,81 @@ test.each(['is empty', 'is missing'])(
   },
 );
 
+test('a line that a power cut tore at the end of a rotated file is removed, and the chain says so', async () => {
+  await using disk = await volume();
+  await disk.rounds(1);
+  await disk.sink.close();
+  appendFileSync(disk.files()[0] ?? '', '{"sequence":11,"prev');
+  await (await openFileSink(sinkOptions(disk.path))).close();
+  expect(linesOf(disk.path)).toEqual([expect.stringContaining('torn-end-removed')]);
+  expect(await disk.verify()).toMatchObject({ isIntact: true });
+});
+
+test('a disk that hangs in a rotation refuses requests, until it returns', async () => {
+  const troubled = new TroubledDisk();
+  const openFile = vi.fn<typeof troubled.open>(troubled.open);
+  await using disk = await volume({ openFile });
+  await disk.write();
+  const returned = deferred<void>();
+  openFile.mockImplementationOnce((...args) => returned.promise.then(() => troubled.open(...args)));
+  const rotated = disk.sink.rotate();
+  await expect(disk.write()).rejects.toThrow('has not finished');
+  await rotated;
+  expect(disk.sink.isHealthy).toBe(false);
+  returned.resolve();
+  await expect.poll(() => disk.sink.isHealthy).toBe(true);
+  expect(await disk.verify()).toMatchObject({ isIntact: true });
+});
+
+test('a file that grew without rotation is not deleted with the newest records in it, and the log names it', async () => {
+  await using disk = await volume();
+  for (let round = 0; round < 88; round++) await disk.write();
+  await disk.rounds(2);
+  expect(await disk.verify()).toMatchObject({ isIntact: true });
+  const obstacle = expect.stringContaining(`${disk.files()[0]} also has the newest records`);
+  expect(disk.log.error.mock.calls).toEqual([[{ sink: 'main', obstacle }, expect.anything()]]);
+});
+
+test('deleted files after one that logrotate has left are accepted by verification, and reported by a search', async () => {
+  await using disk = await volume();
+  await disk.write();
+  renameSync(disk.path, `${disk.path}.1`);
+  await disk.sink.reopen();
+  await disk.rounds(80);
+  expect(await disk.verify(true)).toMatchObject({ isIntact: true, firstSequence: 1 });
+  const start = chainFiles(disk.path)[1]?.start ?? 0;
+  const missingBeforeMs = START_MS + start * 3_600_000;
+  for (const before of [0, start])
+    expect(await searchAudit(disk.path, { ...everything, before })).toMatchObject({
+      missingBeforeMs,
+    });
+});
+
+test('a log that was replaced by the record of a deletion does not pass as the one with the signed heads', async () => {
+  using folder = temporaryFolder();
+  const path = folder.path('audit.log');
+  const sink = await openFileSink({
+    ...sinkOptions(path),
+    startAfter: { sequence: 8999, hash: NO_HASH },
+  });
+  await sink.recordDeletion(8999);
+  await sink.close();
+  const options = { firstRecord: 1, mayBeDeleted: true };
+  expect(await verifyAuditFiles([path], options)).toMatchObject({ isIntact: true });
+  const head = {
+    clusterId: '0'.repeat(32),
+    node: 1,
+    sink: 'main',
+    sequence: 5000,
+    hash: NO_HASH,
+    committedAtMs: 1,
+  };
+  const heads = [signHead(SecretBytes.take(new Uint8Array(32)), head)];
+  expect(await verifyAuditFiles([path], { ...options, heads })).toMatchObject({
+    problems: [{ kind: 'dropped' }],
+  });
+});
+
 test('a search says since when there are records, if it needed older ones', async () => {
   await using disk = await volume();
   await disk.rounds(80);
@@ -195,7 +281,7 @@ test('a search says since when there are records, if it needed older ones', asyn
   const lastPage = { ...everything, before: firstSequence };
   expect(await searchAudit(disk.path, lastPage)).toMatchObject({ records: [], missingBeforeMs });
   const later = { ...everything, fromMs: missingBeforeMs + 1 };
-  expect((await searchAudit(disk.path, later)).missingBeforeMs ?? 0).toBe(0);
+  expect(await searchAudit(disk.path, later)).toMatchObject({ missingBeforeMs: 0 });
 });
 
 test('a search that is interrupted after each read still reaches the beginning of a large file', async () => {

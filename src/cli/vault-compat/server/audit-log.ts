@@ -7,6 +7,7 @@ interface Device {
   readonly name: string;
   readonly path: string;
   readonly sync: boolean;
+  readonly rotate?: boolean;
 }
 
 /**
@@ -44,5 +45,11 @@ function deviceOf(name: string, named: Settings): Device {
   const options = named.inner(name).inner('options');
   const path = options.text('file_path', 'path');
   if (path === undefined) throw refused(`audit "file" "${name}" has no file_path`);
-  return { name, path, sync: options.flag('sync') ?? false };
+  const rotate = options.flag('rotate');
+  return {
+    name,
+    path,
+    sync: options.flag('sync') ?? false,
+    ...(rotate === undefined ? {} : { rotate }),
+  };
 }

@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { type FileHandle, rename } from 'node:fs/promises';
 import {
   type Clock,
   deferred,
@@ -79,8 +78,10 @@ export interface FileSink extends AuditSink {
  */
 export async function openFileSink(options: FileSinkOptions): Promise<FileSink> {
   const file = await openNamed(options);
-  const sink = new ChainedFileSink(options, file, file.last ?? (await headBefore(options)));
-  const { torn } = file;
+  const previous = file.last === undefined ? await endOfRotated(options) : undefined;
+  const head = file.last ?? previous?.last ?? options.startAfter ?? EMPTY_CHAIN;
+  const sink = new ChainedFileSink(options, file, head);
+  const torn = file.torn ?? previous?.torn;
   if (torn === undefined) return sink;
   // A full disk causes torn lines. It must not keep the node from starting, because the node has to run for an operator
   // to free space. So the chain records the torn end as soon as it can be written.
@@ -99,16 +100,16 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
   return sink;
 }
 
-/** Where the chain continues in an empty file. After a rotation, the rotated file is ahead of the committed heads. */
-async function headBefore({ path, startAfter = EMPTY_CHAIN }: FileSinkOptions): Promise<ChainHead> {
+/** The end of the newest rotated file. Just after a rotation, it is ahead of the committed heads. */
+async function endOfRotated({
+  path,
+  startAfter = EMPTY_CHAIN,
+}: FileSinkOptions): Promise<Partial<Pick<ChainFile, 'last' | 'torn'>>> {
   const newest = (await rotatedFiles(path)).at(-1);
-  if (newest === undefined || newest.last <= startAfter.sequence) return startAfter;
-  const { handle, last = EMPTY_CHAIN } = await openChainFile({
-    path: newest.path,
-    isSynced: false,
-  });
+  if (newest === undefined || newest.last <= startAfter.sequence) return {};
+  const { handle, last, torn } = await openChainFile({ path: newest.path, isSynced: false });
   await handle.close();
-  return last.sequence > startAfter.sequence ? last : startAfter;
+  return { last: (last?.sequence ?? 0) > startAfter.sequence ? last : undefined, torn };
 }
 
 class ChainedFileSink implements FileSink {
@@ -235,36 +236,51 @@ class ChainedFileSink implements FileSink {
         await next.handle.close();
         throw this.#failure('reopen', undefined, 'the file holds another chain, move it away');
       }
-      await this.#continueIn(next);
+      await this.#continueIn(next).close();
     });
   }
 
   rotate(): Promise<void> {
-    return this.#enqueue(async () => {
-      const { path } = this.#options;
-      const rotated = rotatedPath(path, this.#head.sequence);
-      // If another program has moved the file, its SIGHUP follows.
-      if (this.#isClosed || (await inodeOf(path)) !== this.#file.inode) return;
-      if (existsSync(rotated)) throw this.#failure('rotate', undefined, `${rotated} exists`);
-      try {
-        await this.#repair();
-        await rename(path, rotated);
-      } catch (error) {
-        throw this.#failure('rotate', error);
-      }
-      const next = await openNamed(this.#options).catch(async (error: unknown) => {
-        await rename(rotated, path);
-        throw error;
-      });
-      await this.#continueIn(next);
+    let old: FileHandle | undefined;
+    const rotated = this.#enqueue(async () => {
+      using _deadline = this.#watchForHang([]);
+      old = await this.#rotate();
+    }).then(async () => {
+      await using handle = old;
+      // A power cut must not take this file's end and leave its successor. Requests need not wait for that.
+      await handle?.datasync();
     });
+    return Promise.race([rotated, this.#hanging.promise]);
   }
 
-  async #continueIn(next: ChainFile): Promise<void> {
-    const old = this.#file;
+  /** Returns the old file, or undefined if there was nothing to do. */
+  async #rotate(): Promise<FileHandle | undefined> {
+    const { path } = this.#options;
+    const rotated = rotatedPath(path, this.#head.sequence);
+    // If another program has moved the file, its SIGHUP follows.
+    if (this.#isClosed || (await inodeOf(path)) !== this.#file.inode) return undefined;
+    if ((await inodeOf(rotated)) !== undefined)
+      throw this.#failure('rotate', undefined, `${rotated} exists`);
+    try {
+      await this.#repair();
+      await rename(path, rotated);
+    } catch (error) {
+      throw this.#failure('rotate', error);
+    }
+    try {
+      return this.#continueIn(await openNamed(this.#options));
+    } catch (error) {
+      await rename(rotated, path);
+      throw error;
+    }
+  }
+
+  /** Returns the old file, which is still open. */
+  #continueIn(next: ChainFile): FileHandle {
+    const { handle } = this.#file;
     this.#file = next;
     this.#needsRepair = false;
-    await old.handle.close();
+    return handle;
   }
 
   async close(): Promise<void> {
@@ -340,7 +356,7 @@ class ChainedFileSink implements FileSink {
     if (this.#waiting.size > 0) this.#schedule();
     const { clock } = this.#options;
     const startedMs = clock.monotonicMs();
-    const hang = clock.after(WRITE_MS_MAX, () => this.#hang(batch));
+    const deadline = this.#watchForHang([batch]);
     const head = this.#chain(batch);
     try {
       await this.#write(this.#lines.bytes());
@@ -349,9 +365,7 @@ class ChainedFileSink implements FileSink {
       if (!this.#isHanging) this.#refuse([batch], this.#failure('write', error));
       return;
     } finally {
-      hang.cancel();
-      if (this.#isHanging) this.#hanging = deferred();
-      this.#isHanging = false;
+      deadline[Symbol.dispose]();
     }
     this.#head = head;
     this.#health.wrote();
@@ -369,10 +383,25 @@ class ChainedFileSink implements FileSink {
     return head;
   }
 
+  /** Until it is disposed of, the work on the file counts as hanging once it has taken too long. */
+  #watchForHang(batches: readonly Batch[]): Disposable {
+    const timer = this.#options.clock.after(WRITE_MS_MAX, () => this.#hang(batches));
+    return {
+      [Symbol.dispose]: () => {
+        timer.cancel();
+        if (this.#isHanging) this.#hanging = deferred();
+        this.#isHanging = false;
+      },
+    };
+  }
+
   /** Rejects the records of a hanging write. If it succeeds later, the chain has records of rejected requests. */
-  #hang(batch: Batch): void {
+  #hang(batches: readonly Batch[]): void {
     this.#isHanging = true;
-    this.#refuse([batch, ...this.#waiting.takeAll()], this.#failure('write', undefined, HANGS));
+    this.#refuse(
+      [...batches, ...this.#waiting.takeAll()],
+      this.#failure('write', undefined, HANGS),
+    );
     this.#hanging.resolve();
   }
 

@@ -1,6 +1,6 @@
 import type { Payload } from '../../../lib/index.ts';
 import { type ChainFile, chainFiles, openListed } from '../file/chain-files.ts';
-import { offsetAfter } from '../file/record-offset.ts';
+import { offsetAfter, sequenceAt } from '../file/record-offset.ts';
 import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
@@ -33,39 +33,52 @@ export interface AuditFinds {
   readonly records: readonly FoundRecord[];
   /** Where to continue: before this record; 0 if everything was searched. */
   readonly before: number;
-  /** The time of the oldest record in the files, if the search needed older ones that are gone; otherwise 0 or absent. */
-  readonly missingBeforeMs?: number;
+  /** The search needed records from before this time that are gone; 0 if it did not. */
+  readonly missingBeforeMs: number;
 }
 
 /** Searches the files of the audit sink that writes to `path`, from the newest record to the oldest. */
 export async function searchAudit(path: string, query: AuditQuery): Promise<AuditFinds> {
   const records: FoundRecord[] = [];
   let { before } = query;
-  const files = chainFiles(path);
-  for (const file of files.toReversed()) {
-    if (before !== 0 && file.start >= before) continue;
+  let missingBeforeMs = 0;
+  /** The oldest file that was searched so far, also by earlier calls. */
+  let newer: ChainFile | undefined;
+  const noteGap = async () => {
+    const beginMs = newer === undefined || newer.start === 1 ? 0 : await beginOf(path, newer);
+    if (beginMs > query.fromMs) missingBeforeMs ||= beginMs;
+  };
+  const found = (next: number) => ({ records, before: next, missingBeforeMs });
+  for (const file of chainFiles(path).toReversed()) {
+    if (before !== 0 && file.start >= before) newer = file;
+    if (newer === file) continue;
     for await (const lines of chunksFromEnd(path, file, before)) {
+      if (before === newer?.start && lastSequence(lines) < before - 1) await noteGap();
+      newer = file;
       for (const record of foundIn(lines, query)) {
         records.push(record);
-        if (records.length === query.limit) return { records, before: record.sequence };
+        if (records.length === query.limit) return found(record.sequence);
       }
       const oldest = parsed(lines, 0);
       if (oldest === undefined) continue;
-      if (Date.parse(oldest.time) < query.fromMs - DISORDER_MS) return { records, before: 0 };
+      if (Date.parse(oldest.time) < query.fromMs - DISORDER_MS) return found(0);
       before = oldest.sequence;
-      if (query.isOver()) return { records, before };
+      if (query.isOver()) return found(before);
     }
   }
-  const beginMs = await beginOfRest(path, files[0]);
-  return { records, before: 0, missingBeforeMs: beginMs > query.fromMs ? beginMs : 0 };
+  await noteGap();
+  return found(0);
 }
 
-/** The time of the oldest record, if there were older ones; otherwise 0. */
-async function beginOfRest(path: string, oldest: ChainFile | undefined): Promise<number> {
-  if (oldest === undefined || oldest.start === 1) return 0;
-  for await (const line of chunksFromEnd(path, oldest, oldest.start + 1))
+/** The time of a file's first record. */
+async function beginOf(path: string, file: ChainFile): Promise<number> {
+  for await (const line of chunksFromEnd(path, file, file.start + 1))
     return Date.parse(parsed(line, 0)?.time ?? '') || 0;
   return 0;
+}
+
+function lastSequence(lines: Buffer): number {
+  return sequenceAt(lines, lines.lastIndexOf(NEWLINE, -2) + 1) ?? Number.POSITIVE_INFINITY;
 }
 
 /** The whole lines of a file that precede the record `before`, or all if that is 0. The last ones come first. */

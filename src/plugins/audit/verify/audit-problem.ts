@@ -23,8 +23,8 @@ export type AuditProblem =
       readonly line: number;
       readonly sequence: number;
       readonly missing: number;
-      /** The chain says that the node deleted them. */
-      readonly isDeleted?: boolean;
+      /** Present if the chain says that the node has deleted its records up to there, or further. */
+      readonly deletedUntil?: number;
     }
   /** A record that comes too late or twice: inserted, repeated or moved. */
   | {
@@ -91,7 +91,7 @@ export function describeProblem(problem: AuditProblem): string {
     case 'shortened':
       return `${at(problem)} (record ${problem.sequence}) is shortened: use --shortened for records from a target with a size limit`;
     case 'dropped':
-      return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing${problem.isDeleted === true ? ': the node deleted them to free disk space, which --deleted accepts' : ''}`;
+      return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing${deletionHint(problem.deletedUntil)}`;
     case 'out-of-order':
       return `${at(problem)} is record ${problem.sequence} where ${problem.expected} belongs: inserted, repeated or moved`;
     case 'broken-link':
@@ -109,3 +109,8 @@ export function describeProblem(problem: AuditProblem): string {
 
 const at = ({ file, line }: { readonly file: string; readonly line: number }) =>
   `Line ${line} of ${file}`;
+
+const deletionHint = (until: number | undefined) =>
+  until === undefined
+    ? ''
+    : `: the log says that the node deleted its records up to ${until} to free disk space, which --deleted accepts`;

@@ -25,7 +25,14 @@ export function startOf(path: string): number | undefined {
   // An empty file has just been created, so it is the newest.
   if (stats.size === 0) return Number.POSITIVE_INFINITY;
   const head = Buffer.alloc(HEAD_BYTES);
-  const file = openSync(path, 'r');
+  let file: number;
+  try {
+    file = openSync(path, 'r');
+  } catch (error) {
+    // Rotation may have renamed or deleted it just now.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
   try {
     return chainStartOf(head.subarray(0, readSync(file, head)));
   } finally {

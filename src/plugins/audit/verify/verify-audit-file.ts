@@ -23,7 +23,7 @@ export interface VerifyOptions {
   readonly firstRecord?: number;
   /** The files come from a target that does not accept long records. */
   readonly mayBeShortened?: boolean;
-  /** The files may begin after records that the node has deleted, if the chain says so. */
+  /** Files may be missing up to the last record that the node has deleted according to the chain. */
   readonly mayBeDeleted?: boolean;
   readonly signal?: AbortSignal;
 }
@@ -103,8 +103,8 @@ class ChainCheck {
   #shortened = 0;
   readonly #mayBeShortened: boolean;
   readonly #mayBeDeleted: boolean;
-  /** The required records before the first one. A later record may say that the node deleted them. */
-  #missingStart: Extract<AuditProblem, { kind: 'dropped' }> | undefined;
+  /** The last record that the node has deleted, according to the chain. */
+  #deletedUntil = 0;
   #headsChecked = 0;
   #lastHeadSequence = 0;
 
@@ -141,7 +141,7 @@ class ChainCheck {
     if (isFirst && sequence > 1) {
       // Older files were not provided, which is fine unless the caller required them.
       const missing = sequence - this.#firstWanted;
-      if (missing > 0) this.#missingStart = { kind: 'dropped', file, line, sequence, missing };
+      if (missing > 0) this.#addProblem({ kind: 'dropped', file, line, sequence, missing });
     } else if (sequence > expected) {
       this.#addProblem({ kind: 'dropped', file, line, sequence, missing: sequence - expected });
     } else if (sequence < expected) {
@@ -155,9 +155,8 @@ class ChainCheck {
     // check continues with the claimed hash, so that one changed record is reported once.
     if (isFirst || sequence >= expected) this.#last = found;
     this.#compareHeads(found);
-    const start = this.#missingStart;
-    if (start !== undefined && found.isIntact && deletedUntil(bytes) >= start.sequence - 1)
-      this.#missingStart = this.#mayBeDeleted ? undefined : { ...start, isDeleted: true };
+    if (this.#problemCount > 0 && found.isIntact)
+      this.#deletedUntil = Math.max(this.#deletedUntil, deletedUntil(bytes));
   }
 
   torn(file: string, line: number): void {
@@ -166,10 +165,6 @@ class ChainCheck {
 
   verdict(): AuditVerdict {
     const first = this.#firstSequence ?? 1;
-    if (this.#missingStart !== undefined) {
-      this.#problems.unshift(this.#missingStart);
-      this.#problemCount += 1;
-    }
     if (this.#lastHeadSequence > this.#last.sequence) {
       this.#addProblem({
         kind: 'cut',
@@ -179,8 +174,10 @@ class ChainCheck {
     }
     let headsBefore = 0;
     for (const sequence of this.#headsBySequence.keys()) if (sequence < first) headsBefore += 1;
+    const problems = this.#problems.flatMap((problem) => this.#explained(problem));
+    const problemCount = this.#problemCount - this.#problems.length + problems.length;
     return {
-      isIntact: this.#problemCount === 0,
+      isIntact: problemCount === 0,
       records: this.#records,
       shortened: this.#shortened,
       firstSequence: this.#firstSequence,
@@ -191,9 +188,18 @@ class ChainCheck {
         0,
         this.#last.sequence - Math.max(this.#lastHeadSequence, first - 1),
       ),
-      problems: this.#problems,
-      problemCount: this.#problemCount,
+      problems,
+      problemCount,
     };
+  }
+
+  /** Drops or marks a gap before a file, if the node has deleted its records up to there. */
+  #explained(problem: AuditProblem): readonly AuditProblem[] {
+    // Anybody can write a chain. If it has none of the signed heads, what it says about deletions proves nothing.
+    const isUnsigned = this.#lastHeadSequence > 0 && this.#headsChecked === 0;
+    if (problem.kind !== 'dropped' || problem.line > 1 || isUnsigned) return [problem];
+    if (problem.sequence - 1 > this.#deletedUntil) return [problem];
+    return this.#mayBeDeleted ? [] : [{ ...problem, deletedUntil: this.#deletedUntil }];
   }
 
   #compareHeads(record: ChainHead): void {
