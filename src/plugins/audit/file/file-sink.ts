@@ -5,6 +5,7 @@ import {
   fromHex,
   StrongroomError,
   SYNCS_BY_WRITE,
+  type Timer,
 } from '../../../lib/index.ts';
 import type { Counter, Histogram, Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import type { AuditRecord, AuditSink } from '../../../vault/index.ts';
@@ -243,8 +244,8 @@ class ChainedFileSink implements FileSink {
   rotate(): Promise<void> {
     let old: FileHandle | undefined;
     const rotated = this.#enqueue(async () => {
-      using _deadline = this.#watchForHang([]);
-      old = await this.#rotate();
+      const deadline = this.#options.clock.after(WRITE_MS_MAX, () => this.#hang([]));
+      old = await this.#rotate().finally(() => this.#finished(deadline));
     }).then(async () => {
       await using handle = old;
       // A power cut must not take this file's end and leave its successor. Requests need not wait for that.
@@ -356,7 +357,7 @@ class ChainedFileSink implements FileSink {
     if (this.#waiting.size > 0) this.#schedule();
     const { clock } = this.#options;
     const startedMs = clock.monotonicMs();
-    const deadline = this.#watchForHang([batch]);
+    const deadline = clock.after(WRITE_MS_MAX, () => this.#hang([batch]));
     const head = this.#chain(batch);
     try {
       await this.#write(this.#lines.bytes());
@@ -365,7 +366,7 @@ class ChainedFileSink implements FileSink {
       if (!this.#isHanging) this.#refuse([batch], this.#failure('write', error));
       return;
     } finally {
-      deadline[Symbol.dispose]();
+      this.#finished(deadline);
     }
     this.#head = head;
     this.#health.wrote();
@@ -383,16 +384,11 @@ class ChainedFileSink implements FileSink {
     return head;
   }
 
-  /** Until it is disposed of, the work on the file counts as hanging once it has taken too long. */
-  #watchForHang(batches: readonly Batch[]): Disposable {
-    const timer = this.#options.clock.after(WRITE_MS_MAX, () => this.#hang(batches));
-    return {
-      [Symbol.dispose]: () => {
-        timer.cancel();
-        if (this.#isHanging) this.#hanging = deferred();
-        this.#isHanging = false;
-      },
-    };
+  /** Ends the deadline of work on the file, which may have been hanging. */
+  #finished(deadline: Timer): void {
+    deadline.cancel();
+    if (this.#isHanging) this.#hanging = deferred();
+    this.#isHanging = false;
   }
 
   /** Rejects the records of a hanging write. If it succeeds later, the chain has records of rejected requests. */
