@@ -29,9 +29,9 @@ export interface AuditRotationOptions {
 export class AuditRotation {
   readonly #options: AuditRotationOptions;
   readonly #deleted: Counter;
-  /** What prevented a deletion in the last round. It is logged once. */
+  /** The reason why the last round could not delete a file. It is stored so that it is logged only once. */
   #obstacle: string | undefined;
-  /** The last deletion that the chain has. */
+  /** The sequence number in the last deletion record, so that a retry does not write it again. */
   #recorded = 0;
 
   constructor(options: AuditRotationOptions) {
@@ -67,7 +67,7 @@ export class AuditRotation {
     }
   }
 
-  /** Deletes the oldest files. Returns what prevents that, if an operator can change it. */
+  /** Deletes the oldest files. Returns the reason if it cannot, and an operator can help. */
   async #free(lackingBytes: number, retainedBytes: number): Promise<string | undefined> {
     if (lackingBytes <= 0) return undefined;
     const { sink, targets } = this.#options;

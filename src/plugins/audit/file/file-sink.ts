@@ -64,8 +64,10 @@ export interface FileSink extends AuditSink {
   /** The size of the file that is being written. */
   readonly fileBytes: number;
   /**
-   * Names the file after its last record, and continues the chain in a new one.
+   * Names the file after its last record, and continues the chain in a new one. If the disk hangs, it resolves before
+   * that is done, and the sink is unhealthy.
    * @throws StrongroomError `audit.sink-failed`; in that case the sink continues with the old file.
+   * @throws Error if the old file cannot be synced; the sink already writes to the new one.
    */
   rotate(): Promise<void>;
   /** Records in the chain that the node deletes its records up to this one. */
