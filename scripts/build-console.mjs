@@ -11,7 +11,7 @@ import { licences } from './licences.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** @param folder is deleted and created again. */
+/** @param folder is deleted and created again. @returns the source files in the bundle. */
 export async function buildConsole(folder) {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
@@ -63,6 +63,7 @@ export async function buildConsole(folder) {
 `,
   );
   writeFileSync(join(folder, 'LICENSES.txt'), licences(root, Object.keys(metafile.inputs)));
+  return Object.keys(metafile.inputs);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))

@@ -1,2 +1,3 @@
 export function identityOf(folder: string): string;
 export function sourceDateOf(folder: string): string;
+export function commitOf(folder: string): string;

@@ -26,16 +26,27 @@ export function identityOf(folder) {
  */
 export function sourceDateOf(folder) {
   const { SOURCE_DATE_EPOCH: given = '' } = process.env;
-  const seconds = given === '' ? commitSeconds(folder) : Number(given);
+  const seconds =
+    given === '' ? Number.parseInt(git(folder, 'log', '-1', '--format=%ct'), 10) : Number(given);
   return new Date(Number.isFinite(seconds) ? seconds * 1_000 : Date.now()).toISOString();
 }
 
-/** @returns NaN if the sources come without their history. */
-function commitSeconds(folder) {
+/** The commit of the sources in this folder, or "". `SOURCE_COMMIT` names it for sources without their history. */
+export function commitOf(folder) {
+  const described = () =>
+    git(folder, 'describe', '--always', '--dirty', '--abbrev=40', '--exclude=*');
+  return process.env.SOURCE_COMMIT ?? described();
+}
+
+/** @returns "" if the sources come without their history. */
+function git(cwd, ...args) {
   try {
-    const options = { cwd: folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] };
-    return Number.parseInt(execFileSync('git', ['log', '-1', '--format=%ct'], options), 10);
+    return execFileSync('git', args, {
+      cwd,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+    }).trim();
   } catch {
-    return Number.NaN;
+    return '';
   }
 }

@@ -1,6 +1,7 @@
 // Checks whether a build is newer than the files that it was made from.
 import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { LIBRARIES } from './native-code.mjs';
 
 const common = [
   'src',
@@ -9,6 +10,7 @@ const common = [
   'scripts/build.mjs',
   'scripts/build-console.mjs',
   'scripts/generate-wire.mjs',
+  'scripts/licences.mjs',
   'scripts/method-table.mjs',
 ];
 const inputs = { dist: [...common, 'proto'], 'dist-chaos': [...common, 'chaos'] };
@@ -23,7 +25,7 @@ export function markCurrent(build) {
 export function isCurrent(build) {
   const stamp = stampOf(build);
   if (!existsSync(stamp)) return false;
-  const times = inputs[build]
+  const times = [...inputs[build], ...Object.values(LIBRARIES).filter(existsSync)]
     .flatMap((path) => (statSync(path).isDirectory() ? filesBelow(path) : path))
     .filter((file) => !file.includes('src/lib/wire/generated'))
     .map((file) => statSync(file).mtimeMs);

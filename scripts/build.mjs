@@ -15,14 +15,15 @@
 // folder can't be written (`src/cli/compile-cache.ts`). Code that a start doesn't need, such as the clients for
 // databases, is imported where it is used, and the message types of the protocol are created on first use.
 import { spawnSync } from 'node:child_process';
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
-import { identityOf, sourceDateOf } from './build-identity.mjs';
-import { licences } from './licences.mjs';
+import { commitOf, identityOf, sourceDateOf } from './build-identity.mjs';
+import { packageIn, packagesOf, sbomOf, textOf } from './licences.mjs';
+import { LIBRARIES } from './native-code.mjs';
 
 const project = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -34,10 +35,10 @@ const { values: flags } = parseArgs({
 const root = resolve(flags.root);
 
 /**
- * Packages that stay in `node_modules/`: two have machine code, and the licence of `openpgp` requires a
- * library that people can replace. `pg` only loads `pg-native` if a program requests it, and ours doesn't.
+ * Packages that stay in `node_modules/`. The licence of `openpgp` requires a library that people can replace. The others
+ * are only loaded if a program requests them, and ours doesn't.
  */
-const external = ['classic-level', 'openpgp', 'pkcs11js', 'pg-native'];
+const external = ['openpgp', 'pg-native', '@grpc/proto-loader'];
 /** Only the chaos suite starts containers. The packages for that have machine code, too. */
 const externalOfChaos = [...external, 'testcontainers'];
 /** Some packages are CommonJS and load Node's own modules with `require`, which an ES module lacks. */
@@ -65,6 +66,25 @@ const quickToLoad = {
   },
 };
 
+/** Makes the two packages with native code load the libraries of this build. */
+const ownNativeCode = {
+  name: 'own-native-code',
+  setup({ onLoad }) {
+    const loader = `require(${JSON.stringify(join(root, 'src/lib/native-code.ts'))})`;
+    // LevelDB is loaded at its first use, because a node must first say where it can be unpacked.
+    onLoad({ filter: /node_modules.classic-level.binding\.js$/ }, () => ({
+      contents: `const load = (_, name) => Object.assign(module.exports, ${loader}.loadLevelDb())[name];
+        module.exports = Object.create(new Proxy({}, { get: load }));`,
+    }));
+    onLoad({ filter: /node_modules.pkcs11js.index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(
+        'require("./build/Release/pkcs11.node")',
+        `${loader}.loadNative('pkcs11')`,
+      ),
+    }));
+  },
+};
+
 if (flags.chaos) await buildChaos();
 else await buildRelease();
 
@@ -80,7 +100,7 @@ async function buildRelease() {
     'server/workers/worker-main': 'src/server/workers/worker-main.ts',
   });
   inputs.push(...(await bundleFunctions(join(dist, 'functions'))));
-  writeFileSync(join(dist, 'LICENSES.txt'), licences(root, inputs));
+  writeFileSync(join(dist, 'commit'), `${commitOf(root)}\n`);
   writeFileSync(join(dist, 'build-id'), `${identityOf(dist)}\n`);
   writeFileSync(join(dist, 'source-date'), `${sourceDateOf(root)}\n`);
   const copied = [
@@ -94,7 +114,42 @@ async function buildRelease() {
     join(dist, 'functions/index.d.ts'),
     "export * from '../client/functions/index.js';\n",
   );
-  await buildConsole(join(dist, 'console'));
+  inputs.push(...(await buildConsole(join(dist, 'console'))));
+  for (const [name, file] of Object.entries(LIBRARIES)) {
+    const target = join(dist, `native/${process.platform}-${process.arch}/${name}.node`);
+    if (existsSync(join(project, file))) cpSync(join(project, file), target);
+  }
+  listComponents(dist, inputs);
+}
+
+/** Writes the licence texts and the SBOM. Scanners find the packages of a bundle only there. */
+function listComponents(dist, inputs) {
+  const inC = (name, version, file) => ({
+    name,
+    version,
+    license: 'BSD-3-Clause',
+    purl: `pkg:github/google/${name}@${version}`,
+    texts: [readFileSync(join(project, 'node_modules/classic-level/deps', file), 'utf8').trim()],
+  });
+  const header = join(project, 'node_modules/pkcs11js/includes/pkcs11/pkcs11.h');
+  const unbundled = ['napi-macros', 'node-api-headers', 'openpgp'];
+  const components = [
+    ...packagesOf(root, [...inputs, ...unbundled.map((name) => `node_modules/${name}`)]),
+    inC('leveldb', '1.20', 'leveldb/leveldb-1.20/LICENSE'),
+    inC('snappy', '1.1.7', 'snappy/snappy/COPYING'),
+    {
+      name: 'cryptoki-headers',
+      version: '2.20',
+      license: 'LicenseRef-RSA-Cryptoki',
+      purl: 'pkg:generic/cryptoki-headers@2.20',
+      texts: [
+        /License to copy.*?kind\./s.exec(readFileSync(header, 'utf8'))[0].replace(/^ \* /gm, ''),
+      ],
+    },
+  ];
+  const program = packageIn(project);
+  writeFileSync(join(dist, 'LICENSES.txt'), textOf([program, ...components]));
+  writeFileSync(join(dist, 'sbom.cdx.json'), JSON.stringify(sbomOf(program, components), null, 2));
 }
 
 /** The compiler does not copy declarations that were generated. */
@@ -171,6 +226,7 @@ async function bundle(outdir, entryPoints, inNodeModules = external, options = {
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
+    plugins: [ownNativeCode],
     ...options,
   });
   return Object.keys(metafile.inputs);

@@ -1,22 +1,21 @@
-// The npm packages with machine code. Most include it for the usual systems. The PKCS#11 binding only comes
-// as source, and a machine without a compiler must still get everything except HSMs.
+// The npm packages with machine code. Most include it for the usual systems. Two libraries are compiled here, and a
+// machine without a compiler must still get everything except HSMs.
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { compileLevelDb, isLevelDbDue } from './compile-leveldb.mjs';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { compileLibrary, LIBRARIES } from './native-code.mjs';
 
 const tools = [
-  { package: 'python3', has: () => spawnSync('python3', ['--version']).status === 0 },
-  { package: 'make', has: () => spawnSync('make', ['--version']).status === 0 },
   { package: 'g++', has: () => spawnSync('c++', ['--version']).status === 0 },
+  { package: 'patch', has: () => spawnSync('patch', ['--version']).status === 0 },
 ];
 /** The packages whose install scripts may run. */
-const ownScripts = ['@bufbuild/buf', '@swc/core', 'classic-level', 'esbuild'];
-/** The Node that `runtime/` installs. */
-const ownNode = fileURLToPath(
-  new URL(`../node_modules/node-${process.platform}-${process.arch}`, import.meta.url),
-);
+const ownScripts = ['@bufbuild/buf', '@swc/core', 'esbuild'];
+const WITHOUT = {
+  leveldb: 'nodes with many secrets are slower',
+  pkcs11: 'no HSM can be used',
+};
 const SAID_LINES = 12;
 
 /** Packages for compiling that this system lacks. */
@@ -25,60 +24,44 @@ export function toolsMissing() {
 }
 
 export function isBindingCompiled() {
-  return existsSync('node_modules/pkcs11js/build/Release/pkcs11.node');
+  return Object.values(LIBRARIES).every(isCurrent);
 }
 
 /** @returns whether the packages that include their machine code work. */
 export function prepareModules(say) {
-  const result = rebuild(ownScripts);
-  if (result.status !== 0) say(lastLines(result));
-  return result.status === 0;
+  const args = ['rebuild', '--ignore-scripts=false', '--loglevel=error', ...ownScripts];
+  const { status, stdout, stderr } = spawnSync('npm', args, { encoding: 'utf8' });
+  if (status !== 0) say(lastLines(`${stdout}${stderr}`));
+  return status === 0;
 }
 
-/** Compiles the binding if necessary. Without it, everything works except HSMs. */
-export function compileBinding(say) {
-  if (isBindingCompiled()) return;
-  const missing = toolsMissing();
-  if (missing.length > 0) {
-    say(`no HSM can be used: its binding is compiled here, which takes ${missing.join(', ')}`);
-    return;
-  }
-  say('compiling the PKCS#11 binding');
-  const result = rebuild(['pkcs11js']);
-  if (isBindingCompiled()) {
-    // The headers are a third of the package, and only needed to compile.
-    rmSync(join(ownNode, 'include'), { recursive: true, force: true });
-    return;
-  }
-  say(lastLines(result));
-  say('no HSM can be used: the PKCS#11 binding does not compile');
-}
-
-/** Compiles LevelDB if necessary. Without that, a node works, but is much slower with millions of secrets. */
-export async function improveLevelDb(say) {
-  if (!isLevelDbDue()) return;
-  const isSlower = 'so nodes with millions of secrets are slower';
-  if (toolsMissing().includes('g++'))
-    return say(`LevelDB is not compiled without g++, ${isSlower}`);
-  say('compiling LevelDB');
-  try {
-    await compileLevelDb();
-  } catch (error) {
-    say(lastLines({ stdout: '', stderr: error.message }));
-    say(`LevelDB does not compile, ${isSlower}`);
+/** Compiles the libraries that are missing or outdated, or says what won't work without them. */
+export async function compileNativeCode(say) {
+  for (const [name, file] of Object.entries(LIBRARIES)) {
+    if (isCurrent(file) || (name === 'leveldb' && process.platform !== 'linux')) continue;
+    try {
+      const missing = toolsMissing();
+      if (missing.length > 0) throw new Error(`install ${missing.join(' and ')}`);
+      say(`compiling ${name}`);
+      mkdirSync(dirname(file), { recursive: true });
+      await compileLibrary(name, resolve(file));
+      writeFileSync(`${file}.recipe`, recipe());
+    } catch (error) {
+      say(`${name} is not compiled, so ${WITHOUT[name]}: ${lastLines(error.message)}`);
+    }
   }
 }
 
-function rebuild(packages) {
-  // Node's headers are already installed, so npm need not download them. The binding works with every release of Node.
-  const nodedir = [dirname(dirname(process.execPath)), ownNode].find((prefix) =>
-    existsSync(join(prefix, 'include/node/node_api.h')),
-  );
-  const headers = nodedir === undefined ? {} : { npm_config_nodedir: nodedir };
-  const args = ['rebuild', '--ignore-scripts=false', '--loglevel=error', ...packages];
-  return spawnSync('npm', args, { encoding: 'utf8', env: { ...headers, ...process.env } });
+function isCurrent(file) {
+  return existsSync(`${file}.recipe`) && readFileSync(`${file}.recipe`, 'utf8') === recipe();
 }
 
-function lastLines({ stdout, stderr }) {
-  return `${stdout}${stderr}`.trim().split('\n').slice(-SAID_LINES).join('\n');
+function recipe() {
+  const files = ['native-code.mjs', 'leveldb.patch'];
+  const texts = files.map((file) => readFileSync(new URL(file, import.meta.url), 'utf8'));
+  return createHash('sha256').update(texts.join()).digest('hex');
+}
+
+function lastLines(text) {
+  return text.trim().split('\n').slice(-SAID_LINES).join('\n');
 }

@@ -1,5 +1,5 @@
 // npm runs this before it creates a package from a checkout, for `npm pack` and for installations from git.
-// The package contains the build.
+// The package contains the build, with the native code for this machine.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +11,10 @@ const makesPackage = ['pack', 'publish'].includes(process.env.npm_command ?? '')
 // After `npm install --omit=dev`, a checkout has no build tools.
 if (!hasTools && !makesPackage) process.exit(0);
 
-const flags = hasTools ? ['--no-packages'] : [];
-const setup = [`${project}/scripts/setup.mjs`, ...flags];
-process.exit(spawnSync(process.execPath, setup, { stdio: 'inherit' }).status ?? 1);
+// npm passes its settings on, such as `--global`. They are not meant for the packages of this checkout.
+const meantForCaller = /^npm_config_(?:global|location|prefix|dry_run|omit)$/i;
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !meantForCaller.test(name)),
+);
+const setup = `${project}/scripts/setup.mjs`;
+process.exit(spawnSync(process.execPath, [setup], { stdio: 'inherit', env }).status ?? 1);

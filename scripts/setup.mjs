@@ -5,13 +5,12 @@
 //   --system        installs packages of the system, where this user may
 //   --test          also what tests and checks need
 //   --bench         also etcd and wrk, which benchmarks need
-//   --no-packages   builds alone, where npm has installed the packages
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isCurrent, markCurrent } from './build-inputs.mjs';
-import { compileBinding, improveLevelDb, prepareModules } from './native-modules.mjs';
+import { compileNativeCode, prepareModules } from './native-modules.mjs';
 import { fetchProgram, installSystemPackages } from './system-packages.mjs';
 
 const say = (text) => process.stderr.write(`strongroom: ${text}\n`);
@@ -28,11 +27,9 @@ const [isSystem, isTest, isBench] = ['--system', '--test', '--bench'].map((flag)
 );
 // A compiler may be among the system's packages, so they come first.
 if (isSystem) installSystemPackages({ withTests: isTest, withBenchmarks: isBench }, say);
-if (!process.argv.includes('--no-packages')) {
-  installPackages();
-  compileBinding(say);
-  await improveLevelDb(say);
-}
+installPackages();
+// A release has a compiler of its own.
+if (!process.argv.includes('--no-native-code')) await compileNativeCode(say);
 if (isTest) {
   // It is downloaded while the rest is installed and built.
   installOldestNode();

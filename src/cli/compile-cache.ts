@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import nodeModule from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -12,12 +13,21 @@ import { fileURLToPath } from 'node:url';
 export function enableCompileCache(main: string): void {
   if (nodeModule.enableCompileCache === undefined || !main.endsWith('.js')) return;
   const { ENABLED, ALREADY_ENABLED } = nodeModule.constants.compileCacheStatus;
-  const folders = [
-    fileURLToPath(new URL('../.compiled', main)),
-    join(homedir(), '.cache', 'strongroom'),
-  ];
+  const folders = [fileURLToPath(new URL('../.compiled', main)), ...cacheAtHome()];
   folders.some((folder) => {
     const { status } = nodeModule.enableCompileCache(folder);
     return status === ENABLED || status === ALREADY_ENABLED;
   });
+}
+
+/** Returns no folder if this user has no home, or one in which others can write, such as `/tmp`. */
+function cacheAtHome(): readonly string[] {
+  try {
+    const { uid, mode } = statSync(homedir());
+    const isOwn =
+      process.getuid === undefined || (uid === process.getuid() && (mode & 0o002) === 0);
+    return isOwn ? [join(homedir(), '.cache', 'strongroom')] : [];
+  } catch {
+    return [];
+  }
 }

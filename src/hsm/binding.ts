@@ -1,15 +1,10 @@
-import { createRequire } from 'node:module';
+import { nativeFault } from '../lib/index.ts';
 
-/** The advice for users who need an HSM but have no compiled binding. */
+/** The advice for users who need an HSM, and whose build lacks the binding. */
 export const BINDING_REMEDY =
-  'install python3, make and g++, then run "npm run build" in a checkout, or "npm install" where Strongroom is a package, which compiles it';
+  'install a release for this system, or install g++ and run "npm run build" in a checkout';
 
-/** Whether the PKCS#11 binding is compiled. Without a compiler, everything except HSMs works. */
+/** Whether the PKCS#11 binding can be loaded. A build without a compiler has everything except HSMs. */
 export function isBindingCompiled(): boolean {
-  try {
-    createRequire(import.meta.url).resolve('pkcs11js/build/Release/pkcs11.node');
-    return true;
-  } catch {
-    return false;
-  }
+  return nativeFault('pkcs11') === undefined;
 }

@@ -1,8 +1,8 @@
-import { type ChildProcess, fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import {
   type Clock,
-  childProgram,
   type ErrorCode,
+  forkProgram,
   reportedError,
   StrongroomError,
   type Timer,
@@ -55,7 +55,7 @@ export class HsmProcess {
   ) {
     this.#clock = clock;
     this.#token = token;
-    this.#child = fork(childProgram('hsm/agent-main'), [], {
+    this.#child = forkProgram('hsm/agent-main', {
       execArgv: [],
       env: {
         ...passedOn(process.env, [...PATHS, ...passed]),

@@ -60,6 +60,7 @@ export {
 export type { ErrorTraits } from './errors/traits.ts';
 export { parseExactly, plainNumber, stringifyExactly } from './exact-json.ts';
 export { isOpenToOthers } from './file-readers.ts';
+export { forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
 export { goDuration } from './go-duration.ts';
 export { guessCosts } from './guess-costs.ts';
@@ -68,6 +69,7 @@ export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
+export { allowUnpackingIn, loadLevelDb, nativeFault } from './native-code.ts';
 export { nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
 export { NumberMap } from './number-map.ts';
@@ -78,8 +80,21 @@ export { isPayload, jsonObjectIn, type Payload } from './payload.ts';
 export { faultOfName } from './plain-name.ts';
 export { POD_ACCOUNT, podApiServer } from './pod-account.ts';
 export { takeProcessLock } from './process-lock.ts';
-export { childProgram, packageFolder, programFile } from './program-files.ts';
-export { programVersion, sourceDateMs, VAULT_SPOKEN, vaultVersion } from './program-version.ts';
+export {
+  childProgram,
+  isExecutable,
+  listProgramFolder,
+  packageFolder,
+  programFile,
+  readProgramFile,
+} from './program-files.ts';
+export {
+  programVersion,
+  sourceCommit,
+  sourceDateMs,
+  VAULT_SPOKEN,
+  vaultVersion,
+} from './program-version.ts';
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { RecentCache } from './recent-cache.ts';

@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { packageFolder, programFile } from './program-files.ts';
+import { packageFolder, programFile, readProgramFile } from './program-files.ts';
 
 /** The version of Vault whose HTTP API and command line this program supports. Tools check it for features. */
 export const VAULT_SPOKEN = '1.17.0';
@@ -19,7 +18,7 @@ export function vaultVersion(version = ''): string {
  * @throws Error if the package is incomplete.
  */
 export function programVersion(): string {
-  const text = readFileSync(new URL('package.json', packageFolder), 'utf8');
+  const text = readProgramFile(new URL('package.json', packageFolder)).toString();
   const { version } = JSON.parse(text) as { readonly version: string };
   const build = textOfBuild('build-id');
   return build === undefined ? version : `${version}+${build}`;
@@ -31,10 +30,15 @@ export function sourceDateMs(): number | undefined {
   return Number.isNaN(ms) ? undefined : ms;
 }
 
+/** The commit that this build was made from, with `-dirty` if files were changed. Undefined if it is not known. */
+export function sourceCommit(): string | undefined {
+  return textOfBuild('commit') || undefined;
+}
+
 /** Reads a file that `scripts/build.mjs` writes. */
-function textOfBuild(name: 'build-id' | 'source-date'): string | undefined {
+function textOfBuild(name: 'build-id' | 'commit' | 'source-date'): string | undefined {
   try {
-    return readFileSync(programFile(name), 'utf8').trim();
+    return readProgramFile(programFile(name)).toString().trim();
   } catch {
     return undefined;
   }

@@ -30,6 +30,7 @@ import { Tracing } from './monitoring/tracing.ts';
 import { disableCoreDumps } from './process/core-dumps.ts';
 import { type PortGates, portGate } from './process/port-gate.ts';
 import { Reload } from './process/reload.ts';
+import { requireNativeCode } from './process/require-native-code.ts';
 import { listenForClients, setUpAlone } from './wiring/api.ts';
 import { Closers } from './wiring/closers.ts';
 import { type Foundation, openFoundation } from './wiring/foundation.ts';
@@ -110,6 +111,7 @@ async function start(
   const tracing = await startTracing(config, { ...options, random, version }, closers);
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
+  await requireNativeCode(config, log);
   // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
   await deleteCopies(config.dataDir);

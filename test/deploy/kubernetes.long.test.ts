@@ -74,7 +74,7 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
         containers: [
           {
             name: 'writer',
-            image: 'strongroom:0.1.0',
+            image: 'strongroom:0.2.0',
             command: [
               'sh',
               '-c',

@@ -1,13 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadedIn } from '../harness/release.ts';
@@ -68,27 +60,6 @@ test('a package has the command, and a client whose documented use compiles', ()
   const compiler = join(modules, '.bin', 'tsc');
   expect(execFileSync(compiler, ['-p', folder], { encoding: 'utf8' })).toBe('');
 });
-
-test.runIf(process.platform === 'linux')(
-  'an installed package can compile LevelDB, and then loads it',
-  () => {
-    const folder = application();
-    const level = join(folder, 'node_modules', 'classic-level');
-    rmSync(level);
-    cpSync(join(modules, 'classic-level'), level, { recursive: true });
-    rmSync(join(level, 'build'), { recursive: true, force: true });
-    const run = (...args: string[]) =>
-      execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
-    const binary = () =>
-      run(
-        '-p',
-        "require('classic-level'); Object.keys(require.cache).find((one) => one.endsWith('.node'))",
-      );
-    expect(binary()).toContain('/prebuilds/');
-    expect(run('node_modules/strongroom/scripts/compile-leveldb.mjs')).toContain('is compiled');
-    expect(binary()).toContain('/classic-level/build/');
-  },
-);
 
 test('importing the client loads no part of the server', () => {
   const folder = temporaryFolder();

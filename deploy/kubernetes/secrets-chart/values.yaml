@@ -1,5 +1,5 @@
 # The image of deploy/docker, in your registry.
-image: strongroom:0.1.0
+image: strongroom:0.2.0
 
 vault:
   # One node, or several with commas: host:port.

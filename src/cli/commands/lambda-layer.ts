@@ -1,6 +1,6 @@
-import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { childProgram, utf8Bytes } from '../../lib/index.ts';
+import { readFile } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
+import { childProgram, listProgramFolder, readProgramFile, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
@@ -39,14 +39,16 @@ async function writeLayer(cli: Cli, file = 'strongroom-lambda.zip'): Promise<voi
   const program = childProgram('functions/extension/main');
   if (!program.endsWith('.js'))
     throw usageError('Cannot create a layer from the sources: build them first');
-  const folder = dirname(program);
-  const modules = (await readdir(folder)).filter((name) => name.endsWith('.js')).sort();
+  const folder = new URL('.', pathToFileURL(program));
+  const modules = listProgramFolder(folder)
+    .filter((name) => name.endsWith('.js'))
+    .sort();
   const files: ZippedFile[] = [
     { name: LAUNCHER, content: utf8Bytes(SCRIPT), isExecutable: true },
     { name: `${FOLDER}/package.json`, content: utf8Bytes('{"type":"module"}\n') },
   ];
   for (const name of modules)
-    files.push({ name: `${FOLDER}/${name}`, content: await readFile(join(folder, name)) });
+    files.push({ name: `${FOLDER}/${name}`, content: readProgramFile(new URL(name, folder)) });
   const node = cli.options.text('node');
   if (node !== undefined)
     files.push({ name: `${FOLDER}/node`, content: await readFile(node), isExecutable: true });

@@ -1,5 +1,14 @@
-import { programVersion, VAULT_SPOKEN } from '../../lib/index.ts';
+import {
+  listProgramFolder,
+  nativeFault,
+  packageFolder,
+  programVersion,
+  readProgramFile,
+  sourceCommit,
+  VAULT_SPOKEN,
+} from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { CommandFailure } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
@@ -8,13 +17,8 @@ import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
 export const versionCommand: CommandTable = {
   version: {
     about: 'print the version and build of this program',
-    run: async (cli) => {
-      const version = programVersion();
-      cli.print({
-        document: { version, node: process.versions.node },
-        table: () => `Strongroom ${version} (Node ${process.versions.node})\n`,
-      });
-    },
+    flags: { '--licenses': 'print the licences of everything that it contains' },
+    run: async (cli) => (cli.options.flag('licenses') ? printLicences(cli) : printVersion(cli)),
     isLocal: true,
     vault: vaultForm({
       about: 'print the version of this program',
@@ -33,3 +37,31 @@ export const versionCommand: CommandTable = {
     },
   }),
 };
+
+/** Native code is loaded, so that it is only listed if it works on this machine. */
+function printVersion(cli: Cli): void {
+  const [version, commit, node] = [programVersion(), sourceCommit(), process.versions.node];
+  const hasConsole = listProgramFolder(new URL('dist/console/', packageFolder)).length > 0;
+  const faults = Object.entries({
+    console: hasConsole ? undefined : 'it was not built',
+    'patched LevelDB': nativeFault('leveldb'),
+    'PKCS#11': nativeFault('pkcs11'),
+  });
+  const builtIn = faults.filter(([, fault]) => fault === undefined).map(([part]) => part);
+  const missing = faults.flatMap(([part, fault]) => (fault ? [`${part}, because ${fault}`] : []));
+  const lines = [
+    `Strongroom ${version} (Node ${node})`,
+    `Commit: ${commit ?? 'unknown'}`,
+    `Built in: ${builtIn.join(', ')}`,
+    ...missing.map((part) => `Missing: ${part}`),
+  ];
+  cli.print({
+    document: { version, node, commit: commit ?? '', builtIn, missing },
+    table: () => `${lines.join('\n')}\n`,
+  });
+}
+
+function printLicences(cli: Cli): void {
+  const licenses = readProgramFile(new URL('dist/LICENSES.txt', packageFolder)).toString();
+  cli.print({ document: { licenses }, table: () => licenses });
+}

@@ -1,5 +1,6 @@
 import { accessSync, constants, existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
+import { isExecutable } from '../../lib/index.ts';
 
 const COMMAND = 'strongroom';
 
@@ -10,15 +11,21 @@ const COMMAND = 'strongroom';
  * @returns undefined if the shell finds it already, or if no folder has it.
  */
 export function missingCommandFolder(script: string, path: string): string | undefined {
-  const folder = basename(script) === COMMAND ? dirname(script) : folderOfCheckout(script);
+  const folder = folderOf(script);
   if (folder === undefined) return undefined;
   const found = path
     .split(delimiter)
     .map((entry) => join(entry, COMMAND))
-    .find(isExecutable);
+    .find(mayRun);
   const isFound =
     found !== undefined && realpathSync(found) === realpathSync(join(folder, COMMAND));
   return isFound ? undefined : folder;
+}
+
+function folderOf(script: string): string | undefined {
+  const called = isExecutable ? process.execPath : script;
+  if (basename(called) === COMMAND) return dirname(called);
+  return isExecutable ? undefined : folderOfCheckout(script);
 }
 
 /** A clone has the command in `bin/`, beside `dist/cli/main.js`. */
@@ -27,7 +34,7 @@ function folderOfCheckout(script: string): string | undefined {
   return existsSync(join(folder, COMMAND)) ? folder : undefined;
 }
 
-function isExecutable(file: string): boolean {
+function mayRun(file: string): boolean {
   try {
     accessSync(file, constants.X_OK);
     return true;

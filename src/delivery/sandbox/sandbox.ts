@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, copyFileSync, existsSync, openSync, realpathSync, rmSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { childProgram, StrongroomError } from '../../lib/index.ts';
+import { childProgram, isExecutable, StrongroomError } from '../../lib/index.ts';
 import { bubblewrap } from './bubblewrap.ts';
 import { bundleVariables, trustedBundle } from './certificates.ts';
 import { type FileView, fileView, type ViewOptions } from './file-view.ts';
@@ -130,7 +130,7 @@ export class Sandbox implements Disposable {
         ...bundleVariables(inside('trusted')),
       },
     };
-    const relay = [process.execPath, inside(this.#relay()), JSON.stringify(plan)];
+    const relay = [process.execPath, this.#relay(inside), JSON.stringify(plan)];
     const filter = enclosure.filter && openSync(enclosure.filter, 'r');
     try {
       return new SandboxedProgram({
@@ -150,12 +150,13 @@ export class Sandbox implements Disposable {
     this.#shared[Symbol.dispose]();
   }
 
-  /** Copies the relay, because the folder of this program may be hidden. */
-  #relay(): string {
+  /** Copies the relay, because the folder of this program may be hidden. @returns its path in the sandbox. */
+  #relay(inside: (name: string) => string): string {
     const source = childProgram('sandbox/relay-main');
+    if (isExecutable) return source;
     const name = `relay${extname(source).replace('.', '.m')}`;
     copyFileSync(source, this.socket(name));
-    return name;
+    return inside(name);
   }
 }
 

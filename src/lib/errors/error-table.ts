@@ -177,6 +177,7 @@ export const errorTable = {
   'ceremony.stopped': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'ceremony.transcript-invalid': { grpc: 'DATA_LOSS', http: 400, retry: 'never' },
 
+  'build.incomplete': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
   'config.unreadable': { grpc: 'NOT_FOUND', http: 500, retry: 'never' },
   'config.invalid': { grpc: 'INVALID_ARGUMENT', http: 500, retry: 'never' },
   'cli.usage': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },

@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs/minimal.js';
-import { programFile } from '../index.ts';
+import { programFile, readProgramFile } from '../index.ts';
 
 /** A file of `proto/` that belongs to the public API. */
 export interface ProtoFile {
@@ -32,7 +31,7 @@ const DEPENDENCY = 3;
 
 /** All files of `proto/` except those for communication between nodes. Server reflection returns them. */
 export function publicProtoFiles(): readonly ProtoFile[] {
-  const set = readFileSync(programFile('lib/wire/generated/descriptors.binpb'));
+  const set = readProgramFile(programFile('lib/wire/generated/descriptors.binpb'));
   return fieldsOf(set)
     .map(([, descriptor]) => protoFile(descriptor))
     .filter(({ name }) => !name.startsWith('strongroom/internal/'));

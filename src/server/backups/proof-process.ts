@@ -1,7 +1,6 @@
-import { fork } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type Cancellation, childProgram } from '../../lib/index.ts';
+import { type Cancellation, forkProgram } from '../../lib/index.ts';
 import { refusesBelow, spaceAt } from '../data-directory/space.ts';
 import type { ProofOrder, ProofResponse } from './proof.ts';
 
@@ -36,10 +35,14 @@ async function lackOfSpace({ folder, expected }: ProofOrder): Promise<string | u
 }
 
 async function runProof(order: ProofOrder, signal: Cancellation): Promise<ProofResponse> {
-  const child = fork(childProgram('server/prove-main'), [], {
-    execArgv: [`--max-old-space-size=${HEAP_MIB}`],
+  const child = forkProgram('server/prove-main', {
+    execArgv: [],
     // Settings come through the pipe, because the node's environment variables may hold credentials.
-    env: { PATH: process.env['PATH'], TMPDIR: process.env['TMPDIR'] },
+    env: {
+      PATH: process.env['PATH'],
+      TMPDIR: process.env['TMPDIR'],
+      NODE_OPTIONS: `--max-old-space-size=${HEAP_MIB}`,
+    },
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });

@@ -1,6 +1,6 @@
-import { type ChildProcess, fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { childProgram, type Deferred, deferred, systemClock } from '../../lib/index.ts';
+import { type Deferred, deferred, forkProgram, systemClock } from '../../lib/index.ts';
 import type { Address, FromWorker, RootKey, ToWorker } from './messages.ts';
 
 /** Timeout for a worker's metrics. Prometheus usually waits ten seconds for all of them. */
@@ -40,7 +40,7 @@ export class WorkerProcess {
     readonly onLog: (line: string) => void;
   }) {
     this.#onGreeted = deps.onGreeted;
-    this.#child = fork(childProgram('server/workers/worker-main'), [], {
+    this.#child = forkProgram('server/workers/worker-main', {
       serialization: 'advanced',
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });

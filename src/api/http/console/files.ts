@@ -1,5 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { listProgramFolder, readProgramFile, utf8Bytes, utf8Text } from '../../../lib/index.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
 
@@ -106,13 +105,12 @@ function missing(sentence: string): HttpResponse {
 }
 
 function readFiles(folder: URL): ReadonlyMap<string, File> {
-  if (!existsSync(folder)) return new Map();
-  const names = readdirSync(folder);
+  const names = listProgramFolder(folder);
   return new Map(
     names.flatMap((name) => {
       const type = TYPES[name.split('.').at(-1) ?? ''];
       if (type === undefined) return [];
-      const read = (file: string) => readFileSync(new URL(file, folder));
+      const read = (file: string) => readProgramFile(new URL(file, folder));
       const packed = ENCODINGS.filter(([, ending]) => names.includes(`${name}.${ending}`)).map(
         ([encoding, ending]) => ({ encoding, bytes: read(`${name}.${ending}`) }),
       );

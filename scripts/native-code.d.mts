@@ -1,0 +1,7 @@
+export const LIBRARIES: Readonly<Record<string, string>>;
+export function compileLibrary(
+  name: string,
+  file: string,
+  compiler?: readonly string[],
+  arch?: string,
+): Promise<void>;

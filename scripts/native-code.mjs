@@ -1,0 +1,119 @@
+// Compiles the two native libraries from the sources in their npm packages: LevelDB with `leveldb.patch`, and the
+// PKCS#11 binding. Set-up uses the machine's compiler, and a release uses one for old systems and other processors.
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+const project = fileURLToPath(new URL('..', import.meta.url));
+const LEVEL = 'node_modules/classic-level';
+const LEVELDB = `${LEVEL}/deps/leveldb/leveldb-1.20`;
+const SNAPPY = `${LEVEL}/deps/snappy`;
+const PKCS11 = 'node_modules/pkcs11js';
+
+/** Where each package looks for its library. The sources load them from there, and the build copies them. */
+export const LIBRARIES = {
+  leveldb: `${LEVEL}/build/Release/classic_level.node`,
+  pkcs11: `${PKCS11}/build/Release/pkcs11.node`,
+};
+
+const COMMON = [
+  ...'-std=gnu++17 -O2 -fPIC -pthread -w -fno-exceptions -fvisibility=hidden'.split(' '),
+  '-fstack-protector-strong',
+  '-Inode_modules/node-api-headers/include',
+];
+
+/**
+ * @param name a key of `LIBRARIES`.
+ * @param file the library's absolute path. Its folder must exist.
+ * @param compiler the compiler's command, and `arch` the processor for which it compiles.
+ * @throws Error with the compiler's output.
+ */
+export async function compileLibrary(name, file, compiler = ['c++'], arch = process.arch) {
+  const folder = mkdtempSync(join(dirname(file), 'compiling-'));
+  const compile = (...args) => run([...compiler, ...args]);
+  try {
+    const units = name === 'leveldb' ? await levelDbUnits(folder, arch) : pkcs11Units();
+    const compiled = await Promise.allSettled(
+      // Many sources are compiled as one, which is much faster.
+      units.map(async ({ files, flags }, at) => {
+        const [source, object] = [join(folder, `${at}.cc`), join(folder, `${at}.o`)];
+        writeFileSync(source, files.map((one) => `#include "${one}"\n`).join(''));
+        // No path of this machine gets into the library.
+        await compile(
+          ...COMMON,
+          ...flags,
+          '-I.',
+          `-ffile-prefix-map=${folder}=.`,
+          '-c',
+          '-o',
+          object,
+          source,
+        );
+        return object;
+      }),
+    );
+    const failed = compiled.find(({ status }) => status === 'rejected');
+    if (failed !== undefined) throw failed.reason;
+    const library = join(folder, `${name}.node`);
+    await compile(
+      '-shared',
+      '-pthread',
+      '-s',
+      '-o',
+      library,
+      ...compiled.map((one) => one.value),
+      '-ldl',
+    );
+    // Running nodes have mapped the previous file, so it is replaced and not overwritten.
+    renameSync(library, file);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function pkcs11Units() {
+  const flags = [
+    `-I${PKCS11}/includes`,
+    '-DNAPI_DISABLE_CPP_EXCEPTIONS',
+    '-DBUILDING_NODE_EXTENSION',
+  ];
+  return ['dl', 'common', 'main'].map((name) => ({ files: [`${PKCS11}/src/${name}.cpp`], flags }));
+}
+
+/** Writes the patched source into the folder. */
+async function levelDbUnits(folder, arch) {
+  const patched = join(folder, 'db_impl.cc');
+  const patch = ['patch', '--force', '--fuzz=0', '--input=scripts/leveldb.patch'];
+  await run([...patch, `--output=${patched}`, `${LEVELDB}/db/db_impl.cc`]);
+  const flags = [
+    ...'-DLEVELDB_PLATFORM_POSIX -DOS_LINUX -DSNAPPY -DHAVE_CONFIG_H'.split(' '),
+    ...[LEVELDB, `${LEVELDB}/include`, `${SNAPPY}/linux`, `${SNAPPY}/snappy`].map(
+      (one) => `-I${one}`,
+    ),
+    '-Inode_modules/napi-macros',
+  ];
+  // This file first checks that the processor has the instruction for CRC-32C.
+  const checksums = 'port/port_posix_sse.cc';
+  const sse = arch === 'x64' ? ['-msse4.2', '-DLEVELDB_PLATFORM_POSIX_SSE'] : [];
+  // It can't be compiled together with the other files of its folder, because both define `once`.
+  const systemCalls = 'util/env_posix.cc';
+  const gyp = readFileSync(join(project, LEVEL, 'deps/leveldb/leveldb.gyp'), 'utf8');
+  const names = [...gyp.matchAll(/"leveldb-<\(ldbversion\)\/([\w/]+\.cc)"/g)]
+    .map(([, name]) => name)
+    .filter((name) => !['db/db_impl.cc', checksums, systemCalls].includes(name));
+  const below = (...folders) => names.filter((name) => folders.includes(dirname(name)));
+  const snappy = ['snappy.cc', 'snappy-sinksource.cc', 'snappy-stubs-internal.cc'];
+  return [
+    { files: ['db_impl.cc', ...below('db'), systemCalls], flags },
+    { files: below('table', 'util', 'port'), flags },
+    { files: [`${LEVEL}/binding.cc`], flags },
+    { files: snappy, flags },
+    { files: [checksums], flags: [...flags, ...sse] },
+  ];
+}
+
+function run([command, ...args]) {
+  return promisify(execFile)(command, args, { cwd: project });
+}
