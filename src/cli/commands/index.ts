@@ -36,6 +36,7 @@ import { runCommand } from './run.ts';
 import { scanCommand } from './scan.ts';
 import { searchCommand } from './search.ts';
 import { serverCommand } from './server.ts';
+import { setupCommand } from './setup.ts';
 import { sshCommands } from './ssh.ts';
 import { statusCommand } from './status.ts';
 import { tokenCommands } from './token.ts';
@@ -105,6 +106,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     secretsCommands,
     namespaceCommands,
     importCommands,
+    setupCommand,
     serverCommand,
     ceremonyCommands,
     chaosCommands,
