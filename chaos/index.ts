@@ -1,5 +1,7 @@
 // Clusters on this machine that accept faults, for tests and benchmarks. Other code imports only this file and
 // `simulation/index.ts` from chaos/.
+
+export { aptSource } from './environments/containers/image.ts';
 export { DiskSpace, missingForFullDisk } from './environments/processes/disk-space.ts';
 export { type HsmLink, HsmServer, missingForHsmLink } from './environments/processes/hsm-link.ts';
 export { LocalCluster, type LocalClusterOptions } from './environments/processes/local-cluster.ts';

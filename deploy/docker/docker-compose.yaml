@@ -1,9 +1,10 @@
 # Three voters and a read replica of another region, on one machine, to try it: see README.md.
 x-node: &node
-  image: strongroom:local
-  build:
-    context: ../..
-    dockerfile: deploy/docker/Dockerfile
+  image: strongroom:0.2.0
+  healthcheck:
+    test: [CMD, wget, -q, --spider, "http://127.0.0.1:8202/livez"]
+    interval: 5s
+    start_period: 20s
   restart: unless-stopped
   read_only: true
   tmpfs:
@@ -20,7 +21,7 @@ x-node: &node
 services:
   # A fresh volume belongs to root; the nodes are not.
   volumes-owner:
-    image: strongroom:local
+    image: strongroom:0.2.0
     user: "0"
     entrypoint: ["chown", "10001:10001", "/seal", "/join"]
     volumes:

@@ -10,7 +10,7 @@ import { startMetricsServer } from '../../src/server/monitoring/metrics-server.t
 
 const files = readdirSync('deploy', { recursive: true, encoding: 'utf8' })
   .map((name) => join('deploy', name))
-  .filter((name) => /\.[a-z]+$|Dockerfile$/.test(name));
+  .filter((name) => /\.[a-z]+$/.test(name));
 /** The charts have tests of their own. */
 const isTemplate = (name: string) => name.includes('chart/templates/');
 const text = (name: string) => readFileSync(name, 'utf8');
@@ -65,13 +65,6 @@ describe('the deployment files', () => {
     }
   });
 
-  it('copy only existing files into the image', () => {
-    const copied = [...text('deploy/docker/Dockerfile').matchAll(/^COPY (?!--from)(.+) \S+$/gm)];
-    const sources = copied.flatMap((match) => (match[1] ?? '').split(' '));
-    expect(sources).toContain('src');
-    for (const source of sources) expect(existsSync(source), `${source}`).toBe(true);
-  });
-
   it('request only paths that the metrics port has', async () => {
     await using server = await startMetricsServer({
       listen: '127.0.0.1:0',
@@ -94,7 +87,7 @@ describe('the deployment files', () => {
   it('call only commands and flags that the command line has', () => {
     const program = createProgram(processIo(new AbortController().signal), { status: 0 });
     let checked = 0;
-    for (const name of ending('.md', '.service', 'Dockerfile')) {
+    for (const name of ending('.md', '.service')) {
       for (const line of commandLines(text(name))) {
         checked++;
         expect(unknownIn(program, line), `${name}: strongroom ${line}`).toEqual([]);

@@ -1,5 +1,9 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { commitOf } from '../../scripts/build-identity.mjs';
 
 /** The build, as people install it. */
 export const release = resolve('dist');
@@ -34,4 +38,45 @@ export function loadedIn(folder: string) {
     packages: found(/node_modules\/((?:@[^/]+\/)?[^/]+)\//),
     folders: found(NESTED_OR_TOP),
   };
+}
+
+const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
+const FILES = {
+  executable: `strongroom-${version}-linux-x64`,
+  deb: `strongroom_${version}_amd64.deb`,
+  rpm: `strongroom-${version}-1.x86_64.rpm`,
+  image: `strongroom-${version}-linux-x64-image.tar`,
+  chart: `strongroom-chart-${version}.tgz`,
+  'secrets-chart': `strongroom-secrets-chart-${version}.tgz`,
+  npm: `strongroom-${version}.tgz`,
+  client: `strongroom-client-${version}.tgz`,
+};
+
+/** Returns a file of the release for Linux x64. */
+export async function releaseFile(kind: keyof typeof FILES): Promise<string> {
+  return join(await releaseFolder(), FILES[kind]);
+}
+
+/**
+ * Returns the folder that `STRONGROOM_RELEASE` names, or builds one for Linux x64 from the files that git knows. That takes
+ * minutes, so it is cached until something changes besides the tests.
+ */
+export async function releaseFolder(): Promise<string> {
+  const named = process.env['STRONGROOM_RELEASE'];
+  if (named !== undefined) return resolve(named);
+  const changes = execFileSync('git', ['diff', 'HEAD', '--', '.', ':!test'], {
+    maxBuffer: 2 ** 28,
+  });
+  const cache = resolve('node_modules/.cache/release');
+  const folder = join(cache, hash('sha256', `${commitOf('.')} ${changes}`));
+  if (existsSync(join(folder, 'SHA256SUMS'))) return folder;
+  rmSync(cache, { recursive: true, force: true });
+  await runRelease(folder, '--platform', 'linux-x64');
+  return folder;
+}
+
+/** Runs `npm run release`. */
+export async function runRelease(out: string, ...flags: readonly string[]): Promise<void> {
+  const args = ['scripts/release/main.ts', '--dirty', '--out', out, ...flags];
+  await promisify(execFile)(process.execPath, args);
 }

@@ -84,7 +84,8 @@ function tagOfImage(): string {
   return `${name}:${createHash('sha256').update(about.join('\n')).digest('hex').slice(0, 12)}`;
 }
 
-function aptSource(): AptSource | undefined {
+/** The first source of packages of this machine. */
+export function aptSource(): AptSource | undefined {
   const folder = '/etc/apt/sources.list.d';
   const parts = existsSync(folder) ? readdirSync(folder).map((file) => join(folder, file)) : [];
   const files = ['/etc/apt/sources.list', ...parts.sort()].filter((file) =>

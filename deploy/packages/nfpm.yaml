@@ -1,0 +1,32 @@
+# The .deb and the .rpm. `npm run release` puts the files that are named here into one folder.
+name: strongroom
+version: ${VERSION}
+arch: ${ARCH}
+section: admin
+maintainer: The Strongroom authors
+description: A distributed, replicated secrets vault
+license: Apache-2.0
+umask: 0o022
+rpm:
+  buildhost: reproducible
+overrides:
+  deb:
+    depends: [libc6 (>= 2.28), libstdc++6, passwd, util-linux]
+  rpm:
+    depends: [glibc >= 2.28, libstdc++, shadow-utils, util-linux]
+scripts:
+  postinstall: after-install.sh
+  preremove: before-remove.sh
+# The package owns neither node.yaml nor the data, so no upgrade or removal touches them.
+contents:
+  - { src: strongroom, dst: /usr/bin/strongroom }
+  - { src: strongroom.service, dst: /usr/lib/systemd/system/strongroom.service }
+  - { src: node.yaml, dst: /etc/strongroom/node.example.yaml, type: config|noreplace }
+  - { src: bash, dst: /usr/share/bash-completion/completions/strongroom }
+  - { src: fish, dst: /usr/share/fish/vendor_completions.d/strongroom.fish }
+  - { src: zsh, dst: /usr/share/zsh/vendor-completions/_strongroom, packager: deb }
+  - { src: zsh, dst: /usr/share/zsh/site-functions/_strongroom, packager: rpm }
+  - { src: strongroom.1.gz, dst: /usr/share/man/man1/strongroom.1.gz }
+  - { src: LICENSES.txt, dst: /usr/share/doc/strongroom/copyright }
+  - { src: sbom.cdx.json, dst: /usr/share/doc/strongroom/sbom.cdx.json }
+  - { src: ../../docs, dst: /usr/share/doc/strongroom/manual, type: tree }

@@ -1,0 +1,144 @@
+/** Builds the container image: the executable on a few of Debian's packages, without a compiler or a package manager. */
+import { createHash } from 'node:crypto';
+import { copyFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { sourceDateOf } from '../build-identity.mjs';
+import type { Component } from '../licences.mjs';
+import { tarOf } from './archive.ts';
+import { unpackDebian } from './debian.ts';
+
+const USER = 10_001;
+const DATA = 'var/lib/strongroom';
+const WHOLE = [
+  ...['base-files', 'busybox', 'gcc-12-base', 'libc6', 'libgcc-s1', 'libstdc++6', 'libsmartcols1'],
+  ...['softhsm2', 'softhsm2-common', 'libsofthsm2', 'libsqlite3-0', 'libssl3'],
+];
+/** A node disables its core dumps with `prlimit`, and the command line looks up names with `getent`. */
+const ONE_PROGRAM = { 'util-linux': 'usr/bin/prlimit', 'libc-bin': 'usr/bin/getent' };
+/** What the charts and people who debug a pod call. `busybox NAME` runs its other commands. */
+const COMMANDS =
+  'sh ash awk cat chmod chown cp cut date df du echo env false grep head hostname id install kill ln ls mkdir mv printf ps rm sed seq sleep stat tail tar tee test timeout touch tr true wc wget';
+
+/**
+ * Writes an archive that `docker load`, `podman load` and `ctr images import` read.
+ *
+ * @param work has `LICENSES.txt` of the executable.
+ * @returns the Debian packages in the image.
+ */
+export function buildImage(
+  executable: string,
+  { version, arch, work, file }: Readonly<Record<'version' | 'arch' | 'work' | 'file', string>>,
+): Component[] {
+  const [base, program, data] = [join(work, 'base'), join(work, 'program'), join(work, 'data')];
+  const packages = writeBase(base, arch, join(work, 'parts'));
+  cpSync(join(work, 'LICENSES.txt'), join(program, 'usr/share/doc/strongroom/copyright'));
+  cpSync('dist/sbom.cdx.json', join(program, 'usr/share/doc/strongroom/sbom.cdx.json'));
+  cpSync(executable, join(program, 'usr/bin/strongroom'));
+  mkdirSync(join(data, DATA), { recursive: true });
+  const layers = [tarOf(base, ['.']), tarOf(program, ['usr']), tarOf(data, [DATA], USER)];
+  const config = {
+    created: sourceDateOf('.'),
+    architecture: arch,
+    os: 'linux',
+    config: {
+      User: String(USER),
+      Env: ['PATH=/usr/local/bin:/usr/bin:/bin'],
+      Entrypoint: ['strongroom'],
+      Cmd: ['server', '-c', '/etc/strongroom/node.yaml'],
+      ExposedPorts: { '8200/tcp': {}, '8201/tcp': {}, '8202/tcp': {} },
+      Volumes: { [`/${DATA}`]: {} },
+      Labels: { 'org.opencontainers.image.version': version },
+    },
+    rootfs: { type: 'layers', diff_ids: layers.map(digestOf) },
+  };
+  writeArchive(file, `strongroom:${version}`, config, layers, join(work, 'layout'));
+  return packages;
+}
+
+function writeBase(root: string, arch: string, parts: string): Component[] {
+  const controls = [
+    ...unpackDebian(WHOLE, arch, root),
+    ...unpackDebian(Object.keys(ONE_PROGRAM), arch, parts),
+  ];
+  for (const [name, program] of Object.entries(ONE_PROGRAM))
+    for (const path of [program, `usr/share/doc/${name}/copyright`])
+      cpSync(join(parts, path), join(root, path));
+  for (const path of [
+    'usr/share/man',
+    `usr/lib/${arch === 'amd64' ? 'x86_64' : 'aarch64'}-linux-gnu/gconv`,
+  ])
+    rmSync(join(root, path), { recursive: true });
+  for (const name of COMMANDS.split(' ')) symlinkSync('busybox', join(root, 'bin', name));
+  // The path that the image of 0.1.0 had.
+  mkdirSync(join(root, 'usr/local/bin'), { recursive: true });
+  symlinkSync('/usr/bin/strongroom', join(root, 'usr/local/bin/strongroom'));
+  copyFileSync(
+    join(root, 'usr/share/softhsm/softhsm2.conf'),
+    join(root, 'etc/softhsm/softhsm2.conf'),
+  );
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  };
+  write(
+    'etc/passwd',
+    `root:x:0:0::/root:/bin/sh\nstrongroom:x:${USER}:${USER}::/${DATA}:/bin/false\n`,
+  );
+  write('etc/group', `root:x:0:\nstrongroom:x:${USER}:\n`);
+  return controls.map((control) => {
+    const [name = '', version = ''] = ['Package', 'Version'].map(
+      (field) => new RegExp(`^${field}: (.*)`, 'm').exec(control)?.[1],
+    );
+    // Scanners look here in an image without dpkg.
+    write(`var/lib/dpkg/status.d/${name}`, control);
+    const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${arch}`;
+    return { name, version, purl, texts: [] };
+  });
+}
+
+/** Writes the OCI image layout, and the `manifest.json` that Docker before version 25 needs. */
+function writeArchive(
+  file: string,
+  name: string,
+  config: object,
+  layers: readonly Buffer[],
+  folder: string,
+): void {
+  mkdirSync(join(folder, 'blobs/sha256'), { recursive: true });
+  const pathOf = ({ digest }: { readonly digest: string }) => `blobs/${digest.replace(':', '/')}`;
+  const stored = (type: string, content: Buffer | object) => {
+    const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));
+    const blob = {
+      mediaType: `application/vnd.oci.image.${type}`,
+      digest: digestOf(bytes),
+      size: bytes.length,
+    };
+    writeFileSync(join(folder, pathOf(blob)), bytes);
+    return blob;
+  };
+  const manifest = {
+    schemaVersion: 2,
+    mediaType: 'application/vnd.oci.image.manifest.v1+json',
+    config: stored('config.v1+json', config),
+    layers: layers.map((layer) => stored('layer.v1.tar+gzip', gzipSync(layer))),
+  };
+  const annotations = { 'org.opencontainers.image.ref.name': name };
+  const files = {
+    'oci-layout': { imageLayoutVersion: '1.0.0' },
+    'index.json': {
+      schemaVersion: 2,
+      manifests: [{ ...stored('manifest.v1+json', manifest), annotations }],
+    },
+    'manifest.json': [
+      { Config: pathOf(manifest.config), RepoTags: [name], Layers: manifest.layers.map(pathOf) },
+    ],
+  };
+  for (const [path, content] of Object.entries(files))
+    writeFileSync(join(folder, path), JSON.stringify(content));
+  writeFileSync(file, tarOf(folder, ['blobs', ...Object.keys(files)]));
+}
+
+function digestOf(bytes: Buffer): string {
+  return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+}
