@@ -26,7 +26,7 @@ jobs:
           git config --global safe.directory "$GITHUB_WORKSPACE"
           test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
       - run: npm run release
-      - run: STRONGROOM_RELEASE=release npm run test:long -- --maxWorkers=1 test/release
+      - run: STRONGROOM_TEST_RELEASE=release npm run test:long -- --maxWorkers=1 test/release
       - uses: actions/upload-artifact@v4
         with: { name: release, path: release }
   # A job of its own, so that no code of the project or its packages runs beside the key.

@@ -58,11 +58,11 @@ export async function releaseFile(kind: keyof typeof FILES): Promise<string> {
 }
 
 /**
- * Returns the folder that `STRONGROOM_RELEASE` names, or builds one for Linux x64 from the files that git knows. That takes
+ * Returns the folder that `STRONGROOM_TEST_RELEASE` names, or builds one for Linux x64 from the files that git knows. That takes
  * minutes, so it is cached until something changes besides the tests.
  */
 export async function releaseFolder(): Promise<string> {
-  const named = process.env['STRONGROOM_RELEASE'];
+  const named = process.env['STRONGROOM_TEST_RELEASE'];
   if (named !== undefined) return resolve(named);
   const changes = execFileSync('git', ['diff', 'HEAD', '--', '.', ':!test'], {
     maxBuffer: 2 ** 28,
