@@ -64,7 +64,7 @@ export function buildExecutable(platform: Platform, file: string, work: string):
     readFileSync('dist/LICENSES.txt', 'utf8') + textOf(licensed),
   );
   const native = platform.linux === undefined ? [] : [`dist/native/linux-${platform.linux.arch}/*`];
-  const exclude = ['dist/native/**', 'dist/client/**', '**/*.map', '**/*.d.ts'];
+  const exclude = ['dist/native/**', '**/*.map', '**/*.d.ts'];
   const files = globSync('dist/**', { exclude, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
