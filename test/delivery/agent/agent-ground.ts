@@ -141,7 +141,7 @@ export function startAgent(
   return { said, ended, stop };
 }
 
-function heard(said: string[]): Logger {
+export function heard(said: string[]): Logger {
   const hear = (fields: LogFields, message: string) =>
     void said.push(`${message} ${JSON.stringify(fields)}`);
   const log: Logger = { debug: hear, info: hear, warn: hear, error: hear, child: () => log };

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import {
   type MountedFile,
@@ -12,6 +12,7 @@ import {
 } from '../../../src/delivery/kubernetes/index.ts';
 import { fillVolume } from '../../harness/kubernetes/csi-driver.ts';
 import { samplesOf } from '../../harness/manual/samples.ts';
+import { heard } from '../agent/agent-ground.ts';
 import { startVaultInCluster, type VaultInCluster } from './vault-in-cluster.ts';
 
 let all: VaultInCluster;
@@ -28,7 +29,9 @@ beforeAll(async () => {
     { ...all.ports, socket, node: 'one', podsFolder: join(folder, 'pods') },
     end.signal,
   );
-  driver = new Client(`unix:${socket}`, credentials.createInsecure());
+  // Up to version 1.5, the driver sends the path as `:authority` (kubernetes-sigs/secrets-store-csi-driver#1862).
+  const options = { 'grpc.default_authority': socket };
+  driver = new Client(`unix:${socket}`, credentials.createInsecure(), options);
 });
 afterAll(async () => {
   driver.close();
@@ -181,4 +184,34 @@ it('the CSI provider mounts the class of the manual', async () => {
   await expect
     .poll(async () => textsOf(await mount('reader', parameters.objects, parameters)))
     .toEqual([['password', 0o644, 'of-the-manual']]);
+});
+
+it('a CSI provider that stops leaves the socket of its successor, which serves a driver of version 1.6', async () => {
+  const socket = join(folder, 'next.sock');
+  const run = async () => {
+    const stop = new AbortController();
+    const lines: string[] = [];
+    const ended = runCsiProvider(
+      { ...all.ports, log: heard(lines), socket, node: 'two' },
+      stop.signal,
+    );
+    await expect.poll(() => lines.join()).toContain('Waiting for the driver');
+    return () => {
+      stop.abort();
+      return ended;
+    };
+  };
+  const stopFirst = await run();
+  onTestFinished(await run());
+  await stopFirst();
+  const client = new Client(`unix:${socket}`, credentials.createInsecure());
+  onTestFinished(() => client.close());
+  const same = (bytes: Buffer) => bytes;
+  const version = await new Promise((resolve) => {
+    const path = '/v1alpha1.CSIDriverProvider/Version';
+    client.makeUnaryRequest(path, same, same, Buffer.alloc(0), (error, bytes) =>
+      resolve(error ?? bytes),
+    );
+  });
+  expect(String(version)).toContain('strongroom-csi-provider');
 });

@@ -1,4 +1,8 @@
-import { rm } from 'node:fs/promises';
+import { once } from 'node:events';
+import { mkdtemp, rename, rm } from 'node:fs/promises';
+import { connect, createServer } from 'node:net';
+import { dirname } from 'node:path';
+import { pipeline } from 'node:stream';
 import { status as codes, Server, ServerCredentials } from '@grpc/grpc-js';
 import { programVersion, StrongroomError } from '../../../lib/index.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
@@ -6,6 +10,7 @@ import type { KubernetesObject } from '../api/kubernetes-object.ts';
 import { ObjectWatch } from '../api/object-watch.ts';
 import { readMountRequest, writeMountResponse, writeVersionResponse } from './messages.ts';
 import { PodVolumes, type PodVolumesOptions } from './pod-volumes.ts';
+import { withValidAuthority } from './valid-authority.ts';
 
 export interface CsiProviderOptions extends PodVolumesOptions {
   readonly api: KubernetesApi;
@@ -33,16 +38,26 @@ export async function runCsiProvider(
     },
   );
   const server = providerServer(volumes, options);
-  // A provider that was killed leaves its socket behind.
-  await rm(socket, { force: true });
+  // gRPC gets a socket of its own, because Node's HTTP/2 can crash if it is closed over a stream in JavaScript.
+  const folder = await mkdtemp(`${dirname(socket)}/.`);
+  const [inner, outer] = [`${folder}/a`, `${folder}/b`];
   await new Promise<void>((resolve, reject) =>
-    server.bindAsync(`unix:${socket}`, ServerCredentials.createInsecure(), (error) =>
+    server.bindAsync(`unix:${inner}`, ServerCredentials.createInsecure(), (error) =>
       error === null ? resolve() : reject(error),
     ),
   );
+  // After a failure, both connections are closed, and the driver connects again.
+  const listener = createServer((driver) =>
+    pipeline(driver, withValidAuthority, connect(inner), driver, () => driver.destroy()),
+  );
+  // Node removes the path that it has bound when it stops. By then, the socket may be that of the next provider.
+  await once(listener.listen(outer), 'listening');
+  await rename(outer, socket);
   log.info({ socket }, 'Waiting for the driver');
   await pods.run(signal);
+  listener.close();
   await new Promise<void>((resolve) => server.tryShutdown(() => resolve()));
+  await rm(folder, { recursive: true, force: true });
 }
 
 function providerServer(volumes: PodVolumes, { log }: CsiProviderOptions): Server {
