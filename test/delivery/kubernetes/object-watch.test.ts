@@ -1,7 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { KubernetesApi, ObjectWatch } from '../../../src/delivery/kubernetes/index.ts';
-import { SeededRandom, type StrongroomError, systemClock } from '../../../src/lib/index.ts';
+import { SeededRandom, type StrongroomError, sleep, systemClock } from '../../../src/lib/index.ts';
 import { type ApiServer, startApiServer } from '../../harness/kubernetes/api-server.ts';
+import { SteppedClock } from '../../harness/stepped-clock.ts';
 
 const SECRETS = '/api/v1/namespaces/shop/secrets';
 let cluster: ApiServer;
@@ -78,4 +80,28 @@ it('an object watch lists again if the server has forgotten its position, and re
   cluster.forget();
   cluster.broken = undefined;
   await expect.poll(() => shown).toEqual(['a', 'b', 'a gone', 'c']);
+});
+
+it('an object watch neither warns nor pauses if the server ends its watches without any event', async () => {
+  const clock = new SteppedClock();
+  let watchedSeconds = 0;
+  // Kubernetes promises no bookmarks ("Watch bookmarks" in its API concepts).
+  const quiet: Pick<KubernetesApi, 'request' | 'stream'> = {
+    request: async () => ({ metadata: { resourceVersion: '1' } }),
+    async *stream(_, { query, signal }) {
+      await sleep(clock, Number(query?.['timeoutSeconds']) * 1_000, signal);
+      signal.throwIfAborted();
+      watchedSeconds += Number(query?.['timeoutSeconds']);
+      yield* [];
+    },
+  };
+  const onFailure = (failure: StrongroomError) => failures.push(failure);
+  const deps = { api: quiet, clock, random: new SeededRandom(1), onFailure };
+  void new ObjectWatch({ path: SECRETS }, deps, () => {}).run(end.signal);
+  for (let second = 0; second < 3_600; second++) {
+    await setImmediate();
+    clock.advance(1_000);
+  }
+  expect(failures).toEqual([]);
+  expect(watchedSeconds).toBeGreaterThan(3_400);
 });

@@ -90,7 +90,8 @@ export class KubernetesApi implements Disposable {
         for (const line of lines) if (line !== '') yield objectIn(line);
       }
     } catch (error) {
-      throw unreachable(what, error);
+      // Node reports a response that was cancelled here as ECONNRESET.
+      throw unreachable(what, request.signal.aborted ? request.signal.reason : error);
     } finally {
       response.destroy();
     }

@@ -26,9 +26,9 @@ interface WatchDeps {
 
 const PAGE = '500';
 const PAUSE = { minMs: 200, maxMs: 30_000 };
-/** The server ends each watch after this time, so that a dead one does not stay open. */
-const WATCH_SECONDS = 240;
-/** The server reports at least every minute that nothing has changed, so a longer silence means a dead connection. */
+/** The server ends each watch after this time, plus up to a minute. */
+const WATCH_SECONDS = 60;
+/** Longer than any watch, because a healthy server may send nothing until it ends one: bookmarks are optional. */
 const SILENCE_MS = 150_000;
 
 /**
@@ -103,7 +103,7 @@ export class ObjectWatch<T extends KubernetesObject> {
     this.#version = version;
   }
 
-  /** @returns whether the server has sent anything. */
+  /** @returns whether the watch has worked: the server has sent something, or has kept it open. */
   async #watch(signal: AbortSignal): Promise<boolean> {
     const { api, clock, random } = this.#deps;
     using silence = new Silence(clock, signal);
@@ -117,6 +117,7 @@ export class ObjectWatch<T extends KubernetesObject> {
     };
     const { path } = this.#what;
     const request = { method: 'GET', path, query, signal: silence.signal } as const;
+    const openedAtMs = clock.monotonicMs();
     let hasReported = false;
     for await (const event of api.stream(`Cannot watch ${path}`, request)) {
       silence.broken();
@@ -126,7 +127,7 @@ export class ObjectWatch<T extends KubernetesObject> {
       this.#version = object.metadata.resourceVersion ?? this.#version;
       if (type !== 'BOOKMARK') this.#take(object, type === 'DELETED');
     }
-    return hasReported;
+    return hasReported || clock.monotonicMs() - openedAtMs > PAUSE.maxMs;
   }
 
   #take(object: T, isGone: boolean): void {
@@ -189,6 +190,9 @@ class Silence implements Disposable {
   }
 
   #begin() {
-    return this.#clock.after(SILENCE_MS, () => this.#end.abort());
+    return this.#clock.after(SILENCE_MS, () => {
+      const why = `The API server has sent nothing for ${SILENCE_MS / 1_000} s: connecting again`;
+      this.#end.abort(new StrongroomError('kubeapi.unreachable', why));
+    });
   }
 }
