@@ -1,5 +1,9 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { readAgentConfig } from '../../../src/delivery/index.ts';
 import { type Pod, podPatch } from '../../../src/delivery/kubernetes/index.ts';
+import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const settings = {
   image: 'strongroom:1',
@@ -63,6 +67,7 @@ it("the agent's configuration follows the annotations", () => {
         [`${P}agent-inject-template-DB`]: '{{ with secret "a" }}x{{ end }}',
         [`${P}agent-inject-command-DB`]: 'kill -HUP 1',
         [`${P}agent-inject-perms-DB`]: '0400',
+        [`${P}agent-run-as-user`]: '1000',
         [`${P}agent-inject-secret-plain.txt`]: 'kv/plain',
         [`${P}secret-volume-path-plain.txt`]: '/etc/plain',
       }),
@@ -89,6 +94,10 @@ it('files without a template are written as JSON if the pod requests that', () =
 
 it.each([
   ['agent-inject-default-template', 'yaml', 'write "map" or "json"'],
+  ['agent-inject-perms-DB', 'rw', 'write a file mode'],
+  ['agent-inject-perms-DB', '0400', 'its user is unknown: set securityContext.runAsUser'],
+  ['agent-inject-perms-DB', '0440', 'its user is unknown'],
+  ['agent-metrics-port', '80', 'from 1024 to 65535'],
   ['agent-configmap', 'my-config', 'custom configurations are not supported'],
   ['agent-inject-template-DB', '{{ with secret "a" }}x', 'agent-inject-template-DB: '],
   ['agent-inject-template-DB', '{{ nothing "a" }}', 'nothing'],
@@ -128,4 +137,30 @@ it('settings without an effect give a warning, and unsupported ones are refused'
   expect(warnings).toEqual([expect.stringContaining('agent-imagine has no effect')]);
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'true' }), settings)).toThrow('role');
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'perhaps' }), settings)).toThrow('"true"');
+});
+
+it('a private file belongs to a container that gets it, or the pod is refused', () => {
+  const ownerOf = (mode: string, more: object, annotations: object = {}) => {
+    const from = pod({ ...wanting, [`${P}agent-inject-perms-DB`]: mode, ...annotations }, more);
+    return patched(from).spec['initContainers'][0].securityContext.runAsUser;
+  };
+  const as = (name: string, runAsUser: number) => ({ name, securityContext: { runAsUser } });
+  const containers = [as('proxy', 1337), as('app', 1000)];
+  expect(ownerOf('0400', { securityContext: { runAsUser: 1000 } })).toBe(1000);
+  expect(ownerOf('0400', { containers }, { [`${P}agent-inject-containers`]: 'app' })).toBe(1000);
+  expect(ownerOf('0440', { securityContext: { fsGroup: 2000 } })).toBeUndefined();
+  expect(ownerOf('0444', {})).toBeUndefined();
+  const other = { [`${P}agent-run-as-user`]: '100' };
+  expect(ownerOf('0400', { containers: [as('app', 0)] }, other)).toBe(100);
+  expect(() => ownerOf('0400', { containers }, other)).toThrow('the agent runs as another user');
+});
+
+it('the agent serves its metrics, and nothing else, on the port that the pod names', () => {
+  const result = patched(pod({ ...wanting, [`${P}agent-metrics-port`]: '9102' }));
+  const file = join(temporaryFolder(), 'agent.json');
+  writeFileSync(file, JSON.stringify({ ...configOf(result), vault: {} }));
+  const { config, faults } = readAgentConfig([file], {}, {});
+  expect(faults).toEqual([]);
+  expect(config.listeners).toMatchObject([{ address: '0.0.0.0:9102', isMetricsOnly: true }]);
+  expect(result.spec['initContainers'][0].ports).toMatchObject([{ containerPort: 9102 }]);
 });

@@ -23,6 +23,7 @@ export interface InjectorDefaults {
 /** The configuration of the agent in a pod, in the format of `vault agent`. */
 export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults): Payload {
   const { role, authPath, namespace, files, folder, injectsToken, isOnce, logLevel } = podSettings;
+  const { metricsPort } = podSettings;
   const ca =
     podSettings.caCert ?? (defaults.ca === undefined ? undefined : `${agentPaths.config}/ca.pem`);
   const sink = { type: 'file', config: { path: `${folder}/token`, mode: FILE_MODE } };
@@ -44,10 +45,15 @@ export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults
       ...(podSettings.revokesToken ? { revoke_on_shutdown: true } : {}),
     },
     ...(files.length === 0 ? {} : { template: files.map((file) => templateOf(file, podSettings)) }),
+    ...(metricsPort === undefined ? {} : { listener: [metricsListener(metricsPort)] }),
     log_format: 'json',
     ...(logLevel === undefined ? {} : { log_level: logLevel }),
     ...(isOnce ? { exit_after_auth: true } : { ready_file: READY }),
   };
+}
+
+function metricsListener(port: number): Payload {
+  return { type: 'tcp', address: `0.0.0.0:${port}`, tls_disable: true, role: 'metrics_only' };
 }
 
 /** Every user in the pod may read the files, because no other pod has access to the volume. */

@@ -46,6 +46,8 @@ export interface PodSettings {
   };
   readonly runAs: { readonly user: number | undefined; readonly group: number | undefined };
   readonly logLevel: string | undefined;
+  /** The port on which the agent serves its metrics. */
+  readonly metricsPort: number | undefined;
   /** Whether the agent revokes its token when the pod ends. */
   readonly revokesToken: boolean;
   /** The format of files without a template. */
@@ -70,7 +72,7 @@ const IDLE: Readonly<Record<string, string>> = {
   'agent-revoke-grace': 'the agent exits after the other containers',
   'agent-auto-auth-exit-on-err': 'it retries until the login succeeds',
   'agent-enable-quit': 'the container exits with the pod',
-  'agent-telemetry': 'scrape the metrics of the vault',
+  'agent-telemetry': 'set agent-metrics-port',
   'template-config-exit-on-retry-failure': 'it retries until the secret exists',
   'template-max-connections-per-host': 'the agent has an upper bound of its own',
   'template-static-secret-render-interval': 'changes are reported immediately',
@@ -100,6 +102,7 @@ const KNOWN = new Set([
   'agent-limits-cpu',
   'agent-limits-mem',
   'agent-limits-ephemeral',
+  'agent-metrics-port',
   'agent-revoke-on-shutdown',
   'agent-template-left-delim',
   'agent-template-right-delim',
@@ -131,7 +134,6 @@ const KNOWN = new Set([
  */
 export function readPodSettings(
   annotations: Readonly<Record<string, string>>,
-  firstUser?: number,
 ): PodSettings | undefined {
   const annotated = new Map(
     Object.entries(annotations).flatMap(([name, value]) =>
@@ -142,19 +144,19 @@ export function readPodSettings(
   if (!flag('agent-inject') || annotations[STATUS] === 'injected') return undefined;
   const text = (name: string) => annotated.get(name) || undefined;
   for (const [name, why] of Object.entries(UNMET))
-    if (text(name) !== undefined) throw invalid(name, why);
+    if (text(name) !== undefined) throw annotationInvalid(name, why);
   const usualForm = text('agent-inject-default-template') ?? 'map';
   if (usualForm !== 'map' && usualForm !== 'json')
-    throw invalid('agent-inject-default-template', 'write "map" or "json"');
+    throw annotationInvalid('agent-inject-default-template', 'write "map" or "json"');
   const role = text('role');
   const type = text('auth-type') ?? 'kubernetes';
   if (type !== 'kubernetes')
-    throw invalid(
+    throw annotationInvalid(
       'auth-type',
       'only "kubernetes" is supported: run your own agent for other methods',
     );
   if (role === undefined)
-    throw invalid('role', 'it is required: set it to a role of the auth method');
+    throw annotationInvalid('role', 'it is required: set it to a role of the auth method');
   const number = (name: string) => numberOf(name, text(name));
   const amounts = (kind: string) =>
     Object.fromEntries(
@@ -187,10 +189,11 @@ export function readPodSettings(
     injectsToken: flag('agent-inject-token'),
     resources: { limits: amounts('limits'), requests: amounts('requests') },
     runAs: {
-      user: number('agent-run-as-user') ?? firstUser,
+      user: number('agent-run-as-user'),
       group: number('agent-run-as-group'),
     },
     logLevel: text('log-level'),
+    metricsPort: portOf('agent-metrics-port', text('agent-metrics-port')),
     revokesToken: flag('agent-revoke-on-shutdown'),
     usualForm,
     warnings: warningsIn(annotated),
@@ -234,17 +237,23 @@ function isTrue(name: string, value: string | undefined): boolean {
   // Accepts the same spellings as Go's `ParseBool`.
   if (/^(?:1|t|true)$/i.test(value)) return true;
   if (/^(?:0|f|false|update)$/i.test(value)) return false;
-  throw invalid(name, 'write "true" or "false"');
+  throw annotationInvalid(name, 'write "true" or "false"');
 }
 
 function numberOf(name: string, value: string | undefined): number | undefined {
   if (value === undefined) return undefined;
   if (/^\d{1,10}$/.test(value)) return Number(value);
-  throw invalid(name, 'it must be a number');
+  throw annotationInvalid(name, 'it must be a number');
+}
+
+function portOf(name: string, value: string | undefined): number | undefined {
+  const port = numberOf(name, value);
+  if (port === undefined || (port >= 1_024 && port <= 65_535)) return port;
+  throw annotationInvalid(name, 'it must be from 1024 to 65535');
 }
 
 export const annotationNamed = (name: string): string => `Annotation ${PREFIX}${name}`;
 
-function invalid(name: string, why: string): StrongroomError {
+export function annotationInvalid(name: string, why: string): StrongroomError {
   return new StrongroomError('config.invalid', `${annotationNamed(name)}: ${why}`);
 }

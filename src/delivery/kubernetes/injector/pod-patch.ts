@@ -1,6 +1,7 @@
 import { type Payload, StrongroomError } from '../../../lib/index.ts';
 import { agentConfig, agentPaths, type InjectorDefaults, READY } from './agent-config.ts';
 import { type PodSettings, readPodSettings, STATUS } from './annotations.ts';
+import { type PodSecurity, refuseUnreadable } from './file-owner.ts';
 
 /** The fields of a pod that matter here. */
 export interface Pod {
@@ -9,7 +10,7 @@ export interface Pod {
     readonly containers?: readonly Container[];
     readonly initContainers?: readonly Container[];
     readonly volumes?: readonly Payload[];
-    readonly securityContext?: { readonly runAsUser?: number };
+    readonly securityContext?: PodSecurity;
   };
 }
 
@@ -48,14 +49,18 @@ const TOKEN_SECONDS = 7_200;
 export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undefined {
   const { containers = [], initContainers = [], volumes = [], securityContext } = pod.spec ?? {};
   const annotations = pod.metadata?.annotations ?? {};
-  const user = containers[0]?.securityContext?.runAsUser ?? securityContext?.runAsUser;
-  const podSettings = readPodSettings(annotations, user);
-  if (podSettings === undefined) return undefined;
+  const annotated = readPodSettings(annotations);
+  if (annotated === undefined) return undefined;
+  const isWanted = ({ name }: Container) =>
+    annotated.containers.length === 0 || annotated.containers.includes(name);
+  const readers = [...containers, ...initContainers].filter(isWanted);
+  const users = readers.map((one) => one.securityContext?.runAsUser ?? securityContext?.runAsUser);
+  const runAs = { ...annotated.runAs, user: annotated.runAs.user ?? users[0] };
+  const podSettings = { ...annotated, runAs };
+  refuseUnreadable(podSettings, users, securityContext);
   const folders = foldersOf(podSettings);
   const shared = folders.map((mountPath, at) => ({ name: `${AGENT}-secrets-${at}`, mountPath }));
-  const isWanted = ({ name }: Container) =>
-    podSettings.containers.length === 0 || podSettings.containers.includes(name);
-  refuseTaken([...initContainers, ...containers].filter(isWanted), folders);
+  refuseTaken(readers, folders);
   const withMounts = (container: Container) =>
     isWanted(container)
       ? { ...container, volumeMounts: [...(container.volumeMounts ?? []), ...shared] }
@@ -101,7 +106,7 @@ function agentContainer(
   { image }: InjectorSettings,
   shared: readonly Payload[],
 ): Payload & { readonly name: string } {
-  const { isOnce, runAs, resources, tlsSecret } = podSettings;
+  const { isOnce, runAs, resources, tlsSecret, metricsPort } = podSettings;
   const { user, group } = runAs;
   return {
     name: AGENT,
@@ -119,6 +124,9 @@ function agentContainer(
             failureThreshold: 3_600,
           },
         }),
+    ...(metricsPort === undefined
+      ? {}
+      : { ports: [{ name: 'agent-metrics', containerPort: metricsPort }] }),
     resources: amountsOf(resources),
     securityContext: {
       allowPrivilegeEscalation: false,
