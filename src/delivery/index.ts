@@ -9,10 +9,17 @@ export {
   readAgentConfig,
   runAgent,
 } from './agent/index.ts';
+export { listen } from './agent/proxy/listen.ts';
 export { ReadGate } from './agent/reads/read-gate.ts';
 export type { ReadingPorts } from './agent/reads/reading.ts';
 export { SharedReads } from './agent/reads/shared-reads.ts';
 export { SharedResponses } from './agent/reads/shared-responses.ts';
+export {
+  oldestCopy,
+  STALE_CHECK_MS,
+  type StaleCopy,
+  StaleMonitor,
+} from './agent/reads/stale-monitor.ts';
 export { Rendering } from './agent/templates/rendering.ts';
 export { LoginSession } from './login/index.ts';
 export { endAlike, statusOf } from './program/end-alike.ts';

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { VaultHttpOptions } from '../../client/vault-http/index.ts';
-import { SystemRandom, waitingClock } from '../../lib/index.ts';
+import { SystemRandom, systemClock, waitingClock } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
@@ -11,12 +11,18 @@ import { httpAddresses, resolveTarget } from '../requests/target.ts';
 const loadKubernetes = () => import('../../delivery/kubernetes/index.ts');
 const loadDelivery = () => import('../../delivery/index.ts');
 
+const metricsFlag = {
+  '--metrics <host:port>': flag.text('address where it serves /metrics', {
+    preset: '0.0.0.0:8202',
+  }),
+};
+
 /** Commands that run the programs that deliver secrets to pods. Each runs in a pod itself. */
 export const kubernetesCommands: CommandTable = {
   kubernetes: { about: 'deliver secrets to the pods of a Kubernetes cluster' },
   'kubernetes controller': {
     about: 'sync secrets from the vault to Kubernetes Secrets',
-    flags: { '--audience <name>': 'audience of the service account tokens' },
+    flags: { '--audience <name>': 'audience of the service account tokens', ...metricsFlag },
     run: controller,
   },
   'kubernetes csi-provider': {
@@ -26,6 +32,7 @@ export const kubernetesCommands: CommandTable = {
         preset: '/var/run/secrets-store-csi-providers/vault.sock',
       }),
       '--pods <folder>': "the kubelet's folder of pods, whose volumes are then kept up to date",
+      ...metricsFlag,
     },
     run: csiProvider,
   },
@@ -47,7 +54,8 @@ export const kubernetesCommands: CommandTable = {
 async function controller(cli: Cli): Promise<void> {
   const { LeaseLock, ownCluster, runController } = await loadKubernetes();
   using cluster = await ownCluster(cli.io.env);
-  const ports = { ...(await portsOf(cli)), api: cluster.api };
+  await using monitored = await monitoredPortsOf(cli);
+  const ports = { ...monitored.ports, api: cluster.api };
   const lease = { namespace: cluster.namespace, name: 'strongroom-controller', holder: hostname() };
   const audience = cli.options.text('audience') ?? '';
   await new LeaseLock(lease, ports).run(cli.io.signal, (held) =>
@@ -64,8 +72,8 @@ async function csiProvider(cli: Cli): Promise<void> {
   const socket = cli.options.text('socket') ?? '';
   const podsFolder = cli.options.text('pods');
   const parts = { api: cluster.api, vault: vaultOf(cli), socket, node, podsFolder };
-  const options = { ...(await portsOf(cli)), ...parts };
-  await runCsiProvider(options, cli.io.signal);
+  await using monitored = await monitoredPortsOf(cli);
+  await runCsiProvider({ ...monitored.ports, ...parts }, cli.io.signal);
 }
 
 async function injector(cli: Cli): Promise<void> {
@@ -93,6 +101,21 @@ async function portsOf({ io }: Cli) {
   const { agentLog } = await loadDelivery();
   const log = agentLog({ level: 'info', isJson: true, file: undefined }, (line) => io.err(line));
   return { clock: waitingClock, random: new SystemRandom(), log };
+}
+
+/** The ports of a program that holds copies of secrets. It serves their metrics until this is disposed of. */
+async function monitoredPortsOf(cli: Cli) {
+  const [{ StaleMonitor }, { serveMetrics }] = await Promise.all([
+    loadDelivery(),
+    loadKubernetes(),
+  ]);
+  const address = cli.options.text('metrics') ?? '';
+  if (!/:\d{1,5}$/.test(address))
+    throw usageError(`Invalid address "${address}" in --metrics: use host:port`);
+  const basic = await portsOf(cli);
+  // The monitor's timer doesn't keep the process alive.
+  const ports = { ...basic, stale: new StaleMonitor({ ...basic, clock: systemClock }) };
+  return { ports, ...(await serveMetrics(address, ports)) };
 }
 
 /** The address and CA of the vault, from the same settings as for all commands. */

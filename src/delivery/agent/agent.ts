@@ -21,6 +21,7 @@ import type { AgentConfig } from './config/agent-config.ts';
 import { startListeners } from './proxy/start-listeners.ts';
 import { ReadGate } from './reads/read-gate.ts';
 import { SharedReads } from './reads/shared-reads.ts';
+import { StaleMonitor } from './reads/stale-monitor.ts';
 import { Commands } from './templates/commands.ts';
 import { fileRenderings } from './templates/file-renderings.ts';
 import { FirstRender } from './templates/first-render.ts';
@@ -44,6 +45,7 @@ interface Shared extends AgentPorts {
   readonly http: VaultHttp;
   readonly clock: Clock;
   readonly random: Random;
+  readonly stale: StaleMonitor;
 }
 
 /**
@@ -63,7 +65,8 @@ export async function runAgent(config: AgentConfig, ports: AgentPorts): Promise<
   setMaxListeners(0, signal);
   const { clock = waitingClock } = ports;
   using http = new VaultHttp({ ...config.connection, clock });
-  const shared = { ...ports, signal, http, clock, random: new SystemRandom() };
+  using stale = new StaleMonitor({ clock, log });
+  const shared = { ...ports, signal, http, clock, stale, random: new SystemRandom() };
   try {
     if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}`);
     // A ready file may be left from an earlier run.
@@ -145,6 +148,7 @@ async function supply(
     everyMs,
     broken: broke.reject,
   });
+  shared.stale.add(() => reads.staleCopies(), signal);
   const commands = new Commands(shared);
   const program = programOf(config, shared);
   const renderings = [

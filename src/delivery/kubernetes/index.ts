@@ -12,3 +12,4 @@ export { runCsiProvider } from './csi/run-csi-provider.ts';
 export { type InjectorSettings, type Pod, podPatch } from './injector/pod-patch.ts';
 export { runInjector } from './injector/run-injector.ts';
 export { type OwnCluster, ownCluster } from './own-cluster.ts';
+export { serveMetrics } from './serve-metrics.ts';

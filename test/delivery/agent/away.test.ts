@@ -1,4 +1,7 @@
+import { once } from 'node:events';
+import { get } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { SteppedClock } from '../../harness/stepped-clock.ts';
 import { AgentGround, newText, startAgent, textOf } from './agent-ground.ts';
@@ -23,7 +26,7 @@ it("programs keep their secrets through an hour's outage of the vault, and do no
   const ticking = setInterval(() => clock.advance(stepMs), 5);
   let stepMs = 5;
   try {
-    startAgent(folder, [config, ...templates, proxy].join('\n'), undefined, clock);
+    const agent = startAgent(folder, [config, ...templates, proxy].join('\n'), undefined, clock);
     for (const name of names) expect(await newText(join(folder, name))).toBe('old');
     expect(await valueAt(socket, 'secret/data/program-0')).toEqual({ value: 'old' });
 
@@ -34,6 +37,13 @@ it("programs keep their secrets through an hour's outage of the vault, and do no
     await expect.poll(() => clock.nowMs).toBeGreaterThan(untilMs);
     for (const name of names) expect(textOf(join(folder, name))).toBe('old');
     expect(await valueAt(socket, 'secret/data/program-0')).toEqual({ value: 'old' });
+    expect(agent.said.join('\n')).toMatch(/Secrets may be out of date \{"count":20,/);
+    const [metrics] = await once(
+      get({ socketPath: socket, path: '/agent/v1/metrics' }),
+      'response',
+    );
+    const seconds = /^strongroom_agent_stale_seconds (\d+)$/m.exec(await text(metrics))?.[1];
+    expect(Number(seconds)).toBeGreaterThan(3_000);
     // Waiting agents only retry from time to time.
     expect(way.state.refused).toBeLessThan(1_000);
 

@@ -41,3 +41,44 @@ it('a missing secret is noticed as soon as it is created, however long it was mi
   await found.promise;
   expect(read).toEqual([undefined, 9]);
 });
+
+const followed = { mount: 'secret', path: 'db', revision: 7 };
+const lease = { id: 'a', token: 't', ttlMs: 7_200_000, isRenewable: true };
+
+it.each([
+  ['whose watch is confirmed', { followed }, (nowMs: number) => nowMs, 86_400_000, undefined],
+  ['whose watch is silent', { followed }, () => 1, 30_000, 1],
+  ['of a server without watches', { followed }, () => 0, 330_000, 1],
+  ['whose lease is not due', { lease }, () => 0, 3_000_000, undefined],
+])(
+  'a secret %s is stale only when a response is overdue',
+  async (_, more, watched, freshMs, staleMs) => {
+    const clock = new SteppedClock();
+    const startMs = clock.nowMs;
+    const reading = new Reading(
+      'db',
+      {
+        read: async () => ({ found: 'value', ...more }),
+        renew: () => new Promise(() => {}),
+        follow: () => ({
+          get confirmedAtMs() {
+            return watched(clock.nowMs);
+          },
+          [Symbol.dispose]: () => {},
+        }),
+        everyMs: 300_000,
+        clock,
+        random: new SeededRandom(1),
+        log: quietLogger,
+      },
+      new AbortController().signal,
+    );
+    onTestFinished(() => reading.close());
+    void reading.run();
+    await expect.poll(() => reading.found).toBe('value');
+    clock.advance(freshMs);
+    expect(reading.stale).toBeUndefined();
+    clock.advance(1);
+    expect(reading.stale?.confirmedAtMs).toBe(staleMs === undefined ? undefined : startMs);
+  },
+);

@@ -1,3 +1,4 @@
+import { StaleMonitor } from '../../../src/delivery/index.ts';
 import { KubernetesApi } from '../../../src/delivery/kubernetes/index.ts';
 import { SystemRandom, utf8Bytes, waitingClock } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
@@ -15,6 +16,7 @@ export interface VaultInCluster extends AsyncDisposable {
     readonly api: KubernetesApi;
     readonly vault: { readonly addresses: readonly string[]; readonly ca: string };
     readonly clock: typeof waitingClock;
+    readonly stale: StaleMonitor;
     readonly random: SystemRandom;
     readonly log: typeof quietLogger;
   };
@@ -62,6 +64,7 @@ export async function startVaultInCluster(
   cluster.put('/api/v1/namespaces/shop/serviceaccounts/web', { metadata: {} });
   const token = cluster.tokenOf(chartNamespace, account);
   const api = new KubernetesApi({ host: cluster.host, ca: cluster.ca, token: () => token });
+  const stale = new StaleMonitor({ clock: waitingClock, log: quietLogger });
   return {
     cluster,
     vault,
@@ -69,6 +72,7 @@ export async function startVaultInCluster(
       api,
       vault: { addresses: [`https://${vault.address}`], ca: vault.identity.ca },
       clock: waitingClock,
+      stale,
       random: new SystemRandom(),
       log: quietLogger,
     },
@@ -79,6 +83,7 @@ export async function startVaultInCluster(
         .length,
     async [Symbol.asyncDispose]() {
       clearInterval(ticking);
+      stale[Symbol.dispose]();
       api[Symbol.dispose]();
       await vault[Symbol.asyncDispose]();
       await cluster[Symbol.asyncDispose]();

@@ -12,6 +12,7 @@ import { StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { isSameToken, type LoginSession } from '../../login/index.ts';
 import type { ListenerConfig, ProxyConfig } from '../config/agent-config.ts';
+import type { StaleMonitor } from '../reads/stale-monitor.ts';
 import { withoutOwnToken } from './own-token.ts';
 import type { CachedResponse, ResponseCache } from './response-cache.ts';
 
@@ -22,6 +23,7 @@ export interface ProxyOptions {
   readonly config: ProxyConfig;
   readonly session: LoginSession | undefined;
   readonly cache: ResponseCache | undefined;
+  readonly stale: StaleMonitor;
   readonly log: Logger;
   readonly quit: () => void;
 }
@@ -170,6 +172,7 @@ export class Proxy {
       ([name, about, count]) =>
         `# HELP strongroom_agent_${name} ${about}\n# TYPE strongroom_agent_${name} counter\nstrongroom_agent_${name} ${count}\n`,
     );
+    lines.push(this.#options.stale.metrics());
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4' }).end(lines.join(''));
   }
 }

@@ -7,6 +7,7 @@ import type { AgentCache } from '../cache/agent-cache.ts';
 import { CachedResponses } from '../cache/cached-responses.ts';
 import type { FollowedChanges } from '../changes/followed-changes.ts';
 import type { AgentConfig } from '../config/agent-config.ts';
+import type { StaleMonitor } from '../reads/stale-monitor.ts';
 import { listen } from './listen.ts';
 import { Proxy } from './proxy.ts';
 import { ResponseCache } from './response-cache.ts';
@@ -16,6 +17,7 @@ export interface ListenersOptions {
   readonly session: LoginSession | undefined;
   readonly changes: FollowedChanges | undefined;
   readonly diskCache: AgentCache | undefined;
+  readonly stale: StaleMonitor;
   readonly quit: () => void;
   readonly clock: Clock;
   readonly random: Random;

@@ -12,6 +12,7 @@ import {
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { FollowedSecret } from '../changes/followed-changes.ts';
 import { AbsentSecret, type Answer, type Found, type Lease } from './found.ts';
+import type { StaleCopy } from './stale-monitor.ts';
 
 export interface ReadingPorts {
   /**
@@ -39,6 +40,8 @@ export interface ReadingPorts {
 const PAUSE: Backoff = { minMs: 1_000, maxMs: 60_000 };
 const BREATH_MS = 1_000;
 const FALLBACK_AFTER_MS = 3_000;
+/** How long a response may be overdue before the copy counts as stale. An election or a restart takes less. */
+const STALE_AFTER_MS = 30_000;
 
 /** A secret or file that templates need. It is read once for all of them, and kept current while one needs it. */
 export class Reading {
@@ -50,7 +53,11 @@ export class Reading {
   #lease: Lease | undefined;
   #failure: StrongroomError | undefined;
   #failures = 0;
-  #following: Disposable | undefined;
+  #following: FollowedSecret | undefined;
+  /** Wall-clock time at which the result was last known to be current, apart from what the watch confirms. */
+  #confirmedAtMs: number;
+  /** Since when a read or a renewal has been due without succeeding. */
+  #dueSinceMs: number | undefined;
   /** Cancels the current pause between two reads. */
   #pause: LinkedCancel | undefined;
   #isRequested = false;
@@ -63,6 +70,7 @@ export class Reading {
     this.name = name;
     this.#ports = ports;
     this.#signal = new LinkedCancel(signal);
+    this.#confirmedAtMs = ports.clock.wallMs();
   }
 
   /** The last result. It is used until there is a newer one. */
@@ -81,6 +89,23 @@ export class Reading {
 
   get lease(): Lease | undefined {
     return this.#lease;
+  }
+
+  /** Set if the last result is still in use, although the server should have confirmed or replaced it by now. */
+  get stale(): StaleCopy | undefined {
+    if (this.#found === undefined) return undefined;
+    const { clock, everyMs } = this.#ports;
+    let confirmedAtMs = this.#confirmedAtMs;
+    let dueAtMs = this.#dueSinceMs;
+    if (dueAtMs === undefined && this.#following !== undefined) {
+      const watchedAtMs = this.#following.confirmedAtMs;
+      confirmedAtMs = Math.max(confirmedAtMs, watchedAtMs);
+      // A server that has never confirmed a watch is polled.
+      dueAtMs = confirmedAtMs + (watchedAtMs === 0 ? everyMs : 0);
+    }
+    if (dueAtMs === undefined || clock.wallMs() - dueAtMs <= STALE_AFTER_MS) return undefined;
+    const reason = this.#failure?.message ?? 'the vault is unreachable or unavailable';
+    return { name: this.name, confirmedAtMs, reason };
   }
 
   get isUsed(): boolean {
@@ -117,7 +142,9 @@ export class Reading {
     while (!this.#signal.aborted) {
       this.#isRequested = false;
       try {
-        const response = await this.#ports.read(this.#since).finally(() => fallback?.cancel());
+        const response = await this.#confirm(() => this.#ports.read(this.#since)).finally(() =>
+          fallback?.cancel(),
+        );
         if (this.#signal.aborted) return;
         // Later reads look for changes, so they must not get a shared answer from before.
         if (!this.#isRequested) this.#since = 0;
@@ -135,6 +162,20 @@ export class Reading {
         await this.#wait(clock.wallMs() + spreadBackoffMs(PAUSE, this.#failures, random));
       }
     }
+  }
+
+  /** Sends a request whose response shows that the result is current. */
+  async #confirm<T>(request: () => Promise<T>): Promise<T> {
+    const { clock } = this.#ports;
+    if (this.#dueSinceMs === undefined) {
+      this.#dueSinceMs = clock.wallMs();
+      // What the watch confirms from now on doesn't count, because it may have reported a change that is not read yet.
+      this.#confirmedAtMs = Math.max(this.#confirmedAtMs, this.#following?.confirmedAtMs ?? 0);
+    }
+    const response = await request();
+    this.#dueSinceMs = undefined;
+    this.#confirmedAtMs = clock.wallMs();
+    return response;
   }
 
   #take({ found, lease, followed }: Answer): void {
@@ -168,7 +209,7 @@ export class Reading {
     const { clock, random, log } = this.#ports;
     try {
       await keepRenewed(lease, {
-        renew: () => this.#ports.renew(lease),
+        renew: () => this.#confirm(() => this.#ports.renew(lease)),
         wait: (untilMs) => this.#wait(untilMs),
         isOver: () => this.#signal.aborted || this.#isRequested,
         clock,

@@ -11,6 +11,7 @@ import { Reading, type ReadingPorts } from './reading.ts';
 import { renewLease } from './renew-lease.ts';
 import { SecretReader } from './secret-reader.ts';
 import type { SharedResponses } from './shared-responses.ts';
+import type { StaleCopy } from './stale-monitor.ts';
 
 export interface SharedReadsOptions {
   readonly http: VaultHttp;
@@ -57,6 +58,10 @@ export class SharedReads {
   /** Returns how many consecutive reads of a need have failed. */
   failures(need: Need): number {
     return this.#readings.get(keyOfNeed(need))?.failures ?? 0;
+  }
+
+  staleCopies(): readonly StaleCopy[] {
+    return [...this.#readings.values()].flatMap(({ stale }) => stale ?? []);
   }
 
   /** Calls `changed` after every change. The same subscriber can be added several times. */

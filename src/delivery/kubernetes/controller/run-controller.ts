@@ -1,6 +1,7 @@
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import type { Clock, Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { StaleMonitor } from '../../index.ts';
 import { AccountSessions } from '../accounts/account-sessions.ts';
 import { serviceAccountToken } from '../accounts/service-account-token.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
@@ -15,6 +16,7 @@ export interface ControllerPorts {
   readonly vault: VaultHttpOptions;
   /** Audience of the service accounts' tokens; "" for the API server itself. */
   readonly audience: string;
+  readonly stale: StaleMonitor;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

@@ -10,7 +10,15 @@ import {
   spreadBackoffMs,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { BARE_LINE_BREAK, Rendering } from '../../index.ts';
+import {
+  BARE_LINE_BREAK,
+  oldestCopy,
+  Rendering,
+  type SharedReads,
+  STALE_CHECK_MS,
+  type StaleCopy,
+  type StaleMonitor,
+} from '../../index.ts';
 import type { AccountSessions, UsedSession } from '../accounts/account-sessions.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
 import type { KubernetesObject } from '../api/kubernetes-object.ts';
@@ -31,6 +39,7 @@ export interface SyncPorts {
   readonly workloads: Workloads;
   /** The current state of a Secret that this controller manages. */
   readonly targetAt: (namespace: string, name: string) => ClusterSecret | undefined;
+  readonly stale: StaleMonitor;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -59,6 +68,7 @@ export class SecretSync {
     this.#object = object;
     this.#ports = ports;
     this.#status = new SyncStatus(object, { ...ports, signal: this.#end.signal });
+    ports.stale.add(() => this.#staleCopies(), this.#end.signal);
     try {
       this.#read = readSpec(object);
     } catch (error) {
@@ -74,7 +84,9 @@ export class SecretSync {
       namespace: this.#namespace,
       serviceAccount: serviceAccountName,
     });
-    const rendering = this.#follow(this.#read, this.#used);
+    const reads = this.#used.session.reads(this.#end.signal);
+    void this.#reportStaleness(reads);
+    const rendering = this.#follow(this.#read, reads);
     this.#rendering = rendering;
     this.#used.session.onceReady(
       {
@@ -119,7 +131,22 @@ export class SecretSync {
     return `${this.#namespace}/${this.#object.metadata.name}`.slice(0, 128);
   }
 
-  #follow(read: ReadSpec, { session }: UsedSession): Rendering {
+  async #reportStaleness(reads: SharedReads): Promise<void> {
+    const { signal } = this.#end;
+    while (!signal.aborted) {
+      this.#status.stale(oldestCopy(reads.staleCopies()));
+      await sleep(this.#ports.clock, STALE_CHECK_MS, signal);
+    }
+  }
+
+  /** Pods keep using a Secret that is not ready, whatever the reason is. */
+  #staleCopies(): readonly StaleCopy[] {
+    const { notReady } = this.#status;
+    const exists = this.#ports.targetAt(this.#namespace, this.#name) !== undefined;
+    return exists && notReady !== undefined ? [{ ...notReady, name: this.target }] : [];
+  }
+
+  #follow(read: ReadSpec, reads: SharedReads): Rendering {
     const { clock, random, log } = this.#ports;
     const name = this.target;
     return new Rendering({
@@ -132,7 +159,7 @@ export class SecretSync {
           return { bytes: Buffer.from(JSON.stringify(found.data)), used: found.used, files: [] };
         },
       },
-      reads: session.reads(this.#end.signal),
+      reads,
       wait: { minMs: 0, maxMs: 0 },
       clock,
       random,

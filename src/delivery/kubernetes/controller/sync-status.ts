@@ -6,6 +6,7 @@ import {
   spreadBackoffMs,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { StaleCopy } from '../../index.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
 import { type Condition, GROUP, type SyncedSecret } from './synced-secret.ts';
 
@@ -27,6 +28,9 @@ export class SyncStatus {
   #reported: Condition | undefined;
   #next: Condition | undefined;
   #isWriting = false;
+  /** Whether the Secret has the last data that was read. */
+  #isWritten = false;
+  #stale: StaleCopy | undefined;
 
   constructor(object: SyncedSecret, ports: StatusPorts) {
     this.#object = object;
@@ -35,18 +39,39 @@ export class SyncStatus {
     this.#reported = isOfThis ? object.status?.conditions?.[0] : undefined;
   }
 
+  /** Since when the Secret may be out of date, and why. Undefined while it is ready. */
+  get notReady(): Omit<StaleCopy, 'name'> | undefined {
+    const last = this.#next ?? this.#reported;
+    if (last?.status !== 'False') return undefined;
+    const confirmedAtMs = Date.parse(last.lastTransitionTime);
+    return this.#stale ?? { confirmedAtMs, reason: last.message };
+  }
+
   well(): void {
-    this.#report('True', 'UpToDate', 'The Secret is in sync with the vault');
+    this.#isWritten = true;
+    this.stale(this.#stale);
+  }
+
+  /** @param copy the oldest of its secrets that may be out of date, if there is one. */
+  stale(copy: StaleCopy | undefined): void {
+    this.#stale = copy;
+    if (!this.#isWritten) return;
+    if (copy === undefined)
+      return this.#report('True', 'UpToDate', 'The Secret is in sync with the vault');
+    // A time instead of an age, so that the status is written once for each outage.
+    const message = `The Secret may be out of date since ${timeOf(copy.confirmedAtMs)}: ${copy.reason}`;
+    this.#report('False', 'Stale', message.slice(0, MESSAGE_MAX));
   }
 
   failed(reason: 'Invalid' | 'NotLetIn' | 'NotRead' | 'NotWritten', message: string): void {
+    this.#isWritten = false;
     this.#report('False', reason, message.slice(0, MESSAGE_MAX));
   }
 
   #report(status: Condition['status'], reason: string, message: string): void {
     const last = this.#next ?? this.#reported;
     if (last?.status === status && last.reason === reason && last.message === message) return;
-    const now = new Date(this.#ports.clock.wallMs()).toISOString().replace(/\.\d+Z$/, 'Z');
+    const now = timeOf(this.#ports.clock.wallMs());
     const lastTransitionTime = last?.status === status ? last.lastTransitionTime : now;
     this.#next = { type: 'Ready', status, reason, message, lastTransitionTime };
     if (!this.#isWriting) void this.#write();
@@ -77,4 +102,8 @@ export class SyncStatus {
     }
     this.#isWriting = false;
   }
+}
+
+function timeOf(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(/\.\d+Z$/, 'Z');
 }

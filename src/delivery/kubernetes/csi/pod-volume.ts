@@ -1,6 +1,6 @@
 import { type Clock, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { keyOfNeed, type Need, type SharedReads } from '../../index.ts';
+import { keyOfNeed, type Need, type SharedReads, type StaleMonitor } from '../../index.ts';
 import type { UsedSession } from '../accounts/account-sessions.ts';
 import { fileOfObject } from './file-of-object.ts';
 import type { MountedFile } from './messages.ts';
@@ -10,6 +10,7 @@ import { writeVolume } from './volume-files.ts';
 interface VolumePorts {
   readonly clock: Clock;
   readonly log: Logger;
+  readonly stale: StaleMonitor;
 }
 
 /** The last files for the driver, which writes them into the volume. */
@@ -42,6 +43,7 @@ export class PodVolume implements Disposable {
     this.#ports = ports;
     this.#used = used;
     this.#reads = used.session.reads(this.#end.signal);
+    ports.stale.add(() => this.#reads.staleCopies(), this.#end.signal);
   }
 
   /**

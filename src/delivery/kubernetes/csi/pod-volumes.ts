@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
+import type { StaleMonitor } from '../../index.ts';
 import type { AccountLogin, SessionPorts } from '../accounts/account-session.ts';
 import { AccountSessions } from '../accounts/account-sessions.ts';
 import { serviceAccountToken } from '../accounts/service-account-token.ts';
@@ -13,6 +14,7 @@ export interface PodVolumesOptions extends SessionPorts {
   readonly api: Pick<KubernetesApi, 'request'>;
   /** The vault for SecretProviderClasses that name no address. */
   readonly vault: VaultHttpOptions;
+  readonly stale: StaleMonitor;
   /** The kubelet's folder for the volumes of pods. Undefined: changes are only written when the driver asks again. */
   readonly podsFolder?: string | undefined;
 }
