@@ -38,6 +38,44 @@ describe('the chart that brings secrets to pods', () => {
     expect(wrong).toEqual([]);
   });
 
+  it('changes a workload for every value, so that each takes effect on an upgrade', () => {
+    const before = { ...values, csi: { ...values.csi, enabled: true } };
+    const workloadsOf = (from: Thing) => renderedChart(from).filter(({ spec }) => spec?.template);
+    for (const [name, changed] of variantsOf(before))
+      expect(workloadsOf(changed), name).not.toEqual(workloadsOf(before));
+    // All three programs read these at their start.
+    const imagePullSecrets = [{ name: 'registry' }];
+    for (const change of [{ vault: { ...values.vault, ca } }, { imagePullSecrets }])
+      for (const [at, { spec }] of workloadsOf({ ...before, ...change }).entries())
+        expect(spec.template).not.toEqual(workloadsOf(before)[at].spec.template);
+  });
+
+  it('lets a drain evict one controller and one injector at a time', () => {
+    for (const name of ['strongroom-controller', 'strongroom-injector']) {
+      const { selector } = of('Deployment', name).spec;
+      expect(of('PodDisruptionBudget', name).spec).toMatchObject({ maxUnavailable: 1, selector });
+    }
+  });
+
+  it('puts the CSI provider with all that it needs into a namespace of its own', () => {
+    const csi = { ...values.csi, enabled: true, namespace: 'kube-system' };
+    const objects = renderedChart({ ...values, csi });
+    const moved = objects.filter(({ metadata }) => metadata.namespace === csi.namespace);
+    expect(moved.map(({ kind }) => kind)).toEqual(['ConfigMap', 'ServiceAccount', 'DaemonSet']);
+    expect(objects.flatMap(({ subjects }) => subjects ?? [])).toContainEqual({
+      kind: 'ServiceAccount',
+      name: 'strongroom-csi-provider',
+      namespace: csi.namespace,
+    });
+  });
+
+  it('accepts the values of version 0.1, as `helm upgrade --reuse-values` passes them', () => {
+    const { imagePullSecrets: _, ...old } = values;
+    const { socket, pods } = values.csi;
+    const vault = { ...values.vault, ca };
+    expect(renderedChart({ ...old, vault, csi: { enabled: true, socket, pods } })).toEqual(all);
+  });
+
   it('leaves out what is switched off', () => {
     const off = { enabled: false };
     const least = renderedChart({ ...values, controller: off, injector: off, csi: off });
@@ -55,3 +93,16 @@ describe('the chart that brings secrets to pods', () => {
     });
   });
 });
+
+/** The values with one of them changed, for each of them. */
+function variantsOf(value: Thing): readonly (readonly [name: string, changed: Thing])[] {
+  if (typeof value === 'boolean') return [['', !value]];
+  if (typeof value === 'number') return [['', value + 1]];
+  if (typeof value === 'string') return [['', `${value}x`]];
+  if (Array.isArray(value)) return [['', [...value, { name: 'x' }]]];
+  return Object.keys(value).flatMap((key) =>
+    variantsOf(value[key]).map(
+      ([name, inner]) => [`.${key}${name}`, { ...value, [key]: inner }] as const,
+    ),
+  );
+}

@@ -1,5 +1,7 @@
 # The image of deploy/docker, in your registry.
 image: strongroom:0.1.0
+# Secrets for that registry, such as [{ name: registry }]. Pods with an injected agent need their own.
+imagePullSecrets: []
 
 vault:
   # One node, or several with commas: host:port.
@@ -20,6 +22,9 @@ injector:
 # Mounts secrets as volumes (kind: SecretProviderClass). Needs the Secrets Store CSI driver.
 csi:
   enabled: false
+  # Where the provider runs; by default, in the namespace of the release. It needs folders of the machine, which the Pod
+  # Security levels "baseline" and "restricted" forbid. The namespace of the driver allows them.
+  namespace: ""
   # Where the driver looks for providers: the name of the file is that of the provider.
   socket: /var/run/secrets-store-csi-providers/vault.sock
   # The kubelet's folder of pods: changed secrets reach volumes there at once. If empty, at the driver's next rotation.

@@ -40,6 +40,7 @@ const named = [
   [RBAC, 'RoleBinding', 'rolebindings', true],
   [RBAC, 'ClusterRole', 'clusterroles', false],
   [RBAC, 'ClusterRoleBinding', 'clusterrolebindings', false],
+  ['policy', 'PodDisruptionBudget', 'poddisruptionbudgets', true],
   ['coordination.k8s.io', 'Lease', 'leases', true],
   [
     'admissionregistration.k8s.io',

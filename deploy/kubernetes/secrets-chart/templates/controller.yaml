@@ -137,6 +137,17 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: strongroom-con
 subjects:
   - { kind: ServiceAccount, name: strongroom-controller, namespace: {{ .Release.Namespace }} }
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: strongroom-controller
+  namespace: {{ .Release.Namespace }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: strongroom-controller }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -149,7 +160,12 @@ spec:
   template:
     metadata:
       labels: { app: strongroom-controller }
+      # The CA is read at the start, so a new one has to replace the pods.
+      annotations: { secrets.strongroom/ca-checksum: {{ .Values.vault.ca | toJson | sha256sum | quote }} }
     spec:
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ . | toJson }}
+      {{- end }}
       serviceAccountName: strongroom-controller
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       containers:
@@ -159,6 +175,8 @@ spec:
           env:
             - { name: STRONGROOM_ADDR, value: {{ .Values.vault.address | quote }} }
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
+          ports:
+            - { name: metrics, containerPort: 8202 }
           resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 256Mi } }
           securityContext:
             allowPrivilegeEscalation: false

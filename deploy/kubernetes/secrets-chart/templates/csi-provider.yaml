@@ -1,9 +1,20 @@
 {{- if .Values.csi.enabled }}
+{{- $namespace := or .Values.csi.namespace .Release.Namespace }}
+{{- if ne $namespace .Release.Namespace }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: strongroom-secrets
+  namespace: {{ $namespace }}
+data:
+  ca.pem: {{ .Values.vault.ca | toJson }}
+---
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: strongroom-csi-provider
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ $namespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -19,21 +30,27 @@ metadata:
   name: strongroom-csi-provider
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: strongroom-csi-provider }
 subjects:
-  - { kind: ServiceAccount, name: strongroom-csi-provider, namespace: {{ .Release.Namespace }} }
+  - { kind: ServiceAccount, name: strongroom-csi-provider, namespace: {{ $namespace }} }
 ---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: strongroom-csi-provider
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ $namespace }}
 spec:
   selector:
     matchLabels: { app: strongroom-csi-provider }
   template:
     metadata:
       labels: { app: strongroom-csi-provider }
+      # The CA is read at the start, so a new one has to replace the pods.
+      annotations: { secrets.strongroom/ca-checksum: {{ .Values.vault.ca | toJson | sha256sum | quote }} }
     spec:
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ . | toJson }}
+      {{- end }}
       serviceAccountName: strongroom-csi-provider
+      securityContext: { seccompProfile: { type: RuntimeDefault } }
       tolerations:
         - operator: Exists
       containers:
@@ -50,6 +67,8 @@ spec:
             - { name: STRONGROOM_ADDR, value: {{ .Values.vault.address | quote }} }
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+          ports:
+            - { name: metrics, containerPort: 8202 }
           resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 256Mi } }
           # The folders of the driver and of the kubelet belong to root, and files in volumes to the groups of pods.
           securityContext:

@@ -83,6 +83,17 @@ webhooks:
           has(object.metadata.annotations) &&
           'vault.hashicorp.com/agent-inject' in object.metadata.annotations
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: strongroom-injector
+  namespace: {{ .Release.Namespace }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: strongroom-injector }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -95,7 +106,12 @@ spec:
   template:
     metadata:
       labels: { app: strongroom-injector }
+      # The CA is read at the start, so a new one has to replace the pods.
+      annotations: { secrets.strongroom/ca-checksum: {{ .Values.vault.ca | toJson | sha256sum | quote }} }
     spec:
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ . | toJson }}
+      {{- end }}
       serviceAccountName: strongroom-injector
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       containers:
