@@ -1,5 +1,6 @@
 # The image of deploy/docker, in your registry.
 image: strongroom:0.1.0
+
 # Secrets for that registry, such as [{ name: registry }]. Pods with an injected agent need their own.
 imagePullSecrets: []
 
