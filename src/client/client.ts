@@ -13,9 +13,15 @@ import {
 } from '../lib/wire/index.ts';
 import { SecretCopies, type SecretCopiesOptions } from './cache/secret-cache.ts';
 import { Calls } from './calls.ts';
+import { withEnvironment } from './environment.ts';
 import { type KvFacade, kvFacade } from './facade.ts';
 import { OwnLogin } from './login/own-login.ts';
-import { type CallOptions, type ClientOptions, settingsFrom } from './options.ts';
+import {
+  type CallOptions,
+  type ClientOptions,
+  type ConnectOptions,
+  settingsFrom,
+} from './options.ts';
 import {
   findRestorer,
   type RestoreOptions,
@@ -83,16 +89,17 @@ export interface StrongroomClient extends AsyncDisposable {
 /**
  * Creates a client. It connects with the first call.
  *
- * @throws StrongroomError `request.invalid` for an invalid address or consumer name.
+ * @throws StrongroomError `request.invalid` for a missing or invalid address, or another invalid setting.
  */
-export function connect(options: ClientOptions): Promise<StrongroomClient> {
-  if (options.addresses.length === 0)
-    return Promise.reject(invalidRequest('At least one address is required'));
+export async function connect(settings: ConnectOptions = {}): Promise<StrongroomClient> {
+  const options = withEnvironment(settings, process.env);
+  if (options.addresses.length === 0) throw invalidRequest('At least one address is required');
   const fault = options.consumer ? faultOfConsumer(options.consumer) : undefined;
-  if (fault !== undefined) return Promise.reject(invalidRequest(`The name in "consumer" ${fault}`));
+  if (fault !== undefined) throw invalidRequest(`The name in "consumer" ${fault}`);
   if (options.login !== undefined && options.token !== undefined)
-    return Promise.reject(invalidRequest('Set either "token" or "login", not both'));
-  return learnOperations(options.operations ?? []).then(() => new Cli(options));
+    throw invalidRequest('Set either "token" or "login", not both');
+  await learnOperations(options.operations ?? []);
+  return new Cli(options);
 }
 
 const WRAP_TTL_MS_MAX = 32 * 86_400_000;

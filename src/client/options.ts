@@ -51,6 +51,11 @@ export interface ClientOptions {
   readonly random?: Random | undefined;
 }
 
+/** Without `addresses`, the variables of the command line, such as `STRONGROOM_ADDR`, fill in what is not set here. */
+export interface ConnectOptions extends Omit<ClientOptions, 'addresses'> {
+  readonly addresses?: ClientOptions['addresses'] | undefined;
+}
+
 export interface CallOptions {
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
