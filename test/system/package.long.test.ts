@@ -45,8 +45,8 @@ test('a package has the command, and a client whose documented use compiles', ()
   expect(printed).toBe('function StrongroomError\n');
 
   const pages = ['clients', 'functions'].map((name) => readFileSync(`docs/${name}.md`, 'utf8'));
-  const examples = [...pages.join('\n').matchAll(/```js\n([\s\S]*?)```/g)].map(
-    ([, code = '']) => code,
+  const examples = [...pages.join('\n').matchAll(/```js\n([\s\S]*?)```/g)].map(([, code = '']) =>
+    code.replaceAll('strongroom-client', 'strongroom'),
   );
   expect(examples.length).toBeGreaterThan(0);
   const files = examples.map((code, at) => {

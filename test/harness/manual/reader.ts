@@ -67,7 +67,9 @@ export class Reader implements AsyncDisposable {
     const addresses = VOTER_ADDRESSES.slice(0, voters).join();
     this.#exports = `export STRONGROOM_ADDR=${addresses}\nexport STRONGROOM_CACERT="${CA_FILE}"`;
     mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(resolve('.'), join(folder, 'node_modules/strongroom'));
+    // The checkout has the same exports as the client's package.
+    for (const name of ['strongroom', 'strongroom-client'])
+      symlinkSync(resolve('.'), join(folder, 'node_modules', name));
     symlinkSync(resolve('node_modules/pg'), join(folder, 'node_modules/pg'));
     for (const part of ['bin', 'dist']) symlinkSync(resolve(part), join(folder, part));
     mkdirSync(join(folder, 'tools'));
