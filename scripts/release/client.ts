@@ -113,7 +113,7 @@ async function bundle() {
     preserveSymlinks: true,
     // LICENSES.txt has the whole texts.
     legalComments: 'none',
-    plugins: [withoutServer, staticBuiltins],
+    plugins: [withoutServer, requiredBuiltins],
     metafile: true,
     logLevel: 'warning',
   });
@@ -151,20 +151,29 @@ const withoutServer: Plugin = {
   },
 };
 
-/** Turns each `require` of Node's own modules into an `import`, which works in every kind of bundle. */
-const staticBuiltins: Plugin = {
-  name: 'static-builtins',
+/**
+ * Loads Node's own modules in a way that works in every kind of bundle. An `import` would work too, but reads all members
+ * of a module, which doubles the time of a function's cold start.
+ */
+const requiredBuiltins: Plugin = {
+  name: 'required-builtins',
   setup(build) {
-    build.onResolve({ filter: /^[^.]/ }, ({ path, kind, namespace }) => {
-      if (kind !== 'require-call' || !isBuiltin(path)) return undefined;
-      const step = namespace === 'required' ? 'imported' : 'required';
-      return { path: path.replace(/^(?:node:)?/, 'node:'), namespace: step };
+    build.onResolve({ filter: /^[^.]/ }, ({ path, namespace }) => {
+      if (namespace === 'builtin') return { path, namespace: 'loader' };
+      if (namespace === 'loader' || !isBuiltin(path)) return undefined;
+      return {
+        path: path.replace(/^(?:node:)?/, 'node:'),
+        namespace: 'builtin',
+        sideEffects: false,
+      };
     });
-    build.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
-      contents: `module.exports = require('${path}').default;`,
+    build.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
+      contents: `module.exports = require('loader').load('${path}');`,
     }));
-    build.onLoad({ filter: /./, namespace: 'imported' }, ({ path }) => ({
-      contents: `export { default } from '${path}';`,
+    // Node has `getBuiltinModule` from 20.16 on.
+    build.onLoad({ filter: /./, namespace: 'loader' }, () => ({
+      contents: `import Module from 'node:module';
+        export const load = process.getBuiltinModule ?? Module.createRequire(process.execPath);`,
     }));
   },
 };

@@ -25,6 +25,7 @@ import {
   encodeMessage,
 } from '../../src/lib/wire/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
+import { oldestNode } from '../harness/release.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const project = mkdtempSync(join(tmpdir(), 'client-project-'));
@@ -149,6 +150,8 @@ test('a program runs with the usual variables: installed, and bundled where no p
       variables,
     );
     expect(JSON.parse(printed), file).toEqual([['db'], true, { user: 'app' }, { user: 'app' }]);
+    if (oldestNode !== undefined)
+      expect(await run(folder, [oldestNode, file], variables)).toBe(printed);
   }
 });
 
