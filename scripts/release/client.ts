@@ -127,7 +127,7 @@ const withoutServer: Plugin = {
   name: 'without-server',
   setup(build) {
     build.onResolve({ filter: /\/(?:api|methods)\.js$/ }, ({ path, resolveDir }) =>
-      /\/wire\/generated$/.test(dirname(join(resolveDir, path)))
+      dirname(join(resolveDir, path)).endsWith('/wire/generated')
         ? { path: 'schema', namespace: 'schema', sideEffects: false }
         : undefined,
     );

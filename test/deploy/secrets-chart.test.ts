@@ -41,13 +41,14 @@ describe('the chart that brings secrets to pods', () => {
   it('changes a workload for every value, so that each takes effect on an upgrade', () => {
     const before = { ...values, csi: { ...values.csi, enabled: true } };
     const workloadsOf = (from: Thing) => renderedChart(from).filter(({ spec }) => spec?.template);
+    const workloads = workloadsOf(before);
     for (const [name, changed] of variantsOf(before))
-      expect(workloadsOf(changed), name).not.toEqual(workloadsOf(before));
+      expect([name, workloadsOf(changed)]).not.toEqual([name, workloads]);
     // All three programs read these at their start.
     const imagePullSecrets = [{ name: 'registry' }];
     for (const change of [{ vault: { ...values.vault, ca } }, { imagePullSecrets }])
       for (const [at, { spec }] of workloadsOf({ ...before, ...change }).entries())
-        expect(spec.template).not.toEqual(workloadsOf(before)[at].spec.template);
+        expect(spec.template).not.toEqual(workloads[at].spec.template);
   });
 
   it('lets a drain evict one controller and one injector at a time', () => {

@@ -149,9 +149,8 @@ test('a program runs with the usual variables: installed, and bundled where no p
       [process.execPath, '--permission', ...readable, file],
       variables,
     );
-    expect(JSON.parse(printed), file).toEqual([['db'], true, { user: 'app' }, { user: 'app' }]);
-    if (oldestNode !== undefined)
-      expect(await run(folder, [oldestNode, file], variables)).toBe(printed);
+    expect(JSON.parse(printed)).toEqual([['db'], true, { user: 'app' }, { user: 'app' }]);
+    expect(await run(folder, [oldestNode ?? process.execPath, file], variables)).toBe(printed);
   }
 });
 
@@ -190,8 +189,11 @@ test("the package's codecs agree with those of a node on every message", () => {
       const codec = type as unknown as AnyMethod['request'];
       for (const message of [{}, sampleOf(type, 0), sampleOf(type, 1)]) {
         const bytes = encodeMessage(generated, message);
-        expect(encodeMessage(codec, message), type.name).toEqual(bytes);
-        expect(decodeMessage(codec, bytes), type.name).toEqual(decodeMessage(generated, bytes));
+        expect([type.name, encodeMessage(codec, message), decodeMessage(codec, bytes)]).toEqual([
+          type.name,
+          bytes,
+          decodeMessage(generated, bytes),
+        ]);
       }
     }
   }

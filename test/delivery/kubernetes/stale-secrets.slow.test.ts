@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/cli/local-cluster/index.ts';
 import { STALE_CHECK_MS, StaleMonitor } from '../../../src/delivery/index.ts';
 import { PodVolumes } from '../../../src/delivery/kubernetes/csi/pod-volumes.ts';
@@ -13,9 +13,9 @@ const SYNCED = '/apis/secrets.strongroom/v1/namespaces/shop/syncedsecrets/db';
 
 /** A vault with a secret, behind a connection that can be cut, and a clock that can skip time. */
 async function startOutage(account: string) {
-  const stack = new AsyncDisposableStack();
-  const all = stack.use(await startVaultInCluster(account));
-  const way = stack.use(await wayTo(all.vault.address));
+  const all = await startVaultInCluster(account);
+  onTestFinished(async () => await all[Symbol.asyncDispose]());
+  const way = await wayTo(all.vault.address);
   await all.put('shop/db', { password: 'old' });
   let skippedMs = 0;
   const clock: Clock = {
@@ -25,11 +25,16 @@ async function startOutage(account: string) {
   };
   const lines: string[] = [];
   const log = heard(lines);
-  const stale = stack.use(new StaleMonitor({ clock, log }));
+  const stale = new StaleMonitor({ clock, log });
   const vault = { ...all.ports.vault, addresses: [`https://127.0.0.1:${way.port}`] };
   const ports = { ...all.ports, vault, clock, log, stale };
   const [port] = await freePorts(1);
-  stack.use(await serveMetrics(`127.0.0.1:${port}`, ports));
+  const metrics = await serveMetrics(`127.0.0.1:${port}`, ports);
+  onTestFinished(async () => {
+    way[Symbol.dispose]();
+    stale[Symbol.dispose]();
+    await metrics[Symbol.asyncDispose]();
+  });
   const skip = () => {
     skippedMs += OUTAGE_MS;
   };
@@ -39,7 +44,7 @@ async function startOutage(account: string) {
     ports,
     skip,
     log: () => lines.join('\n'),
-    async seconds() {
+    seconds: async () => {
       const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
       return Number(/^strongroom_agent_stale_seconds (\d+)$/m.exec(text)?.[1]);
     },
@@ -50,18 +55,17 @@ async function startOutage(account: string) {
         end.abort();
         return done;
       };
-      stack.defer(stop);
+      onTestFinished(stop);
       return stop;
     },
     ready: () => all.cluster.get(SYNCED).status?.conditions?.[0],
-    [Symbol.asyncDispose]: () => stack.disposeAsync(),
   };
 }
 
 const spec = { role: 'shop', serviceAccountName: 'web', path: 'secret/shop/db' };
 
 it('status, log and metric of the controller say how old a Secret may be during an outage', async () => {
-  await using outage = await startOutage('strongroom-controller');
+  const outage = await startOutage('strongroom-controller');
   const { all, way, ready } = outage;
   all.cluster.put(SYNCED, { metadata: {}, spec });
   const stop = outage.control();
@@ -91,7 +95,7 @@ it('status, log and metric of the controller say how old a Secret may be during 
 });
 
 it('a SyncedSecret whose secret was deleted in the vault is not ready', async () => {
-  await using outage = await startOutage('strongroom-controller');
+  const outage = await startOutage('strongroom-controller');
   const { all, ready } = outage;
   all.cluster.put(SYNCED, { metadata: {}, spec });
   outage.control();
@@ -106,7 +110,7 @@ it('a SyncedSecret whose secret was deleted in the vault is not ready', async ()
 });
 
 it('log and metric of the CSI provider say how old a volume may be, until its pod is gone', async () => {
-  await using outage = await startOutage('strongroom-csi-provider');
+  const outage = await startOutage('strongroom-csi-provider');
   const { cluster } = outage.all;
   const pod = '/api/v1/namespaces/shop/pods/web';
   cluster.put(pod, { spec: { serviceAccountName: 'web' } });
