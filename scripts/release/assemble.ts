@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Component, sbomEntry } from '../licences.mjs';
 import { tarOf } from './archive.ts';
+import { packClient } from './client.ts';
 import { buildExecutable, compileFor, runtimeComponents } from './executable.ts';
 import { buildImage } from './image.ts';
 import { buildLinuxPackages } from './linux-packages.ts';
@@ -18,6 +19,7 @@ const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as {
 for (const [name, platform] of Object.entries(PLATFORMS))
   if (names.includes(name)) await buildFor(name, platform);
 for (const chart of ['chart', 'secrets-chart']) packChart(`deploy/kubernetes/${chart}`);
+await packClient(out);
 run(['npm', 'pack', '--ignore-scripts', '--pack-destination', out]);
 
 async function buildFor(name: string, platform: Platform): Promise<void> {

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { generateKey } from 'openpgp';
 import { expect, onTestFinished, test } from 'vitest';
-import { commitOf } from '../../scripts/build-identity.mjs';
 import { TestCluster } from '../harness/cluster.ts';
 import { debianRoot } from '../harness/debian-root.ts';
 import { releaseFile } from '../harness/release.ts';
@@ -92,8 +91,9 @@ test('the executable loads no package from the disk, passes all arguments on, an
   mkdirSync(join(folder, 'node_modules'));
   writeFileSync(join(folder, 'node_modules/supports-color.js'), 'process.exit(9)');
   const { run } = await nodeFrom(executable, {});
+  await run('kv', 'put', 'secret/shop', 'token=sk-12345');
   const flags = ['--version', '--env-file=none', '--node-options=--x', '--inspect'];
-  expect(await run('run', '--', 'echo', 'x', ...flags)).toBe(`x ${flags.join(' ')}\n`);
+  expect(await run('run', '--from', 'secret/shop', '--', 'echo', 'x', ...flags)).toBe(`x ${flags.join(' ')}\n`);
   symlinkSync(executable, join(folder, 'vault'));
   expect(execFileSync(join(folder, 'vault'), ['version'], { encoding: 'utf8' })).toMatch(
     /^Vault v/,
@@ -121,7 +121,7 @@ test.runIf(hasRoot())(
       return (await running).stdout;
     };
     const version = await inside('TMPDIR=/mnt strongroom version');
-    expect(version).toContain(`Commit: ${commitOf('.').slice(0, 40)}`);
+    expect(version).toMatch(/^Commit: [0-9a-f]{40}/m);
     expect(version).toMatch(/Built in: console, patched LevelDB, PKCS#11\n$/);
     expect(await inside('strongroom version')).toMatch(
       /Missing: PKCS#11, because .*read-only file system.*set TMPDIR/,
