@@ -5,12 +5,15 @@ import { promisify } from 'node:util';
 import { aptSource } from '../../chaos/index.ts';
 import { unpackDebian } from '../../scripts/release/debian.ts';
 import { toolsFolder } from '../../scripts/release/tools.ts';
+import { exclusively } from './exclusively.ts';
 
 /** Neither Node nor a compiler is among them. */
 const PACKAGES = ['dbus', 'systemd', 'systemd-container', 'softhsm2', 'rpm', 'groff-base'];
 
 /** Returns a minimal Debian from `debootstrap`, which is built once. It needs root. */
-export async function debianRoot(): Promise<string> {
+export const debianRoot = (): Promise<string> => exclusively('debian-root', bootstrap);
+
+async function bootstrap(): Promise<string> {
   const root = join(toolsFolder, `debian-${PACKAGES.join('-')}`);
   if (existsSync(root)) return root;
   const [partial, tools] = [`${root}.partial`, join(toolsFolder, 'debootstrap')];

@@ -2,11 +2,13 @@ import { expect, it } from 'vitest';
 import { ESSENTIAL, longTests, otherLongTests } from './long-tests.ts';
 import { runWithinBudget } from './within-budget.ts';
 
-it('each long test is either essential or among the others', () => {
+it('each long test is essential, of the release, or among the others', () => {
   const all = longTests();
   expect(all).toContain('chaos/test/system/everything.long.test.ts');
   expect(all).toContain('test/vault/policy/acl.cases.test.ts');
-  expect([...longTests('essential'), ...otherLongTests([], '')].sort()).toEqual([...all].sort());
+  expect(
+    [...longTests('essential'), ...longTests('release'), ...otherLongTests([], '')].sort(),
+  ).toEqual([...all].sort());
 });
 
 it('no essential test drops out of CI when its file is renamed', () => {
@@ -16,7 +18,7 @@ it('no essential test drops out of CI when its file is renamed', () => {
 });
 
 it('an unknown part is refused', () => {
-  expect(() => longTests('2/5')).toThrow('the only part is "essential"');
+  expect(() => longTests('2/5')).toThrow('the parts are "essential" and "release"');
 });
 
 it.each([

@@ -48,9 +48,12 @@ export const ESSENTIAL = {
 const isEssential = (file: string) =>
   Object.values(ESSENTIAL).some((starts) => starts.some((start) => file.startsWith(start)));
 
+/** CI also runs these every time, but one by one, because each boots machines or builds a release. */
+const isOfRelease = (file: string) => file.startsWith('test/release/');
+
 /**
  * The files of the long tests, the longest first.
- * @param part "essential", or undefined for all files.
+ * @param part "essential", "release", or undefined for all files.
  */
 export function longTests(part?: string): readonly string[] {
   const files = globSync('{test,chaos/test}/**/*.{long,cases}.test.ts')
@@ -58,7 +61,10 @@ export function longTests(part?: string): readonly string[] {
     .sort((a, b) => rankOf(a) - rankOf(b));
   if (part === undefined) return files;
   if (part === 'essential') return files.filter(isEssential);
-  throw new Error(`Cannot run part "${part}" of the long tests: the only part is "essential"`);
+  if (part === 'release') return files.filter(isOfRelease);
+  throw new Error(
+    `Cannot run part "${part}" of the long tests: the parts are "essential" and "release"`,
+  );
 }
 
 /**
@@ -69,7 +75,7 @@ export function longTests(part?: string): readonly string[] {
 export function otherLongTests(changed: readonly string[], commit: string): readonly string[] {
   const changes = changed.map(wordsOf);
   const ranked = longTests()
-    .filter((file) => !isEssential(file))
+    .filter((file) => !isEssential(file) && !isOfRelease(file))
     .map((file) => {
       const words = wordsOf(file);
       const shared = changes.map((change) => [...change].filter((word) => words.has(word)).length);

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { commitOf } from '../../scripts/build-identity.mjs';
+import { exclusively } from './exclusively.ts';
 
 /** The build, as people install it. */
 export const release = resolve('dist');
@@ -69,9 +70,11 @@ export async function releaseFolder(): Promise<string> {
   });
   const cache = resolve('node_modules/.cache/release');
   const folder = join(cache, hash('sha256', `${commitOf('.')} ${changes}`));
-  if (existsSync(join(folder, 'SHA256SUMS'))) return folder;
-  rmSync(cache, { recursive: true, force: true });
-  await runRelease(folder, '--platform', 'linux-x64');
+  await exclusively('release', async () => {
+    if (existsSync(join(folder, 'SHA256SUMS'))) return;
+    rmSync(cache, { recursive: true, force: true });
+    await runRelease(folder, '--platform', 'linux-x64');
+  });
   return folder;
 }
 

@@ -58,6 +58,8 @@ test('the executable has every part that the program loads later', async () => {
   );
   expect(await run('ceremony', 'script', 'found-cluster')).toContain('steps:');
 
+  const shares = { name: 'shares', kind: 'shamir', shares: 3, threshold: 2 };
+  await (await cluster.client()).call('seal.addSlot', shares);
   const { publicKey } = await generateKey({ userIDs: { name: 'Ana' }, format: 'binary' });
   const body = JSON.stringify({ pgp_key: Buffer.from(publicKey).toString('base64') });
   const attempt = await curl(
@@ -93,7 +95,9 @@ test('the executable loads no package from the disk, passes all arguments on, an
   const { run } = await nodeFrom(executable, {});
   await run('kv', 'put', 'secret/shop', 'token=sk-12345');
   const flags = ['--version', '--env-file=none', '--node-options=--x', '--inspect'];
-  expect(await run('run', '--from', 'secret/shop', '--', 'echo', 'x', ...flags)).toBe(`x ${flags.join(' ')}\n`);
+  expect(await run('run', '--from', 'secret/shop', '--', 'echo', 'x', ...flags)).toBe(
+    `x ${flags.join(' ')}\n`,
+  );
   symlinkSync(executable, join(folder, 'vault'));
   expect(execFileSync(join(folder, 'vault'), ['version'], { encoding: 'utf8' })).toMatch(
     /^Vault v/,
