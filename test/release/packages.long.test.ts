@@ -40,13 +40,13 @@ async function untilVoters(at: Machine, versions: readonly string[]) {
     return members
       .map(
         (one: Record<string, string>) =>
-          `${one['kind']} ${one['health']} ${one['version']?.split('+')[0]}`,
+          `${one['kind']} ${one['sealState']} ${one['healthy']} ${one['version']?.split('+')[0]}`,
       )
       .sort();
   };
   await expect
     .poll(status, { interval: 1_000 })
-    .toEqual(versions.map((version) => `voter ok ${version}`));
+    .toEqual(versions.map((version) => `voter unsealed true ${version}`));
 }
 
 describe.runIf(hasRoot())('on a Debian without Node', () => {
