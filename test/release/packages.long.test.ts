@@ -83,8 +83,6 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
       )
       .toContain('"sealed": false');
     await first.sh('mv /usr/bin/kept /usr/bin/strongroom');
-    for (const { sh, host } of others)
-      await sh(`${AS_OPERATOR} strongroom -a ${host} operator unseal --auto`);
 
     await Promise.all(all.map(({ sh }) => sh('systemctl restart strongroom')));
     await untilVoters(first, ['0.2.0', '0.2.0', '0.2.0']);
