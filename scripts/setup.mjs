@@ -2,17 +2,20 @@
 // missing, so that every npm script can start with it. It uses Node's own modules alone, because nothing else may be
 // installed yet, and runs on every release of Node from 20.15.
 //
-//   --system        installs packages of the system, where this user may
-//   --test          also what tests and checks need
-//   --bench         also etcd and wrk, which benchmarks need
+//   --test          also the npm packages of tests and checks
+//   --system        SoftHSM and a compiler; with --test, also the programs that short tests need
+//   --long          with --system, also the programs and servers that slow and long tests need
+//   --chaos         with --system, also those that chaos scenarios need
+//   --bench         with --system, also those that benchmarks need
 //   --no-packages   builds alone, where npm has installed the packages
+//   -- COMMAND      the command that follows; if it only asks for help, --system is ignored
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isCurrent, markCurrent } from './build-inputs.mjs';
 import { compileBinding, improveLevelDb, prepareModules } from './native-modules.mjs';
-import { fetchProgram, installSystemPackages } from './system-packages.mjs';
+import { installTools, unpackMissing } from './system-packages.mjs';
 
 const say = (text) => process.stderr.write(`strongroom: ${text}\n`);
 
@@ -23,24 +26,26 @@ if (major < 20 || (major === 20 && minor < 15)) {
 }
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
-const [isSystem, isTest, isBench] = ['--system', '--test', '--bench'].map((flag) =>
-  process.argv.includes(flag),
-);
+const end = process.argv.includes('--') ? process.argv.indexOf('--') : process.argv.length;
+const purposes = process.argv.slice(2, end).map((flag) => flag.slice('--'.length));
+const isHelp = process.argv.slice(2).some((word) => ['--help', '-h', 'help'].includes(word));
+const isTest = purposes.includes('test');
+const isSystem = purposes.includes('system') && !isHelp;
 // A compiler may be among the system's packages, so they come first.
-if (isSystem) installSystemPackages({ withTests: isTest, withBenchmarks: isBench }, say);
+if (isSystem) installTools(purposes, say);
 if (!process.argv.includes('--no-packages')) {
   installPackages();
   compileBinding(say);
   await improveLevelDb(say);
 }
-if (isTest) {
-  // It is downloaded while the rest is installed and built.
+const isLong = isSystem && purposes.includes('long');
+if (isLong) {
+  // They are downloaded while the rest is unpacked and built.
   installOldestNode();
   installKubernetes();
-  installMoto();
-  for (const name of ['promtool', 'nginx', 'sshd']) fetchProgram(name, say);
 }
-if (isBench) fetchProgram('etcd', say);
+if (isSystem) unpackMissing(purposes, say);
+if (isLong) installMoto();
 if (!isCurrent('dist')) {
   say('building');
   run('scripts/generate-wire.mjs');

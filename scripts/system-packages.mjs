@@ -1,196 +1,239 @@
-// The system packages that set-up installs with apt-get, if this user may.
+// The Debian packages that each command needs. Servers are unpacked, so that they never become services of this
+// machine. Tools are installed as root, and unpacked for other users.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { libraryPaths, MULTIARCH, UNPACKED, unpackPackages } from './debian-packages.mjs';
 import { isBindingCompiled, toolsMissing } from './native-modules.mjs';
 
-const libraries = { x64: '/usr/lib/x86_64-linux-gnu', arm64: '/usr/lib/aarch64-linux-gnu' };
-const libraryFolder = libraries[process.arch] ?? '/usr/lib';
-const hasLibrary = (name) => existsSync(`${libraryFolder}/${name}`);
+const LIB = `/usr/lib/${MULTIARCH}`;
+const PYTHON_LIB = '/usr/lib/python3/dist-packages';
 
-const softHsmModules = [
-  '/usr/lib/softhsm/libsofthsm2.so',
-  `${libraryFolder}/softhsm/libsofthsm2.so`,
-  '/usr/local/lib/softhsm/libsofthsm2.so',
+// A package is needed if one of its files is missing. `*` stands for a version.
+const kind =
+  (mayInstall, mayUnpack) =>
+  (name, ...files) => ({ name, files, mayInstall, mayUnpack });
+const tool = kind(true, true);
+/** It is a service, or depends on one. */
+const server = kind(false, true);
+/** It only works at its usual path. */
+const fixed = kind(true, false);
+
+const postgres = [
+  server('postgresql', '/usr/lib/postgresql/*/bin/initdb', '/usr/lib/postgresql/*/bin/pg_ctl'),
+  server('postgresql-client', '/usr/lib/postgresql/*/bin/psql'),
 ];
+// Tests simulate broken devices and disks with small libraries that they compile.
+const compiler = [fixed('gcc', '/usr/bin/cc'), fixed('libc6-dev', '/usr/include/stdio.h')];
+const python = tool('python3', '/usr/bin/python3');
 
-const hasPythonModule = (name) =>
-  spawnSync('/usr/bin/python3', ['-c', `import ${name}`]).status === 0;
-
-const runs = (program) => spawnSync(program, ['--version']).status === 0;
-
-const hasStrongswan = (plugin) => existsSync(`/usr/lib/ipsec/plugins/libstrongswan-${plugin}.so`);
-
-const forTests = [
-  { package: 'opencryptoki', has: () => existsSync('/usr/sbin/pkcsslotd') },
-  { package: 'opensc', has: () => existsSync('/usr/bin/pkcs11-tool') },
-  // It contains the spy that counts how often a PIN is presented.
-  { package: 'opensc-pkcs11', has: () => hasLibrary('pkcs11/pkcs11-spy.so') },
-  { package: 'p11-kit', has: () => existsSync('/usr/bin/p11-kit') },
-  { package: 'p11-kit-modules', has: () => hasLibrary('pkcs11/p11-kit-client.so') },
-  // Tests simulate broken devices and disks with small libraries that they compile.
-  { package: 'gcc', has: () => runs('cc') },
-  { package: 'libc6-dev', has: () => existsSync('/usr/include/stdio.h') },
-  // A software TPM, with the manager that the kernel is to a real one.
-  { package: 'swtpm', has: () => existsSync('/usr/bin/swtpm') },
-  { package: 'tpm2-abrmd', has: () => existsSync('/usr/sbin/tpm2-abrmd') },
-  { package: 'libtss2-tcti-tabrmd0', has: () => hasLibrary('libtss2-tcti-tabrmd.so.0') },
-  { package: 'libtpm2-pkcs11-1', has: () => hasLibrary('pkcs11/libtpm2_pkcs11.so') },
-  { package: 'dbus-daemon', has: () => existsSync('/usr/bin/dbus-daemon') },
-  { package: 'libnss3', has: () => hasLibrary('libsoftokn3.so') },
-  // A whole S3 store, in one process on loopback.
-  { package: 'python3-swift', has: () => hasPythonModule('swift.proxy.server') },
-  // A gRPC client in another language.
-  { package: 'python3-grpcio', has: () => hasPythonModule('grpc') },
-  { package: 'python3-pip', has: () => hasPythonModule('pip') },
-  // Most programs that use Vault's API are written with it, or call curl.
-  { package: 'python3-hvac', has: () => hasPythonModule('hvac') },
-  // Programs with a broker run in its sandbox, and these use the broker.
-  { package: 'bubblewrap', has: () => runs('bwrap') },
-  { package: 'python3-requests', has: () => hasPythonModule('requests') },
-  { package: 'ansible', has: () => runs('ansible-playbook') },
-  { package: 'curl', has: () => runs('curl') },
-  { package: 'jq', has: () => runs('jq') },
-  // Its responder reports revoked certificates, like that of a company.
-  { package: 'openssl', has: () => existsSync('/usr/bin/openssl') },
-  // Most web servers get their certificates by ACME with it.
-  { package: 'certbot', has: () => runs('certbot') },
-  // Two clients for SCEP, with which devices get certificates.
-  { package: 'certmonger', has: () => existsSync('/usr/lib/certmonger/scep-submit') },
-  { package: 'strongswan-pki', has: () => existsSync('/usr/bin/pki') },
-  { package: 'libstrongswan-standard-plugins', has: () => hasStrongswan('openssl') },
-  { package: 'libstrongswan-extra-plugins', has: () => hasStrongswan('curl') },
-  // It logs in with certificates. Its server is taken out of its package below.
-  { package: 'openssh-client', has: () => existsSync('/usr/bin/ssh-keygen') },
-  { package: 'libwrap0', has: () => hasLibrary('libwrap.so.0') },
-  // The directory for LDAP logins.
-  { package: 'slapd', has: () => existsSync('/usr/sbin/slapd') },
-  // A domain controller that speaks Active Directory's LDAP, and the tool that creates its domain.
-  { package: 'samba-ad-dc', has: () => existsSync('/usr/sbin/samba') },
-  { package: 'samba-ad-provision', has: () => existsSync('/usr/share/samba/setup/provision.ldif') },
-  // Databases and a broker, in which the vault creates logins. Only their tests start them.
-  { package: 'postgresql', has: () => existsSync('/usr/lib/postgresql') },
-  { package: 'mariadb-server', has: () => existsSync('/usr/sbin/mariadbd') },
-  { package: 'redis-server', has: () => runs('redis-server') },
-  { package: 'rabbitmq-server', has: () => existsSync('/usr/lib/rabbitmq/bin/rabbitmq-server') },
-  // It notifies people of alerts.
-  { package: 'prometheus-alertmanager', has: () => runs('prometheus-alertmanager') },
-  // People write the Kubernetes objects for their pods' secrets with it.
-  { package: 'kubernetes-client', has: () => hasKubectl() },
+const chaos = [
+  ...compiler,
+  ...postgres,
+  fixed('p11-kit', '/usr/bin/p11-kit'),
+  fixed('p11-kit-modules', `${LIB}/pkcs11/p11-kit-client.so`),
   // Simulated network faults have rules of their own, in namespaces that the test creates.
-  { package: 'iptables', has: () => runs('iptables') || existsSync('/usr/sbin/iptables') },
-  // Reports are tested in a browser, where people read them.
-  { package: 'chromium', has: () => hasBrowser() || isUbuntu() },
+  fixed('iptables', '/usr/sbin/iptables'),
+  fixed('iproute2', '/usr/bin/ip'),
 ];
 
-const hasKubectl = () => spawnSync('kubectl', ['version', '--client']).status === 0;
+/** By the flag of `setup.mjs` that asks for them. */
+const PACKAGES = {
+  // It holds the root key of the local cluster.
+  system: [tool('softhsm2', '/usr/bin/softhsm2-util')],
+  test: [
+    ...compiler,
+    tool('openssl', '/usr/bin/openssl'),
+    tool('curl', '/usr/bin/curl'),
+    tool('openssh-client', '/usr/bin/ssh', '/usr/bin/ssh-keygen'),
+  ],
+  chaos,
+  bench: [...postgres, python, server('etcd-server', '/usr/bin/etcd'), tool('wrk', '/usr/bin/wrk')],
+  long: [
+    ...chaos,
+    python,
+    // Its token is a service of the whole machine, with a group and folders that are compiled in.
+    fixed('opencryptoki', '/usr/sbin/pkcsslotd'),
+    tool('opensc', '/usr/bin/pkcs11-tool'),
+    // It contains the spy that counts how often a PIN is presented.
+    tool('opensc-pkcs11', `${LIB}/pkcs11/pkcs11-spy.so`),
+    // A software TPM, with the manager that the kernel is to a real one.
+    server('swtpm', '/usr/bin/swtpm'),
+    server('tpm2-abrmd', '/usr/sbin/tpm2-abrmd'),
+    server('libtss2-tcti-tabrmd0', `${LIB}/libtss2-tcti-tabrmd.so.0`),
+    server('libtpm2-pkcs11-1', `${LIB}/pkcs11/libtpm2_pkcs11.so`),
+    server('dbus-daemon', '/usr/bin/dbus-daemon'),
+    tool('libnss3', `${LIB}/libsoftokn3.so`),
+    // A whole S3 store, in one process on loopback.
+    server('python3-swift', `${PYTHON_LIB}/swift`),
+    // A gRPC client in another language.
+    tool('python3-grpcio', `${PYTHON_LIB}/grpc`),
+    tool('python3-pip', `${PYTHON_LIB}/pip`),
+    // Most programs that use Vault's API are written with it, or call curl.
+    tool('python3-hvac', `${PYTHON_LIB}/hvac`),
+    // Programs with a broker run in its sandbox, and these use the broker.
+    tool('bubblewrap', '/usr/bin/bwrap'),
+    tool('python3-requests', `${PYTHON_LIB}/requests`),
+    tool('ansible', '/usr/bin/ansible-playbook'),
+    tool('jq', '/usr/bin/jq'),
+    // Most web servers get their certificates by ACME with it.
+    server('certbot', '/usr/bin/certbot'),
+    // Two clients for SCEP, with which devices get certificates.
+    server('certmonger', '/usr/lib/certmonger/scep-submit'),
+    tool('strongswan-pki', '/usr/bin/pki'),
+    tool('libstrongswan-standard-plugins', '/usr/lib/ipsec/plugins/libstrongswan-openssl.so'),
+    tool('libstrongswan-extra-plugins', '/usr/lib/ipsec/plugins/libstrongswan-curl.so'),
+    server('openssh-server', '/usr/sbin/sshd'),
+    server('nginx', '/usr/sbin/nginx'),
+    server('slapd', '/usr/sbin/slapd'),
+    // A domain controller that speaks Active Directory's LDAP, and the files from which it creates its domain.
+    server('samba-ad-dc', '/usr/sbin/samba'),
+    server('samba-ad-provision', '/usr/share/samba/setup/provision.ldif'),
+    // The vault creates logins in these.
+    server('mariadb-server', '/usr/sbin/mariadbd', '/usr/bin/mariadb'),
+    server('redis-server', '/usr/bin/redis-server'),
+    server('rabbitmq-server', '/usr/lib/rabbitmq/bin/rabbitmq-server'),
+    server('prometheus', '/usr/bin/prometheus', '/usr/bin/promtool'),
+    server('prometheus-alertmanager', '/usr/bin/prometheus-alertmanager', '/usr/bin/amtool'),
+    // People write the Kubernetes objects for their pods' secrets with it.
+    tool('kubernetes-client', '/usr/bin/kubectl'),
+    // It depends on D-Bus. Ubuntu only has it as a snap, so there the tests use an installed Chrome or are skipped.
+    server('chromium', '/usr/lib/chromium/chromium'),
+  ],
+};
 
-const hasBrowser = () => ['chromium', 'chromium-browser', 'google-chrome'].some(runs);
+const isRoot = process.getuid?.() === 0;
+const hasApt = () => spawnSync('apt-get', ['--version']).status === 0;
 
-/** Ubuntu only has Chromium as a snap, which can't read the files of a test. */
-const isUbuntu = () =>
-  existsSync('/etc/os-release') && /^ID=ubuntu$/m.test(readFileSync('/etc/os-release', 'utf8'));
+/**
+ * Installs the missing tools as root. Never fails, because the tests that need a missing one are skipped.
+ * @param purposes keys of `PACKAGES`.
+ */
+export function installTools(purposes, say) {
+  const tools = missingFor(purposes).filter((one) => one.mayInstall);
+  const names = [...new Set([...namesOf(tools), ...compilerMissing()])];
+  if (names.length === 0 || !isRoot || !hasApt()) return;
+  say(`installing ${names.join(', ')} from the system's packages (once)`);
+  spawnSync('apt-get', ['update', '-qq'], { stdio: 'ignore' });
+  tryTogether(names, install, say);
+}
 
-/** SoftHSM holds the root key of the local cluster. The binding for HSMs is compiled. */
-function wanted(withTests, withBenchmarks) {
-  return [
-    { package: 'softhsm2', has: () => softHsmModules.some(existsSync) },
-    ...(withTests ? forTests : []),
-    ...(withBenchmarks ? [{ package: 'wrk', has: () => existsSync('/usr/bin/wrk') }] : []),
-  ]
-    .filter((one) => !one.has())
-    .map((one) => one.package)
-    .concat(isBindingCompiled() ? [] : toolsMissing());
+/** Unpacks what is still missing, and reports the rest. It must follow npm, which empties `node_modules/`. */
+export function unpackMissing(purposes, say) {
+  const names = namesOf(missingFor(purposes).filter((one) => one.mayUnpack));
+  if (names.length > 0 && hasApt()) {
+    say(`unpacking ${names.join(', ')} into ${createFolder()} (once)`);
+    tryTogether(names, unpackPackages, say);
+  }
+  if (existsSync(UNPACKED)) addCommands(packagesFor(purposes));
+  const missing = [...new Set([...namesOf(missingFor(purposes)), ...compilerMissing()])];
+  if (missing.length === 0) return;
+  const remedy = hasApt()
+    ? `sudo apt-get install ${missing.join(' ')}`
+    : `install what Debian calls ${missing.join(', ')}`;
+  say(`some programs are missing, so tests that need them are skipped; to have them: ${remedy}`);
+}
+
+const packagesFor = (purposes) => purposes.flatMap((purpose) => PACKAGES[purpose] ?? []);
+const namesOf = (packages) => [...new Set(packages.map(({ name }) => name))];
+const compilerMissing = () => (isBindingCompiled() ? [] : toolsMissing());
+const isProgram = (file) => /\/s?bin\/|\/chromium$/.test(file);
+
+function missingFor(purposes) {
+  // Other systems have their programs in other folders.
+  const folders = (process.env.PATH ?? '').split(':').filter((one) => !/node_modules/.test(one));
+  const isInPath = (file) =>
+    !hasApt() && isProgram(file) && folders.some((one) => existsSync(`${one}/${basename(file)}`));
+  const has = (file) => find('', file) || find(UNPACKED, file) || isInPath(file);
+  return packagesFor(purposes).filter(({ files }) => !files.every(has));
+}
+
+/** @returns the path of the file within `root`, or undefined. */
+function find(root, file) {
+  const [before, after] = file.split('*');
+  if (!existsSync(root + before)) return undefined;
+  if (after === undefined) return file;
+  const paths = readdirSync(root + before).map((version) => before + version + after);
+  return paths.findLast((path) => existsSync(root + path));
+}
+
+/** If this system lacks one package, the others still arrive. */
+function tryTogether(names, get, say) {
+  try {
+    get(names);
+  } catch (error) {
+    if (names.length > 1) for (const name of names) tryTogether([name], get, say);
+    else say(`could not get ${names[0]}: ${error.message.trim().split('\n').at(-1)}`);
+  }
+}
+
+/** Root runs servers as `nobody`. If that user cannot enter the checkout, the folder is a link to one that it can. */
+function createFolder() {
+  const nobody = { uid: 65_534, gid: 65_534 };
+  if (existsSync(UNPACKED)) return realpathSync(UNPACKED);
+  if (!isRoot || spawnSync('/bin/ls', [dirname(UNPACKED)], nobody).status === 0) return UNPACKED;
+  const name = createHash('sha256').update(UNPACKED).digest('hex').slice(0, 12);
+  const folder = `/var/cache/strongroom-tests-${name}`;
+  mkdirSync(folder, { recursive: true });
+  rmSync(UNPACKED, { force: true });
+  symlinkSync(folder, UNPACKED);
+  return folder;
 }
 
 /**
- * Installs missing packages, or reports which are missing and what won't work. Never fails, because all of
- * them are optional.
+ * Writes a script for each program that starts it with its libraries. Those of unpacked programs are linked to where
+ * npm's scripts find them. The scripts have no absolute path of the checkout, so it can be moved.
  */
-export function installSystemPackages({ withTests, withBenchmarks }, say) {
-  if (withTests && isUbuntu() && !hasBrowser()) {
-    say(
-      'Ubuntu has no package of Chromium: the test that looks at reports in a browser is skipped',
-    );
+function addCommands(packages) {
+  const variables = Object.entries(libraryPaths('$root')).map(([name, to]) => `${name}="${to}"`);
+  mkdirSync(`${UNPACKED}/commands`, { recursive: true });
+  for (const file of packages.flatMap(({ files }) => files).filter(isProgram)) {
+    const [own, system] = [find(UNPACKED, file), find('', file)];
+    const name = basename(file);
+    const [script, link] = [`${UNPACKED}/commands/${name}`, `node_modules/.bin/${name}`];
+    if (own === undefined && system === undefined) continue;
+    const lines = [
+      '#!/bin/sh',
+      'root=$(/usr/bin/readlink -f "$0"); root=${root%/commands/*}',
+      `export ${variables.join(' ')}`,
+      // Chromium does not start without fonts.
+      '[ -d /etc/fonts ] || export FONTCONFIG_PATH="$root/etc/fonts" XDG_DATA_HOME="$root/usr/share"',
+      `exec "${own === undefined ? system : `$root${own}`}" "$@"\n`,
+    ];
+    if (!existsSync(script)) writeFileSync(script, lines.join('\n'), { mode: 0o755 });
+    if (own === undefined || existsSync(link)) continue;
+    rmSync(link, { force: true });
+    symlinkSync(`../.debian/commands/${name}`, link);
   }
-  const missing = wanted(withTests, withBenchmarks);
-  if (missing.length === 0) return;
-  const hasApt = spawnSync('apt-get', ['--version']).status === 0;
-  if (!hasApt || process.getuid?.() !== 0) {
-    say(`not installed, and not mine to install here: ${missing.join(', ')}`);
-    say('without them the local cluster uses its embedded development seal, and tests of HSMs are');
-    say(
-      hasApt
-        ? `skipped; to have them: sudo apt-get install ${missing.join(' ')}`
-        : "skipped; install them, or what they are called here, with the system's package manager",
-    );
-    return;
-  }
-  say(`installing ${missing.join(', ')} from the system's packages (once)`);
-  if (install(missing).status === 0) return;
-  spawnSync('apt-get', ['update', '-qq'], { stdio: 'ignore' });
-  if (install(missing).status === 0) return;
-  // If this system lacks one package, the others are still installed.
-  for (const one of missing) {
-    const { status, stderr } = install([one]);
-    if (status !== 0) say(`could not install ${one}: ${String(stderr).trim().split('\n').at(-1)}`);
-  }
-}
-
-/** Programs that are extracted from their packages, because installing those would start a server on this machine. */
-const programs = {
-  promtool: {
-    package: 'prometheus',
-    besides: ['prometheus'],
-    without: 'tests of alert rules and dashboards are skipped',
-  },
-  etcd: { package: 'etcd-server', without: 'there is nothing to measure against' },
-  sshd: {
-    package: 'openssh-server',
-    folder: 'usr/sbin',
-    without: 'the test of logins by certificates is skipped',
-  },
-  nginx: {
-    package: 'nginx',
-    folder: 'usr/sbin',
-    without: 'the test of a node behind it is skipped',
-  },
-};
-
-/** @param name a key of `programs`. It is extracted to where npm's scripts find it, with the files in `besides`. */
-export function fetchProgram(name, say) {
-  const { package: from, folder: at = 'usr/bin', besides = [], without } = programs[name];
-  const all = [name, ...besides];
-  const targetOf = (one) => `node_modules/.bin/${one}`;
-  if (all.every((one) => runs(one) || existsSync(targetOf(one)))) return;
-  const folder = mkdtempSync(join(tmpdir(), 'strongroom-program-'));
-  const run = (command, ...args) =>
-    spawnSync(command, args, { cwd: folder, stdio: 'ignore' }).status === 0;
-  const files = all.map((one) => `./${at}/${one}`).join(' ');
-  const isThere =
-    run('apt-get', 'download', from) &&
-    run('sh', '-c', `dpkg-deb --fsys-tarfile *.deb | tar -x ${files}`);
-  if (isThere) for (const one of all) cpSync(join(folder, at, one), targetOf(one));
-  else say(`${name} is not there, so ${without}; in Debian it is in the package ${from}`);
-  rmSync(folder, { recursive: true });
 }
 
 /** While this file exists and returns 101, packages don't start their servers. */
 const POLICY = '/usr/sbin/policy-rc.d';
 
-function install(packages) {
-  // Without this, the package would create a default directory.
-  if (packages.includes('slapd'))
-    spawnSync('debconf-set-selections', { input: 'slapd slapd/no_configuration boolean true\n' });
+function install(names) {
   const isOwn = !existsSync(POLICY);
   if (isOwn) writeFileSync(POLICY, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
-  try {
-    return spawnSync('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-    });
-  } finally {
-    if (isOwn) rmSync(POLICY);
-  }
+  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
+  const args = ['install', '-y', '-qq', '--no-install-recommends', ...names];
+  const { status, stderr } = spawnSync('apt-get', args, {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env,
+  });
+  if (isOwn) rmSync(POLICY);
+  if (status !== 0) throw new Error(String(stderr));
+  if (!names.includes('opencryptoki')) return;
+  // Its package has enabled its daemon for the next boot.
+  spawnSync('deb-systemd-helper', ['disable', 'pkcsslotd.service'], {
+    env: { ...env, DPKG_MAINTSCRIPT_PACKAGE: 'opencryptoki' },
+  });
+  spawnSync('update-rc.d', ['pkcsslotd', 'disable']);
 }

@@ -145,7 +145,7 @@ async function refuseUnfit(
   if (why !== undefined)
     throw new StrongroomError('cli.usage', `Cannot run on ${environment.name}: ${why}`, {
       details: {
-        next: 'in a clone, "node scripts/setup.mjs --system --test" installs all that scenarios need',
+        next: 'in a clone, "node scripts/setup.mjs --system --test --chaos" installs all that scenarios need',
       },
     });
 }

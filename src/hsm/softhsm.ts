@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { StrongroomError, systemClock } from '../lib/index.ts';
+import { fileURLToPath } from 'node:url';
+import { packageFolder, StrongroomError, systemClock } from '../lib/index.ts';
 import { HsmProcess } from './hsm-process.ts';
 import type { TokenAddress } from './token.ts';
 
@@ -16,9 +17,13 @@ const MODULE_PATHS = [
   '/opt/homebrew/lib/softhsm/libsofthsm2.so',
 ] as const;
 
+/** Where the set-up of a checkout unpacks SoftHSM for a user who cannot install it. */
+const UNPACKED_MODULE = 'node_modules/.debian/usr/lib/softhsm/libsofthsm2.so';
+
 /** Returns the path of the SoftHSM module, if it is installed in a usual place. */
 export function findSoftHsm(): string | undefined {
-  return MODULE_PATHS.find((path) => existsSync(path));
+  const unpacked = fileURLToPath(new URL(UNPACKED_MODULE, packageFolder));
+  return [...MODULE_PATHS, unpacked].find((path) => existsSync(path));
 }
 
 /** Returns the variables that make SoftHSM store its tokens in `directory`. */

@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { Client } from 'ldapts';
 import { freePort } from './free-port.ts';
 import { requirement } from './requirements.ts';
+import { systemFile, systemProgram } from './system-files.ts';
 import { type TestIdentity, testIdentity } from './tls.ts';
 
-const SLAPD = '/usr/sbin/slapd';
+const SLAPD = systemProgram('/usr/sbin/slapd');
 const ROOT = 'cn=admin,dc=shop,dc=example';
 /** An account that may write everything, once it is created. */
 const MANAGER = 'cn=vault,dc=shop,dc=example';
@@ -42,7 +43,7 @@ export async function startDirectory(given?: TestIdentity): Promise<Directory> {
   await writeFile(file('key.pem'), identity.privateKey);
   const schemas = ['core', 'cosine', 'inetorgperson', 'nis'];
   const lines = [
-    ...schemas.map((one) => `include /etc/ldap/schema/${one}.schema`),
+    ...schemas.map((one) => `include ${systemFile(`/etc/ldap/schema/${one}.schema`)}`),
     // An attribute of Active Directory.
     "attributetype ( 1.2.840.113556.1.4.656 NAME 'userPrincipalName' EQUALITY caseIgnoreMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 SINGLE-VALUE )",
     "attributetype ( 1.2.840.113556.1.4.90 NAME 'unicodePwd' SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 SINGLE-VALUE )",
@@ -53,7 +54,7 @@ export async function startDirectory(given?: TestIdentity): Promise<Directory> {
       (name, at) =>
         `attributetype ( 1.1.2.${at + 1} NAME '${name}' SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 )`,
     ),
-    'modulepath /usr/lib/ldap',
+    `modulepath ${systemFile('/usr/lib/ldap')}`,
     'moduleload back_mdb',
     'moduleload ppolicy',
     `TLSCACertificateFile ${file('ca.pem')}`,

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import type { TokenAddress } from '../../src/hsm/index.ts';
 import { requirement } from './requirements.ts';
 import { PIN } from './softhsm.ts';
+import { libraryEnvironment, systemFile } from './system-files.ts';
 
-const MODULE = '/usr/lib/x86_64-linux-gnu/libsoftokn3.so';
+const MODULE = systemFile('/usr/lib/x86_64-linux-gnu/libsoftokn3.so');
 
 /** Outside of FIPS mode, NSS's software token allows keys to be exported. */
 export const nssInstalled = requirement('a token of NSS', existsSync(MODULE), 'install libnss3');
@@ -31,10 +32,16 @@ export class NssToken implements Disposable {
 
   constructor() {
     const libraryParameters = `configdir='sql:${this.directory}' certPrefix='' keyPrefix='' secmod='' flags=`;
-    this.address = { module: MODULE, label: 'NSS Certificate DB', libraryParameters };
+    this.address = {
+      module: MODULE,
+      label: 'NSS Certificate DB',
+      libraryParameters,
+      environment: libraryEnvironment,
+    };
     const binding = createRequire(import.meta.url).resolve('pkcs11js');
     execFileSync(process.execPath, ['-e', SET_PIN, binding, MODULE, libraryParameters, PIN], {
       stdio: ['ignore', 'ignore', 'inherit'],
+      env: { ...process.env, ...libraryEnvironment },
     });
   }
 

@@ -12,7 +12,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TokenAddress } from '../../src/hsm/index.ts';
-import { requirement } from './requirements.ts';
+import { hasRoot, requirement } from './requirements.ts';
 import { PIN } from './softhsm.ts';
 
 const MODULE = '/usr/lib/x86_64-linux-gnu/opencryptoki/libopencryptoki.so.0';
@@ -27,11 +27,10 @@ const LABEL = 'strongroom-test';
  * openCryptoki's software token, the only available one that locks its PIN. It is a service of the whole
  * machine, so its tests need root, and nobody else may use it.
  */
-export const openCryptokiUsable = requirement(
-  'openCryptoki that nobody else uses',
-  existsSync(MODULE) && existsSync(DAEMON) && process.getuid?.() === 0 && !daemonRuns(),
-  'install opencryptoki, stop its service and run the tests as root',
-);
+export const openCryptokiUsable =
+  requirement('openCryptoki', existsSync(MODULE) && existsSync(DAEMON), 'install opencryptoki') &&
+  hasRoot() &&
+  requirement('openCryptoki that nobody else uses', !daemonRuns(), 'stop its service');
 
 const INITIALIZE = `
   const p = require(process.argv[1]);

@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { requirement } from './requirements.ts';
+import { systemProgram } from './system-files.ts';
 
 /** The system's own Python, because the modules are in its packages. */
-export const PYTHON = '/usr/bin/python3';
+export const PYTHON = systemProgram('/usr/bin/python3');
 
 /** @param debianPackage contains the module. */
 export function hasPythonModule(name: string, debianPackage: string): boolean {

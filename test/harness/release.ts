@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 export const release = resolve('dist');
 
 const oldest = resolve('node_modules/.oldest-node/node_modules/.bin/node');
-/** The oldest Node that runs the release; undefined if `scripts/setup.mjs --test` could not install it. */
+/** The oldest Node that runs the release; undefined if `scripts/setup.mjs` could not install it. */
 export const oldestNode = existsSync(oldest) ? oldest : undefined;
 
 /** Source files in a file of the release, from its source map: `src/...` and `node_modules/...`. */

@@ -9,8 +9,11 @@ import { join } from 'node:path';
  * @param name the requirement, as the list shows it.
  * @param remedy how to meet the requirement.
  * @returns `isMet`.
+ * @throws Error with `STRONGROOM_TEST_STRICT=1`, if the remedy is to install something. CI must not skip such tests.
  */
 export function requirement(name: string, isMet: boolean, remedy: string): boolean {
+  if (!isMet && process.env['STRONGROOM_TEST_STRICT'] === '1' && remedy.startsWith('install '))
+    throw new Error(`This machine lacks ${name}: ${remedy}`);
   const folder = process.env['STRONGROOM_TEST_RUN'];
   // Workers only share the file system. Lines this short are appended atomically.
   if (!isMet && folder !== undefined)

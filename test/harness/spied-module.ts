@@ -2,8 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TokenAddress } from '../../src/hsm/index.ts';
 import { requirement } from './requirements.ts';
+import { systemFile } from './system-files.ts';
 
-const SPY = '/usr/lib/x86_64-linux-gnu/pkcs11/pkcs11-spy.so';
+const SPY = systemFile('/usr/lib/x86_64-linux-gnu/pkcs11/pkcs11-spy.so');
 
 /** OpenSC's tracing module prints PINs, so it is for tests only. */
 export const spyInstalled = requirement('pkcs11-spy', existsSync(SPY), 'install opensc-pkcs11');

@@ -3,6 +3,7 @@ import { chmodSync, chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync }
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { requirement } from './requirements.ts';
+import { systemProgram } from './system-files.ts';
 
 export const hasSshServer = requirement(
   'ssh and sshd',
@@ -60,7 +61,7 @@ export class SshLogin implements Disposable {
     const path = this.write('sshd_config', `${config}\n`);
     for (const name of ['.', ...readdirSync(this.folder)])
       if (isRoot) chownSync(at(name), 65_534, 65_534);
-    const sshd = spawnSync('which', ['sshd'], { encoding: 'utf8' }).stdout.trim();
+    const sshd = systemProgram('/usr/sbin/sshd');
     const options = [
       'BatchMode=yes',
       'IdentitiesOnly=yes',

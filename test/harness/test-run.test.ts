@@ -18,7 +18,7 @@ async function runOf(program: string) {
     ${program}`;
   const { STRONGROOM_TEST_RUN: _, ...env } = process.env;
   const child = spawn(process.execPath, ['--input-type=module', '--eval', start], {
-    env: { ...env, VAULT_TOKEN: 'own', GIT_DIR: '/own' },
+    env: { ...env, STRONGROOM_TEST_STRICT: '', VAULT_TOKEN: 'own', GIT_DIR: '/own' },
   });
   const [out, err] = await Promise.all([
     text(child.stdout),
@@ -37,6 +37,19 @@ it('a run has a home of its own, and lists once what it lacked', async () => {
   expect(out).toEqual({ HOME: expect.not.stringContaining(String(process.env['HOME'])) });
   expect(existsSync(out.HOME)).toBe(false);
   expect(err.match(/^ {2}.*$/gm)).toEqual(['  a unicorn: install unicorn']);
+});
+
+it('a strict run fails if a program is missing, and only skips for other reasons', async () => {
+  const { out } = await runOf(`
+    process.env.STRONGROOM_TEST_STRICT = '1';
+    const outcomes = [requirement('an engine', false, 'start one')];
+    try {
+      requirement('a unicorn', false, 'install unicorn');
+    } catch (error) {
+      outcomes.push(error.message);
+    }
+    console.log(JSON.stringify(outcomes));`);
+  expect(out).toEqual([false, 'This machine lacks a unicorn: install unicorn']);
 });
 
 it('what a run has started ends when the terminal is closed', async () => {

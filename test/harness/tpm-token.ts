@@ -5,15 +5,18 @@ import { join } from 'node:path';
 import type { TokenAddress } from '../../src/hsm/index.ts';
 import { requirement } from './requirements.ts';
 import { PIN, pkcs11ToolInstalled, SO_PIN } from './softhsm.ts';
+import { libraryEnvironment, systemFile } from './system-files.ts';
 
-const MODULE = '/usr/lib/x86_64-linux-gnu/pkcs11/libtpm2_pkcs11.so';
-const PROGRAMS = ['/usr/bin/swtpm', '/usr/sbin/tpm2-abrmd', '/usr/bin/dbus-daemon'];
+const MODULE = systemFile('/usr/lib/x86_64-linux-gnu/pkcs11/libtpm2_pkcs11.so');
+const TPM = systemFile('/usr/bin/swtpm');
+const MANAGER = systemFile('/usr/sbin/tpm2-abrmd');
+const BUS = systemFile('/usr/bin/dbus-daemon');
 const LABEL = 'strongroom-tpm';
 const TOOL_MS = 20_000;
 
 export const tpmInstalled = requirement(
   'a TPM in software',
-  pkcs11ToolInstalled && [MODULE, ...PROGRAMS].every(existsSync),
+  pkcs11ToolInstalled && [MODULE, TPM, MANAGER, BUS].every(existsSync),
   'install opensc, swtpm, tpm2-abrmd, libtss2-tcti-tabrmd0, libtpm2-pkcs11-1 and dbus-daemon',
 );
 
@@ -34,6 +37,7 @@ export class TpmToken implements Disposable {
         <allow eavesdrop="true"/><allow own="*"/></policy></busconfig>`,
     );
     const environment = {
+      ...libraryEnvironment,
       DBUS_SESSION_BUS_ADDRESS: `unix:path=${at('bus')}`,
       TPM2_PKCS11_TCTI: 'tabrmd:bus_type=session',
       TPM2_PKCS11_STORE: at('store'),
@@ -43,12 +47,12 @@ export class TpmToken implements Disposable {
     const server = ['--server', `type=unixio,path=${at('tpm')}`];
     const control = ['--ctrl', `type=unixio,path=${at('tpm.ctrl')}`];
     const state = ['--tpmstate', `dir=${at('state')}`, '--flags', 'not-need-init,startup-clear'];
-    this.#start('/usr/bin/swtpm', ['socket', '--tpm2', ...server, ...control, ...state]);
-    this.#start('/usr/bin/dbus-daemon', [`--config-file=${at('bus.conf')}`, '--nofork']);
+    this.#start(TPM, ['socket', '--tpm2', ...server, ...control, ...state]);
+    this.#start(BUS, [`--config-file=${at('bus.conf')}`, '--nofork']);
     this.#start('/bin/sh', [
       '-c',
       `until [ -S "${at('tpm')}" ] && [ -S "${at('bus')}" ]; do sleep 0.05; done
-       exec /usr/sbin/tpm2-abrmd --session --allow-root --tcti=swtpm:path=${at('tpm')}`,
+       exec "${MANAGER}" --session --allow-root --tcti=swtpm:path=${at('tpm')}`,
     ]);
   }
 

@@ -1,13 +1,16 @@
 import { existsSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { createConnection } from 'mysql2/promise';
 import { signChallenge } from '../../../src/plugins/engines/database/mysql/ed25519-login.ts';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
+import { systemFile } from '../system-files.ts';
 import type { TestIdentity } from '../tls.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
-const SERVER = '/usr/sbin/mariadbd';
-const INSTALLER = '/usr/bin/mariadb-install-db';
+const SERVER = systemFile('/usr/sbin/mariadbd');
+const INSTALLER = systemFile('/usr/bin/mariadb-install-db');
+const BASE = dirname(dirname(SERVER));
 
 export const hasMariadb = requirement(
   'MariaDB',
@@ -46,7 +49,7 @@ export async function startMariadb(
   settings: readonly string[] = [],
   identity?: TestIdentity,
 ): Promise<Mariadb> {
-  const folder = new ServerFolder('mariadb', 'mysql');
+  const folder = new ServerFolder('mariadb');
   const [username, password] = ['vaultroot', 'first-root-password'];
   const port = await freePort();
   // One statement per line. The tests have their own administrator, because the vault changes the password of
@@ -66,12 +69,14 @@ export async function startMariadb(
   folder.give();
   folder.run(INSTALLER, [
     '--no-defaults',
+    `--basedir=${BASE}`,
     `--datadir=${folder.file('data')}`,
     '--skip-test-db',
     '--auth-root-authentication-method=normal',
   ]);
   const args = [
     '--no-defaults',
+    `--basedir=${BASE}`,
     `--datadir=${folder.file('data')}`,
     `--socket=${folder.file('s')}`,
     `--pid-file=${folder.file('pid')}`,

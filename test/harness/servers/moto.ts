@@ -19,7 +19,7 @@ export const hasMoto = () =>
   requirement(
     'moto, which answers like AWS',
     spawnSync('python3', ['-c', 'import moto.server'], { env }).status === 0,
-    'install Python with pip, and run node scripts/setup.mjs --test',
+    'install Python with pip, and run npm run test:long',
   );
 
 /** The account to which everything in moto belongs. */

@@ -4,17 +4,19 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issue } from '../certificates.ts';
+import { libraryEnvironment } from '../system-files.ts';
 import type { TestIdentity } from '../tls.ts';
 
+const NOBODY = 65_534;
 const SERVERS = '1.3.6.1.5.5.7.3.1';
 
 /** A folder for a server from Debian's packages, which doesn't run as root. */
 export class ServerFolder implements Disposable {
   readonly path: string;
-  readonly #user: string | undefined;
+  readonly #user: number | undefined;
 
-  /** @param user the package's user, which is only used if the tests run as root. */
-  constructor(name: string, user: string) {
+  /** @param user is only used if the tests run as root. An unpacked package has no user of its own. */
+  constructor(name: string, user = NOBODY) {
     this.path = mkdtempSync(join(tmpdir(), `strongroom-${name}-`));
     this.#user = process.getuid?.() === 0 ? user : undefined;
   }
@@ -38,7 +40,7 @@ export class ServerFolder implements Disposable {
 
   /** Makes the server's user the owner of all files. */
   give(): void {
-    if (this.#user !== undefined) execFileSync('chown', ['-R', this.#user, this.path]);
+    if (this.#user !== undefined) execFileSync('chown', ['-R', String(this.#user), this.path]);
   }
 
   run(command: string, args: readonly string[], input?: string): void {
@@ -46,6 +48,7 @@ export class ServerFolder implements Disposable {
     execFileSync(program, all, {
       stdio: [input === undefined ? 'ignore' : 'pipe', 'ignore', 'pipe'],
       input,
+      env: { ...process.env, ...libraryEnvironment },
     });
   }
 
@@ -55,7 +58,11 @@ export class ServerFolder implements Disposable {
     env: NodeJS.ProcessEnv = process.env,
   ): ChildProcess {
     const [program, all] = this.#as(command, args);
-    return spawn(program, all, { stdio: 'ignore', env, cwd: this.path });
+    return spawn(program, all, {
+      stdio: 'ignore',
+      env: { ...env, ...libraryEnvironment },
+      cwd: this.path,
+    });
   }
 
   [Symbol.dispose](): void {
@@ -68,7 +75,7 @@ export class ServerFolder implements Disposable {
       ? [command, [...args]]
       : [
           'setpriv',
-          [`--reuid=${this.#user}`, `--regid=${this.#user}`, '--init-groups', command, ...args],
+          [`--reuid=${this.#user}`, `--regid=${this.#user}`, '--clear-groups', command, ...args],
         ];
   }
 }

@@ -2,10 +2,11 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import pg from 'pg';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
+import { systemFile } from '../system-files.ts';
 import type { TestIdentity } from '../tls.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
-const VERSIONS = '/usr/lib/postgresql';
+const VERSIONS = systemFile('/usr/lib/postgresql');
 const [newest = ''] = existsSync(VERSIONS)
   ? readdirSync(VERSIONS).sort((a, b) => Number(b) - Number(a))
   : [];
@@ -52,7 +53,7 @@ export async function startPostgres(
   method: 'scram-sha-256' | 'trust' = 'scram-sha-256',
   identity?: TestIdentity,
 ): Promise<Postgres> {
-  const folder = new ServerFolder('postgres', 'postgres');
+  const folder = new ServerFolder('postgres');
   const [username, password] = ['vaultroot', 'first-root-password'];
   const port = await freePort();
   writeFileSync(folder.file('password'), password);

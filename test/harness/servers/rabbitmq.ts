@@ -2,10 +2,12 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
+import { systemFile } from '../system-files.ts';
 import type { TestIdentity } from '../tls.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
-const SERVER = '/usr/lib/rabbitmq/bin/rabbitmq-server';
+const SERVER = systemFile('/usr/lib/rabbitmq/bin/rabbitmq-server');
+const ERLANG = systemFile('/usr/lib/erlang');
 
 export const hasRabbitmq = requirement('RabbitMQ', existsSync(SERVER), 'install rabbitmq-server');
 
@@ -28,7 +30,7 @@ export interface Rabbitmq extends AsyncDisposable {
 
 /** A real RabbitMQ server on loopback, which takes some seconds to start. It is deleted at the end of its scope. */
 export async function startRabbitmq(identity: TestIdentity): Promise<Rabbitmq> {
-  const folder = new ServerFolder('rabbitmq', 'rabbitmq');
+  const folder = new ServerFolder('rabbitmq');
   const [username, password] = ['vaultroot', 'first-root-password'];
   const tester = { username: 'tester', password: 'tester' };
   const [amqp, management, securePort, epmd, distribution] = [
@@ -55,9 +57,15 @@ export async function startRabbitmq(identity: TestIdentity): Promise<Rabbitmq> {
   writeFileSync(folder.file('plugins'), '[rabbitmq_management].\n');
   folder.give();
   // Otherwise, the broker would start one that continues to run without it.
-  const mapper = folder.spawn('epmd', ['-port', String(epmd), '-address', '127.0.0.1']);
+  const mapper = folder.spawn(systemFile('/usr/bin/epmd'), [
+    '-port',
+    String(epmd),
+    '-address',
+    '127.0.0.1',
+  ]);
   const child = folder.spawn(SERVER, [], {
-    PATH: process.env['PATH'],
+    PATH: `${ERLANG}/bin:${process.env['PATH']}`,
+    ERL_ROOTDIR: ERLANG,
     HOME: folder.path,
     RABBITMQ_NODENAME: `t${management}@localhost`,
     RABBITMQ_MNESIA_BASE: folder.file('mnesia'),

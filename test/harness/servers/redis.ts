@@ -2,11 +2,12 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createClient } from '@redis/client';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
+import { systemFile } from '../system-files.ts';
 import type { TestIdentity } from '../tls.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
 /** To test another server, such as Valkey, set this to its program. */
-const SERVER = process.env['STRONGROOM_TEST_REDIS'] ?? '/usr/bin/redis-server';
+const SERVER = process.env['STRONGROOM_TEST_REDIS'] ?? systemFile('/usr/bin/redis-server');
 
 export const hasRedis = requirement('Redis', existsSync(SERVER), 'install redis-server');
 
@@ -33,7 +34,7 @@ export interface Redis extends AsyncDisposable {
  * @param keeps whether it stores its accounts in a file.
  */
 export async function startRedis(keeps = true, identity?: TestIdentity): Promise<Redis> {
-  const folder = new ServerFolder('redis', 'redis');
+  const folder = new ServerFolder('redis');
   const [username, password] = ['vaultroot', 'first-root-password'];
   const tester = { username: 'tester', password: 'tester' };
   const port = await freePort();

@@ -1,16 +1,16 @@
 import { randomInt } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Client } from 'ldapts';
 import { requirement } from '../requirements.ts';
+import { atUsualPaths, hasUsualPath } from '../system-files.ts';
 import { ended, ServerFolder, serverIdentity, untilAnswering } from './own-server.ts';
 
 const SERVER = '/usr/sbin/samba';
 const REALM = 'CORP.EXAMPLE';
 
-/** If the set-up may install it, its absence is an error and no reason to skip tests. */
 export const hasDomainController = requirement(
   'a domain controller',
-  process.getuid?.() === 0 && (existsSync(SERVER) || existsSync('/usr/bin/apt-get')),
+  process.getuid?.() === 0 && hasUsualPath(SERVER),
   'install samba-ad-dc and samba-ad-provision, and run the tests as root',
 );
 
@@ -33,10 +33,8 @@ export interface DomainController extends AsyncDisposable {
  * processor time. Its ports are fixed, so it has a loopback address of its own.
  */
 export async function startDomainController(): Promise<DomainController> {
-  if (!existsSync(SERVER))
-    throw new Error('Samba is missing: node scripts/setup.mjs --system --test installs it');
   // Only root can use these ports.
-  const folder = new ServerFolder('samba', 'root');
+  const folder = new ServerFolder('samba', 0);
   const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
   const identity = await serverIdentity(address);
   const files = folder.writeIdentity(identity);
@@ -63,25 +61,29 @@ export async function startDomainController(): Promise<DomainController> {
   writeFileSync(folder.file('smb.conf'), `${settings.join('\n')}\n`);
   const password = 'First-root-password';
   const configuration = `--configfile=${folder.file('smb.conf')}`;
-  folder.run('samba-tool', [
-    'domain',
-    'provision',
-    configuration,
-    `--realm=${REALM}`,
-    '--domain=CORP',
-    '--host-name=dc',
-    `--host-ip=${address}`,
-    `--adminpass=${password}`,
-    '--dns-backend=NONE',
-    '--server-role=dc',
-    '--quiet',
-  ]);
-  const child = folder.spawn(SERVER, [
-    '--foreground',
-    '--no-process-group',
-    '--model=single',
-    configuration,
-  ]);
+  folder.run(
+    ...atUsualPaths(SERVER, 'samba-tool', [
+      'domain',
+      'provision',
+      configuration,
+      `--realm=${REALM}`,
+      '--domain=CORP',
+      '--host-name=dc',
+      `--host-ip=${address}`,
+      `--adminpass=${password}`,
+      '--dns-backend=NONE',
+      '--server-role=dc',
+      '--quiet',
+    ]),
+  );
+  const child = folder.spawn(
+    ...atUsualPaths(SERVER, SERVER, [
+      '--foreground',
+      '--no-process-group',
+      '--model=single',
+      configuration,
+    ]),
+  );
   const secureUrl = `ldaps://${address}`;
   const admin = await untilAnswering(child, async () => {
     const client = new Client({

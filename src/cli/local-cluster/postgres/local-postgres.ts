@@ -31,7 +31,9 @@ export interface FirstLogin {
   readonly password: string;
 }
 
-const USER = 'postgres';
+/** The home of PostgreSQL's user, if its package is installed. */
+const HOME = '/var/lib/postgresql';
+const NOBODY = { uid: 65_534, gid: 65_534 };
 const ADMIN = 'strongroom';
 const LOOK_AGAIN_MS = 50;
 /** Sample data. The statements can be repeated after an interrupted start. */
@@ -157,13 +159,18 @@ async function made(data: string, say: (text: string) => void): Promise<LocalPos
 function folderFor(data: string): string {
   if (process.getuid?.() !== 0) return join(data, 'postgres');
   const name = createHash('sha256').update(data).digest('hex').slice(0, 12);
-  return `/var/lib/postgresql/strongroom-${name}`;
+  return existsSync(HOME) ? `${HOME}/strongroom-${name}` : `/var/lib/strongroom-postgres-${name}`;
 }
 
-function changeOwner(...paths: readonly string[]): void {
+/** The user who runs the server for root. */
+function ownerOf(folder: string): { readonly uid: number; readonly gid: number } {
+  return folder.startsWith(`${HOME}/`) ? statSync(HOME) : NOBODY;
+}
+
+function changeOwner(folder: string, file: string): void {
   if (process.getuid?.() !== 0) return;
-  const { uid, gid } = statSync('/var/lib/postgresql');
-  for (const path of paths) chownSync(path, uid, gid);
+  const { uid, gid } = ownerOf(folder);
+  for (const path of [folder, file]) chownSync(path, uid, gid);
 }
 
 async function fill({ port, programs }: LocalPostgres, password: string): Promise<void> {
@@ -212,10 +219,14 @@ async function attempt(
   args: readonly string[],
 ): Promise<{ readonly status: number; readonly stderr: string }> {
   const path = join(programs, program);
+  const owner = process.getuid?.() === 0 ? ownerOf(folder) : undefined;
   const [command, all] =
-    process.getuid?.() === 0
-      ? ['setpriv', [`--reuid=${USER}`, `--regid=${USER}`, '--init-groups', path, ...args]]
-      : [path, args];
+    owner === undefined
+      ? [path, args]
+      : [
+          'setpriv',
+          [`--reuid=${owner.uid}`, `--regid=${owner.gid}`, '--clear-groups', path, ...args],
+        ];
   return await new Promise((resolve) => {
     execFile(command, [...all], { cwd: folder }, (error, _, stderr) => {
       const { code } = (error ?? {}) as { readonly code?: unknown };

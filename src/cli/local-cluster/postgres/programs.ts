@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { StrongroomError } from '../../../lib/index.ts';
 
 /** The folder in which Debian has the programs of each version. On other systems they are in PATH. */
@@ -33,9 +33,11 @@ function find(): string | undefined {
   const newest = versions
     .sort((a, b) => Number(b) - Number(a))
     .map((version) => join(VERSIONS, version, 'bin'));
-  return [...newest, ...(process.env['PATH'] ?? '').split(':')].find((folder) =>
+  const found = [...newest, ...(process.env['PATH'] ?? '').split(':')].find((folder) =>
     ['initdb', 'pg_ctl'].every((name) => existsSync(join(folder, name))),
   );
+  // The server's user may be unable to enter a folder that only has links to the programs.
+  return found === undefined ? undefined : dirname(realpathSync(join(found, 'initdb')));
 }
 
 function install(): void {

@@ -42,6 +42,7 @@ async function change({ action, data, current }: Question): Promise<object> {
 
 /** The same as a program. It has its own connection settings for the database. */
 const program = () => `#!/bin/sh
+export PATH='${process.env['PATH']}'
 export PGHOST=127.0.0.1 PGPORT=${db.port} PGDATABASE=postgres PGUSER=tester PGPASSWORD=tester
 question=$(cat)
 ask() { printf %s "$question" | jq -r "$1"; }

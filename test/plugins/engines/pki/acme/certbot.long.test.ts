@@ -11,10 +11,13 @@ import { freePortRow } from '../../../../../src/cli/local-cluster/index.ts';
 import type { StrongroomClient } from '../../../../../src/client/index.ts';
 import { TestCluster } from '../../../../harness/cluster.ts';
 import { type DnsServer, startDnsServer } from '../../../../harness/dns-server.ts';
+import { PYTHON } from '../../../../harness/python-modules.ts';
 import { requirement } from '../../../../harness/requirements.ts';
+import { systemFile } from '../../../../harness/system-files.ts';
 
 const run = promisify(execFile);
-const hasCertbot = requirement('certbot', existsSync('/usr/bin/certbot'), 'install certbot');
+const CERTBOT = systemFile('/usr/bin/certbot');
+const hasCertbot = requirement('certbot', existsSync(CERTBOT), 'install certbot');
 
 /** Tests Debian's unchanged certbot with nodes over TLS. */
 describe.skipIf(!hasCertbot)('certbot', () => {
@@ -75,7 +78,7 @@ describe.skipIf(!hasCertbot)('certbot', () => {
       `--${one}-dir`,
       join(folder, one),
     ]);
-    const child = spawn('/usr/bin/certbot', [command, '-n', ...folders, ...args], {
+    const child = spawn(PYTHON, [CERTBOT, command, '-n', ...folders, ...args], {
       env: { ...process.env, REQUESTS_CA_BUNDLE: cluster.caFile },
     });
     let said = '';

@@ -5,15 +5,13 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requirement } from '../../../../harness/requirements.ts';
+import { atUsualPaths, hasUsualPath } from '../../../../harness/system-files.ts';
 import { temporaryFolder } from '../../../../harness/temporary-folder.ts';
 import { type ScepVault, startScepVault } from './scep-vault.ts';
 
 const run = promisify(execFile);
-const hasCertmonger = requirement(
-  'certmonger',
-  existsSync('/usr/lib/certmonger/scep-submit'),
-  'install certmonger',
-);
+const DAEMON = '/usr/sbin/certmonger';
+const hasCertmonger = requirement('certmonger', hasUsualPath(DAEMON), 'install certmonger');
 
 describe.skipIf(!hasCertmonger)('certmonger', () => {
   let vault: ScepVault;
@@ -38,7 +36,10 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
       CERTMONGER_SYSTEM_LOCK_FILE: file('lock'),
       no_proxy: '*',
     };
-    const { stdout, stderr } = await run('/usr/sbin/certmonger', options, { env, timeout: 60_000 });
+    const { stdout, stderr } = await run(...atUsualPaths(DAEMON, DAEMON, options), {
+      env,
+      timeout: 60_000,
+    });
     // Certmonger exits with 0 whatever the commands do.
     expect(existsSync(file('done')), `${stdout}${stderr}`).toBe(true);
   }
