@@ -18,10 +18,15 @@ class LongestFirst extends BaseSequencer {
 //   *.test.ts         with others in one process, because loading what they import takes longer than most of them
 //   *.alone.test.ts   in a process of its own, because it replaces modules or looks at what a process has loaded
 //   *.cases.test.ts   like *.test.ts with some of its cases, and with all of them in the long project
-//   *.slow.test.ts    like *.test.ts, but takes more than about seven seconds, so `npm test` leaves it to CI
+//   *.slow.test.ts    like *.test.ts, but needs a server or takes more than about five seconds, so `npm test` leaves it to CI
 //   *.long.test.ts    takes minutes: clusters that are hurt, restarted and restored
 const filesOf = (...suffixes: readonly string[]) =>
   suffixes.map((suffix) => `{test,chaos}/**/*${suffix}.test.ts`);
+
+/** `.cases` files that are slow even with few cases. */
+const SLOW_CASES = ['test/api/authorised.cases.test.ts', 'test/api/http/every-route.cases.test.ts'];
+/** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run. */
+const excluded = ['**/node_modules/**', ...(hasLongTests ? longFiles : [])];
 
 /** Node itself loads the modules, as it does for users. That is faster than Vite, which only `vi.mock` needs. */
 const ordinary = {
@@ -68,15 +73,18 @@ export default defineConfig({
           ...sharingProcess,
           name: 'short',
           include: filesOf(''),
-          exclude: [
-            '**/node_modules/**',
-            ...filesOf('.alone', '.slow', '.long'),
-            // The long tests run all cases of a `.cases` file, so the short ones leave it out of the same run.
-            ...(hasLongTests ? longFiles : []),
-          ],
+          exclude: [...excluded, ...filesOf('.alone', '.slow', '.long'), ...SLOW_CASES],
         },
       },
-      { extends: true, test: { ...sharingProcess, name: 'slow', include: filesOf('.slow') } },
+      {
+        extends: true,
+        test: {
+          ...sharingProcess,
+          name: 'slow',
+          include: [...filesOf('.slow'), ...SLOW_CASES],
+          exclude: excluded,
+        },
+      },
       {
         extends: true,
         test: {

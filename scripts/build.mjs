@@ -5,7 +5,7 @@
 //   node scripts/build.mjs --root FOLDER   the same for a copy of the project
 //
 // esbuild bundles the sources. Modules that several programs need are in `dist/modules/`, one copy each. Only
-// `dist/functions/` shares none, because a function loads it at each cold start. `test/system/release.test.ts` checks
+// `dist/functions/` shares none, because a function loads it at each cold start. `test/system/release.slow.test.ts` checks
 // that every import resolves and that no package is loaded twice.
 //
 // The build needs no particular release of Node. `npm start` and `npm test` install Node 24 from npm (`runtime/`) and

@@ -7,17 +7,8 @@ import { cases } from '../../test/harness/all-cases.ts';
 import { Checker, Violation } from '../simulation/checker.ts';
 import { simulate, TRACEABLE } from '../simulation/simulation.ts';
 import { checkTrace } from '../trace/check-trace.ts';
-import { runAllSeeds } from './run-seeds.ts';
 
 describe('whole clusters from one seed', () => {
-  it('keep every guarantee of Raft under mixtures of faults, and converge afterwards', async () => {
-    // The long tests run these seeds and hundreds more (`seeds.long.test.ts`).
-    const { faults } = await runAllSeeds(10);
-    expect(Math.min(faults['kill']?.times ?? 0, faults['partition']?.times ?? 0)).toBeGreaterThan(
-      6,
-    );
-  }, 240_000);
-
   it('give no stale read from a lease with the maximum allowed clock drift', async () => {
     let reads = 0;
     for (let seed = 1; seed <= cases(6, 60); seed++) {

@@ -8,7 +8,7 @@ process.env['STRONGROOM_TEST_THROUGH_WORKER'] = '1';
 /** Tests of the API with a real vault, and Vault's own clients against real nodes. */
 const files = globSync([
   'test/api/http/*.test.ts',
-  'test/api/{consumer,leased-accounts,path-spellings,signed-tokens,wrapped-answers}.test.ts',
+  'test/api/{consumer,leased-accounts,path-spellings.slow,signed-tokens,wrapped-answers}.test.ts',
   'test/system/vault-{clients,sys}.long.test.ts',
 ]);
 
