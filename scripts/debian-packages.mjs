@@ -1,6 +1,6 @@
 // Debian packages that are unpacked into a folder. Nothing is installed and none of their scripts run, so this needs
 // no root and starts no service.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -22,6 +22,9 @@ export const MULTIARCH = `${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-lin
 /** The C library must match the system's loader, and nothing here runs systemd. */
 const LEFT_OUT = /^(?:libc6|libc-bin|systemd.*|libpam-systemd|libsystemd-shared)$/;
 
+/** The folders whose package lists this process has updated. */
+const updated = new Set();
+
 /**
  * Unpacks packages from the system's apt sources, with the dependencies that the system lacks.
  * @throws Error with apt's message.
@@ -33,7 +36,8 @@ export function unpackPackages(packages, folder = UNPACKED) {
   const downloads = mkdtempSync(join(state, 'downloads-'));
   const run = (command, ...args) =>
     execFileSync(command, args, { cwd: downloads, encoding: 'utf8', stdio: 'pipe' });
-  const apt = (...args) => run('apt-get', '-qq', '-c', join(state, 'apt.conf'), ...args);
+  const options = ['-qq', '-c', join(state, 'apt.conf')];
+  const apt = (...args) => run('apt-get', ...options, ...args);
   writeFileSync(
     join(state, 'apt.conf'),
     // The system's hooks would change the system's caches.
@@ -41,7 +45,9 @@ export function unpackPackages(packages, folder = UNPACKED) {
     #clear APT::Update::Pre-Invoke; #clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;\n`,
   );
   try {
-    apt('update');
+    // It fails if any source is unreachable, but the others may have the packages.
+    if (!updated.has(state)) spawnSync('apt-get', [...options, 'update'], { stdio: 'ignore' });
+    updated.add(state);
     const plan = apt('install', '--simulate', '--no-install-recommends', ...packages);
     const needed = [...plan.matchAll(/^Inst (\S+)/gm)].map(([, name]) => name);
     const stampOf = (name) => join(state, 'unpacked', name);

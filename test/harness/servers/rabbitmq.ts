@@ -55,6 +55,9 @@ export async function startRabbitmq(identity: TestIdentity): Promise<Rabbitmq> {
   ];
   writeFileSync(folder.file('rabbitmq.conf'), `${settings.join('\n')}\n`);
   writeFileSync(folder.file('plugins'), '[rabbitmq_management].\n');
+  // Debian's script has an absolute path, which is wrong for an unpacked Erlang.
+  const erl = readFileSync(`${ERLANG}/bin/erl`, 'utf8').replaceAll('/usr/lib/erlang', ERLANG);
+  writeFileSync(folder.file('erl'), erl, { mode: 0o755 });
   folder.give();
   // Otherwise, the broker would start one that continues to run without it.
   const mapper = folder.spawn(systemFile('/usr/bin/epmd'), [
@@ -64,8 +67,7 @@ export async function startRabbitmq(identity: TestIdentity): Promise<Rabbitmq> {
     '127.0.0.1',
   ]);
   const child = folder.spawn(SERVER, [], {
-    PATH: `${ERLANG}/bin:${process.env['PATH']}`,
-    ERL_ROOTDIR: ERLANG,
+    PATH: `${folder.path}:${process.env['PATH']}`,
     HOME: folder.path,
     RABBITMQ_NODENAME: `t${management}@localhost`,
     RABBITMQ_MNESIA_BASE: folder.file('mnesia'),
