@@ -33,6 +33,11 @@ export function unpackPackages(packages, folder = UNPACKED) {
   const state = resolve(folder, '.apt');
   for (const name of ['lists/partial', 'unpacked'])
     mkdirSync(join(state, name), { recursive: true });
+  // As on the system, these folders are part of `usr/`.
+  for (const name of ['bin', 'sbin', 'lib']) {
+    mkdirSync(join(folder, 'usr', name), { recursive: true });
+    if (!existsSync(join(folder, name))) symlinkSync(`usr/${name}`, join(folder, name));
+  }
   const downloads = mkdtempSync(join(state, 'downloads-'));
   const run = (command, ...args) =>
     execFileSync(command, args, { cwd: downloads, encoding: 'utf8', stdio: 'pipe' });
@@ -55,7 +60,9 @@ export function unpackPackages(packages, folder = UNPACKED) {
       (name) => !LEFT_OUT.test(name) && !existsSync(stampOf(name)),
     );
     if (names.length > 0) apt('download', ...names);
-    for (const file of readdirSync(downloads)) run('dpkg-deb', '-x', file, resolve(folder));
+    const extract = 'dpkg-deb --fsys-tarfile "$0" | tar -x --keep-directory-symlink -C "$1"';
+    for (const file of readdirSync(downloads))
+      run('bash', '-o', 'pipefail', '-c', extract, file, resolve(folder));
     redirectLinks(resolve(folder), run);
     for (const name of names) writeFileSync(stampOf(name), '');
   } finally {
@@ -65,7 +72,7 @@ export function unpackPackages(packages, folder = UNPACKED) {
 
 /** The variables with which programs in `folder` find their libraries. */
 export function libraryPaths(folder) {
-  const libraries = [`usr/lib/${MULTIARCH}`, `lib/${MULTIARCH}`, 'usr/lib'];
+  const libraries = [`usr/lib/${MULTIARCH}`, 'usr/lib'];
   // Programs name these folders by their absolute paths.
   const owned = ['samba', 'swtpm', 'pulseaudio'].map((name) => `usr/lib/${MULTIARCH}/${name}`);
   return {

@@ -1,13 +1,18 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { requirement } from '../requirements.ts';
+import { atUsualPaths } from '../system-files.ts';
 
 const programs = ['prometheus', 'promtool', 'prometheus-alertmanager', 'amtool'] as const;
 type Program = (typeof programs)[number];
 
+/** Debian's servers read their templates from `/usr/share`. */
+const commandOf = (program: Program, args: readonly string[]) =>
+  atUsualPaths(`/usr/bin/${program}`, program, args);
+
 export const hasMonitoring = requirement(
   'Prometheus and its Alertmanager',
-  programs.every((name) => spawnSync(name, ['--version']).status === 0),
+  programs.every((name) => spawnSync(...commandOf(name, ['--version'])).status === 0),
   'install prometheus and prometheus-alertmanager',
 );
 
@@ -20,7 +25,7 @@ export async function startMonitoring(
   program: Program,
   flags: readonly string[],
 ): Promise<MonitoringServer> {
-  const server = spawn(program, ['--web.listen-address=127.0.0.1:0', ...flags], {
+  const server = spawn(...commandOf(program, ['--web.listen-address=127.0.0.1:0', ...flags]), {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   const ended = once(server, 'exit');

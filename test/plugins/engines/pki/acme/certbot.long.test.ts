@@ -117,7 +117,8 @@ describe.skipIf(!hasCertbot)('certbot', () => {
     };
     expect([await state(first), await state(second)]).toEqual([false, true]);
 
-    const files = ['-issuer', live('www.example.com', 'chain.pem'), ...path.with(0, '-cert')];
+    const issuer = live('www.example.com', 'chain.pem');
+    const files = ['-issuer', issuer, '-CAfile', issuer, ...path.with(0, '-cert')];
     const url = server.replace('acme/directory', 'ocsp');
     const { stdout } = await run('/usr/bin/openssl', ['ocsp', ...files, '-url', url]);
     expect(stdout).toContain('cert.pem: revoked');
