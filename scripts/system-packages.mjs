@@ -194,7 +194,9 @@ function createFolder() {
  * npm's scripts find them. The scripts have no absolute path of the checkout, so it can be moved.
  */
 function addCommands(packages) {
-  const variables = Object.entries(libraryPaths('$root')).map(([name, to]) => `${name}="${to}"`);
+  const variables = Object.entries(libraryPaths('$root')).map(
+    ([name, to]) => `${name}="\${${name}:+$${name}:}${to}"`,
+  );
   mkdirSync(`${UNPACKED}/commands`, { recursive: true });
   for (const file of packages.flatMap(({ files }) => files).filter(isProgram)) {
     const [own, system] = [find(UNPACKED, file), find('', file)];
