@@ -30,7 +30,7 @@ const fixed = kind(true, false);
 
 const postgres = [
   server('postgresql', '/usr/lib/postgresql/*/bin/initdb', '/usr/lib/postgresql/*/bin/pg_ctl'),
-  server('postgresql-client', '/usr/lib/postgresql/*/bin/psql'),
+  tool('postgresql-client', '/usr/lib/postgresql/*/bin/psql'),
 ];
 // Tests simulate broken devices and disks with small libraries that they compile.
 const compiler = [fixed('gcc', '/usr/bin/cc'), fixed('libc6-dev', '/usr/include/stdio.h')];
@@ -89,9 +89,9 @@ const PACKAGES = {
     server('certbot', '/usr/bin/certbot'),
     // Two clients for SCEP, with which devices get certificates.
     server('certmonger', '/usr/lib/certmonger/scep-submit'),
-    tool('strongswan-pki', '/usr/bin/pki'),
-    tool('libstrongswan-standard-plugins', '/usr/lib/ipsec/plugins/libstrongswan-openssl.so'),
-    tool('libstrongswan-extra-plugins', '/usr/lib/ipsec/plugins/libstrongswan-curl.so'),
+    fixed('strongswan-pki', '/usr/bin/pki'),
+    fixed('libstrongswan-standard-plugins', '/usr/lib/ipsec/plugins/libstrongswan-openssl.so'),
+    fixed('libstrongswan-extra-plugins', '/usr/lib/ipsec/plugins/libstrongswan-curl.so'),
     server('openssh-server', '/usr/sbin/sshd'),
     server('nginx', '/usr/sbin/nginx'),
     server('slapd', '/usr/sbin/slapd'),

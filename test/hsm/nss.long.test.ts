@@ -73,9 +73,9 @@ describe.skipIf(!nssInstalled)('a token of NSS', () => {
   });
 
   it('is reached as the configuration of a node says', async () => {
-    const { module, label, libraryParameters = '' } = nss.address;
+    const { module, label, libraryParameters = '', environment } = nss.address;
     const own = { name: 'nss', kind: 'pkcs11', module, token: label, pinFile: files.pinFile() };
-    const slots = [{ ...own, libraryParameters, allowLaxToken: true }];
+    const slots = [{ ...own, libraryParameters, environment, allowLaxToken: true }];
     const listen = { listen: '127.0.0.1:0' };
     const config = parseNodeConfig(
       JSON.stringify({ name: 'a', dataDir: '/none', api: listen, peer: listen, seal: { slots } }),

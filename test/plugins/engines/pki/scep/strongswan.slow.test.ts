@@ -4,15 +4,13 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { requirement } from '../../../../harness/requirements.ts';
-import { atUsualPaths } from '../../../../harness/system-files.ts';
 import { temporaryFolder } from '../../../../harness/temporary-folder.ts';
 import { type ScepVault, startScepVault } from './scep-vault.ts';
 
 const run = promisify(execFile);
-const PKI = '/usr/bin/pki';
 const hasStrongswan = requirement(
   'strongSwan',
-  spawnSync(...atUsualPaths(PKI, PKI, ['--scepca', '--help'])).status === 0,
+  spawnSync('pki', ['--scepca', '--help']).status === 0,
   "install strongSwan's pki, with its plugins for curl and openssl",
 );
 
@@ -31,10 +29,7 @@ beforeEach(() => {
 /** Runs strongSwan's `pki`. @returns what it wrote, or its errors. */
 async function pki(...options: readonly string[]): Promise<{ out: Buffer; failure: string }> {
   try {
-    const { stdout } = await run(...atUsualPaths(PKI, PKI, options), {
-      encoding: 'buffer',
-      cwd: folder,
-    });
+    const { stdout } = await run('pki', options, { encoding: 'buffer', cwd: folder });
     return { out: stdout, failure: '' };
   } catch (error) {
     return { out: Buffer.alloc(0), failure: String((error as { stderr?: Buffer }).stderr) };
