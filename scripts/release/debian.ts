@@ -13,16 +13,15 @@ export function unpackDebian(packages: readonly string[], arch: string, root: st
   const state = join(toolsFolder, `apt-${arch}`);
   mkdirSync(join(state, 'lists/partial'), { recursive: true });
   writeFileSync(join(state, 'status'), '');
-  const settings = {
-    'APT::Architecture': arch,
-    'APT::Architectures': arch,
-    'Dir::State': state,
-    'Dir::State::status': join(state, 'status'),
-    'Dir::Cache': state,
-  };
-  const apt = ['apt-get', ...Object.entries(settings).map(([key, value]) => `-o${key}=${value}`)];
+  writeFileSync(
+    join(state, 'apt.conf'),
+    // The system's hooks would change the system's caches.
+    `APT::Architecture "${arch}"; Dir::State "${state}"; Dir::State::status "${state}/status"; Dir::Cache "${state}";
+    #clear APT::Architectures; #clear APT::Update;\n`,
+  );
+  const apt = ['apt-get', '-c', join(state, 'apt.conf'), `-oAPT::Architectures=${arch}`];
   // A source that the packages don't come from may fail. If theirs does, the download says so.
-  run(['sh', '-c', '"$@" || true', 'sh', ...apt, '-oAcquire::Retries=0', 'update']);
+  run(['sh', '-c', '"$@" || true', 'sh', ...apt, 'update']);
   const folder = mkdtempSync(join(tmpdir(), 'strongroom-debian-'));
   try {
     run([...apt, 'download', ...packages], { cwd: folder });
