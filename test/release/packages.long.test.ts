@@ -176,7 +176,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
         `echo ${pin} | strongroom setup --host ${first.host} --hsm-module ${module} --hsm-token strongroom --hsm-group softhsm --hsm-pin -`,
       );
     await expect(setUp('12345678', '/none.so')).rejects.toThrow('/none.so does not exist');
-    await expect(setUp('wrong-pin')).rejects.toThrow(/(?:refused|rejected) .*PIN/);
+    await expect(setUp('wrong-pin')).rejects.toThrow('CKR_PIN_INCORRECT');
     await first.sh('echo 12345678 > /etc/strongroom/hsm-pin; systemctl restart strongroom');
     expect(await setUp('unused')).toContain('is unsealed');
 
