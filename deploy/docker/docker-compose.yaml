@@ -1,10 +1,6 @@
 # Three voters and a read replica of another region, on one machine, to try it: see README.md.
 x-node: &node
   image: strongroom:0.2.0
-  healthcheck:
-    test: [CMD, wget, -q, --spider, "http://127.0.0.1:8202/livez"]
-    interval: 5s
-    start_period: 20s
   restart: unless-stopped
   read_only: true
   tmpfs:

@@ -1,6 +1,14 @@
 /** Builds the container image: the executable on a few of Debian's packages, without a compiler or a package manager. */
 import { createHash } from 'node:crypto';
-import { copyFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { sourceDateOf } from '../build-identity.mjs';
@@ -43,7 +51,14 @@ export function buildImage(
     os: 'linux',
     config: {
       User: String(USER),
-      Env: ['PATH=/usr/local/bin:/usr/bin:/bin'],
+      // The cache would be in the data volume, from which no code may come.
+      Env: ['PATH=/usr/local/bin:/usr/bin:/bin', 'NODE_DISABLE_COMPILE_CACHE=1'],
+      Healthcheck: {
+        Test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8202/livez'],
+        Interval: 10e9,
+        Timeout: 3e9,
+        StartPeriod: 20e9,
+      },
       Entrypoint: ['strongroom'],
       Cmd: ['server', '-c', '/etc/strongroom/node.yaml'],
       ExposedPorts: { '8200/tcp': {}, '8201/tcp': {}, '8202/tcp': {} },
@@ -70,7 +85,8 @@ function writeBase(root: string, arch: string, parts: string): Component[] {
   ])
     rmSync(join(root, path), { recursive: true });
   for (const name of COMMANDS.split(' ')) symlinkSync('busybox', join(root, 'bin', name));
-  // The path that the image of 0.1.0 had.
+  for (const folder of ['tmp', 'var/tmp']) chmodSync(join(root, folder), 0o1777);
+  // Scripts may call it by this path.
   mkdirSync(join(root, 'usr/local/bin'), { recursive: true });
   symlinkSync('/usr/bin/strongroom', join(root, 'usr/local/bin/strongroom'));
   copyFileSync(

@@ -57,6 +57,19 @@ test('every bundled package is in the SBOM, has a licence text, and is seen by "
   expect(names.filter((name: string) => name === 'protobufjs')).toHaveLength(1);
 });
 
+test("the image's user can write to the temporary folders and the data directory alone", async () => {
+  const folder = temporaryFolder();
+  execFileSync('tar', ['-xf', await releaseFile('image'), '-C', folder]);
+  const [{ Layers }] = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8'));
+  const listed = Layers.map((layer: string) =>
+    execFileSync('tar', ['-tvf', layer], { cwd: folder }),
+  ).join('');
+  const writable = [...listed.matchAll(/^(?:[^l].{7}w. 0\/0|\S+ 10001\S+) .* \.?\/?(\S+)$/gm)].map(
+    ([, path]) => path,
+  );
+  expect(writable).toEqual(['tmp/', 'var/lock/', 'var/tmp/', 'var/lib/strongroom/']);
+});
+
 test('the native code needs nothing but the C library of RHEL 8', async () => {
   const folder = temporaryFolder();
   execFileSync('tar', ['-xf', await releaseFile('npm'), '-C', folder, 'package/dist/native']);

@@ -54,16 +54,25 @@ export async function configure(cli: Cli): Promise<void> {
   const pin = await readSecretText(io, options.text('hsm-pin'), 'PIN', '--hsm-pin');
   if (options.has('hsm-group')) addServiceToGroup(needed('hsm-group'));
   writeForService('hsm-pin', `${pin}\n`);
-  if (joining !== undefined) {
-    writeForService('join-token', `${joining.token}\n`);
-    writeForService('ca.pem', joining.caPem);
-  }
+  if (joining !== undefined) storeJoining(joining);
   writeFileSync(CONFIG_FILE, text, { flag: 'wx' });
   // The service must read it, whatever root's umask is.
   chmodSync(CONFIG_FILE, 0o644);
 }
 
-async function joiningOf({ io, options }: Cli) {
+interface Joining {
+  readonly addresses: readonly string[];
+  readonly caPem: string;
+  readonly token: string;
+}
+
+export function storeJoining({ token, caPem }: Joining): void {
+  writeForService('join-token', `${token}\n`);
+  writeForService('ca.pem', caPem);
+}
+
+/** Reads what the flags say about the cluster that the node joins. */
+export async function joiningOf({ io, options }: Cli): Promise<Joining> {
   const { addresses, caPem } = resolveTarget(io, options);
   if (caPem === undefined || !(options.has('address') || io.env['STRONGROOM_ADDR']))
     throw usageError(

@@ -36,6 +36,8 @@ export function addServiceToGroup(group: string): void {
 
 /** Starts the service, now and at every boot. A running one is not restarted. */
 export function enableService(): void {
+  // systemd refuses to start a service that has failed too often.
+  spawnSync('systemctl', ['reset-failed', NAME]);
   run('systemctl', 'enable', '--now', NAME);
 }
 

@@ -7,7 +7,7 @@ import { printOnce } from '../commands/operator/seal.ts';
 import { usageError } from '../errors/usage.ts';
 import { Options } from '../input/options.ts';
 import { newDestination, writeNewSecret } from '../output/write-file.ts';
-import { configure, nameOf } from './configure.ts';
+import { configure, joiningOf, nameOf, storeJoining } from './configure.ts';
 import { CONFIG_FILE, enableService, requireRunning, requireService } from './service.ts';
 
 const INIT_FILE = 'init.json';
@@ -23,11 +23,15 @@ export async function setUp(cli: Cli): Promise<void> {
   if (cli.options.has('join') && cli.options.has('invite'))
     throw usageError('Cannot use --invite with --join: only the first node invites');
   requireService();
-  if (existsSync(CONFIG_FILE)) cli.io.err(`${CONFIG_FILE} exists, and is used as it is.\n`);
+  const isRepeated = existsSync(CONFIG_FILE);
+  if (isRepeated) cli.io.err(`${CONFIG_FILE} exists, and is used as it is, with its PIN.\n`);
   else await configure(cli);
   const config = readNodeConfig(CONFIG_FILE);
   if (cli.options.has('join') && config.bootstrap)
     throw usageError(`Cannot join: ${CONFIG_FILE} has "bootstrap: true", which founds a cluster`);
+  // The token of an earlier attempt may have expired.
+  if (isRepeated && cli.options.has('join')) storeJoining(await joiningOf(cli));
+  const isEmpty = !existsSync(join(config.dataDir, 'identity.json'));
   enableService();
 
   const address = config.api.advertise ?? config.api.listen;
@@ -38,10 +42,7 @@ export async function setUp(cli: Cli): Promise<void> {
   };
   const { initialized } = await until(cli, `answer at ${address}`, status);
   if (config.bootstrap && !initialized) await found(cli, config, address, caFile);
-  else if (cli.options.has('invite'))
-    cli.io.err(
-      'Nobody was invited, because the cluster exists. Use: strongroom operator members join-token\n',
-    );
+  else if (config.bootstrap) reportInitialised(cli, isEmpty);
   await until(cli, 'unseal', async () => {
     const { sealed, reason } = await status();
     if (sealed) throw new Error(reason);
@@ -93,6 +94,20 @@ async function found(cli: Cli, config: NodeConfig, address: string, caFile: stri
   }
 }
 
+/** Anybody who reaches a new node can initialise it, and then has its root token. */
+function reportInitialised(cli: Cli, wasEmpty: boolean): void {
+  const advice =
+    'stop the service, delete its data, and close its port to others before you try again';
+  if (wasEmpty)
+    throw new StrongroomError(
+      'cluster.start-failed',
+      `Somebody else has initialised the new cluster, and has its root token: ${advice}`,
+    );
+  cli.io.err(
+    `Nobody was invited, because the cluster is already initialised. If it is new and you didn't do that, ${advice}.\n`,
+  );
+}
+
 /** Connects to this machine's node alone, whatever the flags and variables of the command name. */
 function connected(cli: Cli, address: string, caCert: string, token?: string): Promise<Cli> {
   const io = { ...cli.io, env: { STRONGROOM_TOKEN: token }, homeDir: undefined };
@@ -103,6 +118,7 @@ function connected(cli: Cli, address: string, caCert: string, token?: string): P
 async function until<T>(cli: Cli, what: string, attempt: () => Promise<T>): Promise<T> {
   const deadline = performance.now() + WAIT_MS;
   for (;;) {
+    cli.io.signal.throwIfAborted();
     try {
       return await attempt();
     } catch (cause) {
