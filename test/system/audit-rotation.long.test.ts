@@ -49,7 +49,8 @@ async function smallNode(audit: object) {
       for (let done = 0; done < READS; done += IN_FLIGHT)
         await Promise.all(Array.from({ length: IN_FLIGHT }, () => kv.get('app/db')));
     },
-    untilFreed: () => eventually(async () => freeShare() > 0.2, 'the node has freed space'),
+    // The next reads must not take it below an eighth, where a volume this small counts as full.
+    untilFreed: () => eventually(async () => freeShare() > 0.24, 'the node has freed space'),
     files: () =>
       readdirSync(node.dataDir)
         .filter((name) => name.startsWith('audit.log'))

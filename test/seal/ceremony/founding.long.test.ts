@@ -254,11 +254,12 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
       await cluster.ground.call('seal.unseal', { share });
     }
     expect(await cluster.ground.call('seal.status', {})).toMatchObject({ sealed: false });
-    // Keys that are changed later don't belong to this ceremony.
+    // Keys that are changed later don't belong to this ceremony. The node replaces a root key that shares have opened.
+    const faults = () => faultsOfLive(real, cluster.ground.call);
+    const ofRoot = expect.stringContaining('The cluster uses root key');
+    await expect.poll(faults).toEqual([ofRoot]);
     await cluster.ground.call('seal.rotateKek', { slot: 'hsm' }, token);
-    expect(await faultsOfLive(real, cluster.ground.call)).toEqual([
-      expect.stringContaining('Slot "hsm" uses key'),
-    ]);
+    expect(await faults()).toEqual([ofRoot, expect.stringContaining('Slot "hsm" uses key')]);
   });
 
   it('warns a custodian about a share that is not theirs', async () => {
