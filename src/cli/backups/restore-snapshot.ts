@@ -6,6 +6,8 @@ type RestoreOptions = Parameters<ApiClient['restoreSnapshot']>[2];
 
 /** Attempts to find a leader for a restore. They cover an election or the restart of a node. */
 const TRIES_MAX = 60;
+/** Attempts after which the user is told the reason. */
+const TRIES_QUIET = 2;
 const TRY_MS = 500;
 
 /**
@@ -13,13 +15,14 @@ const TRY_MS = 500;
  * then, so the bytes are read again for the new leader.
  *
  * @param open reads the snapshot from the beginning.
+ * @param options `onWait` is called once if the restore has to wait.
  * @param early further error codes that mean that the node is not ready yet.
  */
 export async function restoreSnapshot(
   client: Pick<ApiClient, 'restoreSnapshot'>,
   open: () => AsyncIterable<Uint8Array>,
   signal: AbortSignal,
-  options: RestoreOptions,
+  { onWait, ...options }: RestoreOptions & { readonly onWait?: (because: Error) => void },
   ...early: readonly ErrorCode[]
 ): Promise<number> {
   for (let tried = 1; ; tried++) {
@@ -28,6 +31,7 @@ export async function restoreSnapshot(
     } catch (error) {
       const isEarly = hasCode(error, 'raft.not-leader', 'raft.no-leader', ...early);
       if (!isEarly || tried === TRIES_MAX) throw error;
+      if (tried === TRIES_QUIET) onWait?.(error);
       await pause(TRY_MS, undefined, { signal });
     }
   }

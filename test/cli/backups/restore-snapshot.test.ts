@@ -29,6 +29,14 @@ test('a snapshot is sent again in full to the new leader if the leader changes',
   expect(moved.got).toEqual([3, 3]);
 });
 
+test('a restore that waits for a leader reports the reason once', async () => {
+  const noLeader = new StrongroomError('raft.no-leader', 'There is no leader');
+  const reasons: Error[] = [];
+  const onWait = (because: Error) => reasons.push(because);
+  await restoreSnapshot(answering(noLeader, noLeader, noLeader), file, signal, { onWait });
+  expect(reasons).toEqual([noLeader]);
+});
+
 test('a snapshot is not sent again if the outcome of the restore is unknown', async () => {
   const unknown = answering(new StrongroomError('raft.outcome-unknown', 'The leader is gone'));
   await expect(restoreSnapshot(unknown, file, signal, {})).rejects.toThrow('The leader is gone');

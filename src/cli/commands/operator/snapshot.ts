@@ -24,6 +24,8 @@ import { newDestination, writeTo } from '../../output/write-file.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
 
 const CHUNK_BYTES = 256 * 1024;
+const NO_LEADER =
+  'A restore needs a majority of the voters. If most are lost for good, run "strongroom operator recover" on a remaining node, which has newer data than a backup.';
 /** The help text for the argument that names a snapshot. */
 export const SOURCE =
   'a file, "-" for standard input, or a directory or s3://BUCKET/FOLDER (also gs://, az://): the last verified backup there';
@@ -109,9 +111,11 @@ async function restore(cli: Cli, file: string): Promise<void> {
     shares,
     reviveTokens: options.flag('revive-tokens'),
   };
+  const onWait = ({ message }: Error) =>
+    io.err(`Waiting for a leader: ${safeForTerminal(message)}\n${NO_LEADER}\n`);
   const revision = await (file === '-'
     ? client.restoreSnapshot(snapshotAt(io, file), io.signal, how)
-    : restoreSnapshot(client, () => snapshotAt(io, file), io.signal, how));
+    : restoreSnapshot(client, () => snapshotAt(io, file), io.signal, { ...how, onWait }));
   for (const warning of warnings) io.err(safeForTerminal(`Warning: ${warning}\n`));
   cli.printDone(`Restored from ${file}`, {
     revision,
