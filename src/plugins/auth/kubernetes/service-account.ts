@@ -122,21 +122,26 @@ export async function requestReview(
   // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
   const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
-  const reviewer = config.tokenReviewerJwt || own || token;
   const request = {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
     spec: { token, ...(audiences.length === 0 ? {} : { audiences }) },
   };
-  const answer = await requestJson(address, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
-    body: JSON.stringify(request),
-    ca: config.kubernetesCaCert || ca,
-    reach: config.isOutsideOnly ? outside : undefined,
-    signal,
+  const askAs = async (reviewer: string) => ({
+    isOwnReviewer: reviewer === token,
+    answer: await requestJson(address, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
+      body: JSON.stringify(request),
+      ca: config.kubernetesCaCert || ca,
+      reach: config.isOutsideOnly ? outside : undefined,
+      signal,
+    }),
   });
-  return { answer, isOwnReviewer: reviewer === token };
+  if (config.tokenReviewerJwt || !own) return await askAs(config.tokenReviewerJwt || token);
+  // The node's own account may lack the permission, which the token's account can have.
+  const first = await askAs(own);
+  return first.answer.status === 403 ? await askAs(token) : first;
 }
 
 /** Verifies a token with the API server. The result is never cached. */
