@@ -20,6 +20,7 @@ import { writeAtomically } from './certificates/index.ts';
 import { clockFault } from './clock/clock-fault.ts';
 import { ClusterClock } from './clock/cluster-clock.ts';
 import { readNotedTime } from './clock/noted-time.ts';
+import { clearForRejoin } from './cluster/rejoin.ts';
 import { refuseRetired } from './cluster/removal.ts';
 import type { LiveConfig, NodeConfig } from './config/index.ts';
 import { holdDataDirectory } from './data-directory/hold.ts';
@@ -156,6 +157,7 @@ async function start(
     });
     closers.own('metrics', server);
   }
+  await clearForRejoin(config, log);
   refuseRetired(config.dataDir);
   const { identity, tls } = await openIdentity(config, addresses, { ...platform, signal });
   if (tracing !== undefined) tracing.node = identity.node;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { freePorts } from '../../src/cli/local-cluster/index.ts';
 import { connect } from '../../src/client/index.ts';
 import { chainOf } from '../../src/server/certificates/index.ts';
@@ -11,14 +11,17 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const NAMES = ['a', 'b', 'c'] as const;
 type Name = (typeof NAMES)[number];
 
-test('nodes with a join key form a cluster by themselves, and replace a lost disk', async () => {
+test('nodes with a join key form a cluster by themselves, replace a lost disk, get more hosts and return after a removal', async () => {
   const folder = temporaryFolder();
   const ports = await freePorts(6);
   const apis = NAMES.map((_, at) => `127.0.0.1:${ports[at]}`);
   const keyFile = join(folder, 'join-key');
   writeFileSync(keyFile, `${randomBytes(32).toString('hex')}\r\n`);
   const nodes = new Map<Name, Strongroom>();
-  const start = (name: Name, key = keyFile) => {
+  const start = (
+    name: Name,
+    { key = keyFile, hosts = ['vault.example.org'], pod = 'first' } = {},
+  ) => {
     const at = NAMES.indexOf(name);
     const config = {
       name,
@@ -27,11 +30,12 @@ test('nodes with a join key form a cluster by themselves, and replace a lost dis
       peer: { listen: `127.0.0.1:${ports[3 + at]}` },
       // As in a set of pods, where the configuration of the first one never changes.
       bootstrap: name === 'a',
-      join: { keyFile: key, addresses: apis, hosts: ['vault.example.org'] },
+      join: { keyFile: key, addresses: apis, hosts },
       seal: { slots: [{ name: 'dev', kind: 'dev', path: join(folder, 'dev.key') }] },
     };
     const file = join(folder, `${name}.json`);
     writeFileSync(file, JSON.stringify(config));
+    vi.stubEnv('STRONGROOM_INSTANCE_ID', pod);
     nodes.set(name, Strongroom.start('server', '-c', file));
   };
 
@@ -69,11 +73,42 @@ test('nodes with a join key form a cluster by themselves, and replace a lost dis
     expect(own?.subjectAltName).toContain('DNS:vault.example.org');
   }
 
+  await nodes.get('c')?.kill();
+  start('c', { hosts: ['vault.example.org', 'New.example.org'] });
+  const namesOfC = async () =>
+    (await chainOf(apis[2] ?? '', AbortSignal.timeout(10_000)))[0]?.subjectAltName;
+  await expect.poll(namesOfC, all).toContain('DNS:new.example.org');
+
+  const idOfC = async () =>
+    (await client.call('cluster.status', {})).members.find(({ name }) => name === 'c')?.node ?? 0;
+  const removedId = await idOfC();
+  const tooMany = Array.from({ length: 30 }, (_, at) => `host-${at}.example.org`);
+  await expect(
+    client.call('cluster.allowHosts', { node: removedId, hosts: tooMany }),
+  ).rejects.toThrow('at most 32');
+  await client.call('cluster.remove', { node: removedId });
+  await nodes.get('c')?.ended();
+  start('c');
+  expect((await nodes.get('c')?.ended())?.err).toContain('was removed from this cluster');
+  const audited = readFileSync(join(folder, 'c', 'audit.log'), 'utf8');
+  start('c', { pod: 'second' });
+  await expect.poll(voting, all).toEqual(['a', 'b', 'c']);
+  expect(await idOfC()).toBeGreaterThan(removedId);
+  expect(readdirSync(join(folder, 'c', 'removed'))).toEqual(
+    expect.arrayContaining(['log', 'state']),
+  );
+  expect(readFileSync(join(folder, 'c', 'audit.log'), 'utf8')).toContain(audited);
+
   const other = join(folder, 'other-key');
   writeFileSync(other, randomBytes(32).toString('hex'));
+  await nodes.get('c')?.kill();
+  start('c', { key: other, hosts: ['forged.example.org'] });
+  await nodes.get('c')?.said('the leader has another join key');
+  expect(await namesOfC()).not.toContain('forged');
+
   await nodes.get('b')?.kill();
   rmSync(join(folder, 'b'), { recursive: true });
-  start('b', other);
+  start('b', { key: other });
   const { status, err } = (await nodes.get('b')?.ended()) ?? {};
   expect(status).not.toBe(0);
   expect(err).toContain('the cluster has a different one');

@@ -1,7 +1,9 @@
 import { earliestMs } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { describeCertificate, isValidAt, shouldRenew } from '../certificates/index.ts';
+import { grantedHosts } from '../cluster/host-rights.ts';
 import { caKeyWatch } from '../keys/ca-key-watch.ts';
+import { readJoinKey } from '../wiring/authority.ts';
 import { CertificateHosts } from '../wiring/certificate-hosts.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { Service } from '../wiring/service.ts';
@@ -41,6 +43,30 @@ export function renewCertificate(
   // A single node can sign its certificate as soon as it is unsealed.
   keyring.onBarrier(() => isValidAt(peers.tls().certificatePem, clock.wallMs()) || job.wake());
   return job;
+}
+
+/** Asks the leader to allow the hosts that were added to `join.hosts` after this node joined. A renewal follows. */
+export function requestHosts(foundation: Foundation, { exchange }: Service): BackgroundJob {
+  const { config, identity, records, participation } = foundation;
+  return new BackgroundJob(foundation, {
+    name: 'host-requests',
+    everyMs: RENEWAL_LOOK_MS,
+    async run() {
+      if (!participation.position().healthy) return 'again';
+      const granted = grantedHosts(records, identity.node).map((host) => host.toLowerCase());
+      const hosts = (config.join?.hosts ?? []).filter(
+        (host) => !granted.includes(host.toLowerCase()),
+      );
+      const key = hosts.length === 0 ? undefined : await readJoinKey(config);
+      if (key === undefined) return 'done';
+      await exchange.callLeader({
+        kind: 'allow-hosts',
+        hosts,
+        proof: key.proofOfHosts(identity, hosts),
+      });
+      return 'done';
+    },
+  });
 }
 
 export function watchCaKey(foundation: Foundation, { keyring }: Service): BackgroundJob {

@@ -1,6 +1,7 @@
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { writeContacts } from '../cluster/contacts.ts';
 import { encodeMember, memberRecord } from '../cluster/members.ts';
+import { noteInstance } from '../cluster/rejoin.ts';
 import { settleSoleVoter } from '../lost-majority/sole-voter.ts';
 import { changeKindTo } from '../participation/kind-change.ts';
 import type { Foundation } from '../wiring/foundation.ts';
@@ -114,6 +115,7 @@ export function settle(foundation: Foundation): BackgroundJob {
 export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): BackgroundJob {
   const { clock } = foundation;
   let checkAtMs = 0;
+  let isNoted = false;
   return new BackgroundJob(foundation, {
     name: 'removal-check',
     everyMs: REMOVAL_LOOK_MS,
@@ -128,6 +130,10 @@ export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): 
         because = await retireIfRemoved(foundation, exchange, signal);
       }
       if (because !== undefined) foundation.end(because);
+      else if (!isNoted && !seemsRemoved(foundation)) {
+        await noteInstance(foundation.config);
+        isNoted = true;
+      }
       return because === undefined ? 'again' : 'done';
     },
   });

@@ -9,7 +9,7 @@ import { openChangeWebhooks } from '../webhooks/change-webhooks.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { NodeAddresses } from '../wiring/open-identity.ts';
 import type { Service } from '../wiring/service.ts';
-import { renewCertificate, watchCaKey } from './certificates.ts';
+import { renewCertificate, requestHosts, watchCaKey } from './certificates.ts';
 import { countLag, reportDeliveries } from './delivery-reports.ts';
 import {
   digestRounds,
@@ -74,6 +74,7 @@ export async function startBackgroundJobs(
     advertise(foundation, service, addresses),
     enterFounder(foundation),
     renewCertificate(foundation, service),
+    requestHosts(foundation, service),
     gatherRuleUses(foundation, service),
     reportDeliveries(foundation, service),
     countLag(foundation, service),

@@ -8,6 +8,7 @@ import {
   sha256,
   utf8Bytes,
 } from '../../lib/index.ts';
+import { type NodeIdentity, nodeUri } from './names.ts';
 
 const PREFIX = 'srk.';
 const HASH_BYTES = 32;
@@ -63,6 +64,16 @@ export class JoinKey {
   /** Returns the cluster's proof that it has the key, without which the node would trust anybody who answers. */
   answerTo(joinToken: string, certificate: string): string {
     return hex(this.#proof('admit', utf8Bytes(joinToken), utf8Bytes(certificate)));
+  }
+
+  /** Returns a member's proof that it has the key, with which it requests more hosts for its certificate. */
+  proofOfHosts(member: NodeIdentity, hosts: readonly string[]): string {
+    return hex(this.#proof('hosts', ...[nodeUri(member), ...hosts].map((text) => utf8Bytes(text))));
+  }
+
+  isProofOfHosts(proof: string, member: NodeIdentity, hosts: readonly string[]): boolean {
+    const digestOf = (text: string) => sha256(utf8Bytes(text));
+    return timingSafeEqual(digestOf(proof), digestOf(this.proofOfHosts(member, hosts)));
   }
 
   #proofOf(what: string, request: KeyedRequest) {

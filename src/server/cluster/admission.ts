@@ -352,14 +352,32 @@ export class Admission {
 
   /** Lets a member have these hosts in its certificate, such as the name of a load balancer. */
   async allowHosts(node: number, hosts: readonly string[]): Promise<void> {
-    checkHostNames(namesForHosts(hosts));
     const all = [
       ...new Set([
         ...grantedHosts(this.#records, node),
         ...hosts.map((host) => host.toLowerCase()),
       ]),
     ];
+    const member = this.#members.get(node);
+    const own = member === undefined ? [] : [member.apiAddress, member.peerAddress].map(hostOf);
+    // All names are checked together, because with too many the member could never renew its certificate.
+    checkHostNames(namesForHosts([...own, ...all]));
     await this.#write(new Map([[grantedHostsRecord(node), encodeJson(all)]]), new Map());
+  }
+
+  /**
+   * Allows the hosts that a member requests with the join key, with which it could have joined with them.
+   * @throws StrongroomError `cluster.change-refused`
+   */
+  async allowHostsByKey(node: number, hosts: readonly string[], proof: string): Promise<void> {
+    const key = await this.#joinKey();
+    if (key?.isProofOfHosts(proof, { clusterId: this.#clusterId, node }, hosts) !== true) {
+      throw new StrongroomError(
+        'cluster.change-refused',
+        `Cannot allow the hosts in join.hosts of node ${node}: the leader has another join key, or none`,
+      );
+    }
+    await this.allowHosts(node, hosts);
   }
 
   /**

@@ -150,6 +150,11 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('authority') }),
   z.strictObject({ kind: z.literal('renew-certificate'), csr: z.string().max(16_384) }),
   z.strictObject({
+    kind: z.literal('allow-hosts'),
+    hosts: z.array(z.string().max(253)).max(32),
+    proof: z.string().max(64),
+  }),
+  z.strictObject({
     kind: z.literal('advertise'),
     apiAddress: z.string().max(300),
     peerAddress: z.string().max(300),

@@ -60,6 +60,8 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   authority: always,
   /** The right to renew the member's own certificate, for its own key. */
   'renew-certificate': always,
+  /** The right to get more hosts in the member's own certificate. The request must prove the join key. */
+  'allow-hosts': always,
   /** The right to announce the member's peer address and version. */
   advertise: always,
   /** The right to change the address to which clients are sent with their tokens. */

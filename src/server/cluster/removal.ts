@@ -13,7 +13,7 @@ import type { SystemRecords } from './system-records.ts';
 export const NEXT_NODE_RECORD = 'cluster/next-node';
 const QUERY_MS = 1_000;
 
-const noteFile = (dataDir: string) => join(dataDir, 'removed.json');
+export const removalNoteFile = (dataDir: string) => join(dataDir, 'removed.json');
 
 /** Whether a node was a member and has been removed, according to the local state. */
 export function wasRemoved(records: Pick<SystemRecords, 'get'>, node: number): boolean {
@@ -103,7 +103,7 @@ export async function confirmWriteOff(
  * neither start nor unseal again. Its state stays as ciphertext, for later investigation.
  */
 export async function retire(dataDir: string, node: number): Promise<void> {
-  const note = noteFile(dataDir);
+  const note = removalNoteFile(dataDir);
   await writeAtomically(note, `${JSON.stringify({ node })}\n`, 0o600).catch((error: unknown) => {
     // Two parts of a node may notice the removal at the same moment, and either's note is good.
     if (!existsSync(note)) throw error;
@@ -119,7 +119,9 @@ export async function retire(dataDir: string, node: number): Promise<void> {
 
 /** @throws StrongroomError `cluster.removed` for the data directory of a node that was retired. */
 export function refuseRetired(dataDir: string): void {
-  if (!existsSync(noteFile(dataDir))) return;
-  const { node } = JSON.parse(readFileSync(noteFile(dataDir), 'utf8')) as { readonly node: number };
+  if (!existsSync(removalNoteFile(dataDir))) return;
+  const { node } = JSON.parse(readFileSync(removalNoteFile(dataDir), 'utf8')) as {
+    readonly node: number;
+  };
   throw removed(node);
 }

@@ -42,6 +42,7 @@ export async function openRebuildResponder(options: {
       showKeys: refuse,
       authority: refuse,
       renewCertificate: refuse,
+      allowHosts: refuse,
       advertise: refuse,
       hereIAm: refuse,
       backups: { begin: refuse, beat: refuse, end: refuse },

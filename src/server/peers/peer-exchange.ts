@@ -59,6 +59,7 @@ export interface PeerHandlers {
   ) => z.infer<typeof keyProofSchema>;
   readonly authority: () => CaTrust;
   readonly renewCertificate: (from: PeerCaller, csr: string) => Promise<string>;
+  readonly allowHosts: (from: number, hosts: readonly string[], proof: string) => Promise<void>;
   readonly advertise: (
     from: PeerCaller,
     request: PeerRequest & { kind: 'advertise' },
@@ -197,6 +198,9 @@ export async function handlePeer(
       return handlers.authority();
     case 'renew-certificate':
       return { certificate: await handlers.renewCertificate(caller, request.csr) };
+    case 'allow-hosts':
+      await handlers.allowHosts(from, request.hosts, request.proof);
+      return {};
     case 'advertise':
       await handlers.advertise(caller, request);
       return {};

@@ -16,7 +16,6 @@ const AUTHORITY_LOOK_MS = 1_000;
 /** Admits new nodes, with certificates of the cluster's CA. */
 export function openAdmission(foundation: Foundation, keyring: KeyringKeeper): Admission {
   const { records, members, identity, clock, random, log, config } = foundation;
-  const file = config.join?.keyFile;
   return new Admission({
     records,
     members,
@@ -26,9 +25,15 @@ export function openAdmission(foundation: Foundation, keyring: KeyringKeeper): A
     clock,
     random,
     log,
-    joinKey: async () =>
-      file === undefined ? undefined : new JoinKey(await readNamedFile(file, 'the join key'), file),
+    joinKey: () => readJoinKey(config),
   });
+}
+
+export async function readJoinKey({ join }: Foundation['config']): Promise<JoinKey | undefined> {
+  const file = join?.keyFile;
+  return file === undefined
+    ? undefined
+    : new JoinKey(await readNamedFile(file, 'the join key'), file);
 }
 
 /** Replaces the cluster's CA while everything runs. */

@@ -146,6 +146,7 @@ function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
     authority: () => caTrustOf(foundation.peers.tls()),
     renewCertificate: ({ node, address: from, altNames, endsAtMs }, csr) =>
       deps.admission.renew(node, csr, { from, hosts: hostsInAltNames(altNames), endsAtMs }),
+    allowHosts: (from, hosts, proof) => deps.admission.allowHostsByKey(from, hosts, proof),
     async advertise({ node, hasKeys }, { apiAddress, peerAddress, metricsAddress, version }) {
       const mayMoveApi = hasRight(foundation.members.get(node), 'api-address', hasKeys);
       const now = { peerAddress, metricsAddress, version, ...(mayMoveApi ? { apiAddress } : {}) };

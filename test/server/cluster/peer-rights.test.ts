@@ -15,6 +15,8 @@ const byDisk = {
     'alive',
     // Needs a client's token in the request.
     'client-request',
+    // Needs the join key, which is not in the data directory.
+    'allow-hosts',
     // Only affects the node itself.
     'audit-head',
     'renew-certificate',
