@@ -8,7 +8,6 @@ import { freePorts } from '../../src/cli/local-cluster/index.ts';
 import { connect } from '../../src/client/index.ts';
 import { chartNamespace, renderedChart, valuesOf } from '../harness/kubernetes/chart.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
-import { KUBERNETES_PROGRAMS } from '../harness/kubernetes/real-cluster.ts';
 import { requirement } from '../harness/requirements.ts';
 import { Strongroom } from '../harness/strongroom-process.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -16,7 +15,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const values = valuesOf('chart');
 const chartWith = (server: Thing) =>
   renderedChart({ ...values, server: { ...values.server, ...server } }, 'chart');
-const helm = `${KUBERNETES_PROGRAMS}/helm`;
+const helm = resolve('node_modules/.kubernetes/bin/helm');
 const hasHelm = requirement('Helm', existsSync(helm), 'install micromamba');
 
 it.runIf(hasHelm)('the charts are what Helm expects', () => {
@@ -61,6 +60,32 @@ it('a changed configuration replaces the pods, and more read replicas do not', (
   expect(podWith({ readReplicas: 2 })).toEqual(podWith({}));
   const off = { includeConfigAnnotation: false };
   expect(podWith({ ...off, config })).toEqual(podWith(off));
+});
+
+it("a variable of the values replaces the chart's own, because Kubernetes rejects duplicates", () => {
+  const all = chartWith({
+    extraEnvironmentVars: { STRONGROOM_ADDR: 'vault.example:8200' },
+    extraSecretEnvironmentVars: [
+      { envName: 'STRONGROOM_CACERT', secretName: 'ca', secretKey: 'path' },
+    ],
+  });
+  const [{ env }] =
+    all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec.containers ?? [];
+  expect(env.map(({ name }: Thing) => name)).toEqual([
+    'POD',
+    'STRONGROOM_INSTANCE_ID',
+    'STRONGROOM_ADDR',
+    'STRONGROOM_CACERT',
+  ]);
+});
+
+it.each([
+  [{}, true],
+  [{ automountToken: false }, false],
+])("with the account settings %o, mounting the account's token is %s", (settings, isMounted) => {
+  const all = chartWith({ serviceAccount: { annotations: {}, ...settings } });
+  const pod = all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec;
+  expect(pod.automountServiceAccountToken).toBe(isMounted);
 });
 
 it('nobody reaches the metrics if no namespace is named for them', () => {

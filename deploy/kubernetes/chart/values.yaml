@@ -41,12 +41,16 @@ server:
     accessMode: ReadWriteOncePod
 
   resources:
-    requests: { cpu: 500m, memory: 512Mi }
+    # A busy node needs up to 0.8 GB. With a million secrets in use, request 2Gi and limit to 4Gi.
+    requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 2Gi }
 
-  # The identity of the pods in a cloud: for example eks.amazonaws.com/role-arn.
   serviceAccount:
+    # The identity of the pods in a cloud: for example eks.amazonaws.com/role-arn.
     annotations: {}
+    # Whether the pods get the account's token, which Kubernetes logins and the Kubernetes engine use by default.
+    # The chart gives the account no permissions.
+    automountToken: true
 
   extraEnvironmentVars: {}
   # Each has envName, secretName and secretKey.
@@ -68,7 +72,7 @@ server:
   service:
     type: ClusterIP
     annotations: {}
-    # More names by which clients reach the service.
+    # More names by which clients reach the service. They are added to the nodes' certificates, and stay there.
     hosts: []
 
   # Namespaces whose pods may read the metrics.

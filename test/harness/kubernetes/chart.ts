@@ -12,6 +12,7 @@ const charts = 'deploy/kubernetes';
 const functions = {
   list: goFunction(['value...'], (...values) => values),
   append: goFunction(['list', 'value'], (list, value) => [...list, value]),
+  has: goFunction(['value', 'list'], (value, list) => list.includes(value)),
   concat: goFunction(['list...'], (...lists) => lists.flat()),
   until: goFunction(['count'], (count) => Array.from({ length: count }, (_, at) => BigInt(at))),
   int: goFunction(['int'], (value) => value),

@@ -5,7 +5,8 @@
 {{- $addresses = append $addresses (printf "%s-%d.%s:8200" $name $at $domain) }}
 {{- end }}
 {{- $service := printf "%s.%s.svc" $name .Release.Namespace }}
-{{- $hosts := concat (list $name (printf "%s.%s" $name .Release.Namespace) $service (printf "%s.cluster.local" $service)) .Values.server.service.hosts }}
+{{- /* "localhost" is for kubectl port-forward. */}}
+{{- $hosts := concat (list $name (printf "%s.%s" $name .Release.Namespace) $service (printf "%s.cluster.local" $service) "localhost") .Values.server.service.hosts }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

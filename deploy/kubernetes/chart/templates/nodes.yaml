@@ -1,5 +1,8 @@
 {{- $name := .Release.Name }}
 {{- $server := .Values.server }}
+{{- $extraNames := list }}
+{{- range $variable, $_ := $server.extraEnvironmentVars }}{{ $extraNames = append $extraNames $variable }}{{ end }}
+{{- range $server.extraSecretEnvironmentVars }}{{ $extraNames = append $extraNames .envName }}{{ end }}
 {{- $needsPeople := false }}
 {{- range $server.seal }}{{ if eq .kind "shamir" }}{{ $needsPeople = true }}{{ end }}{{ end }}
 {{- range $kind := list "voter" "replica" }}
@@ -43,7 +46,7 @@ spec:
 {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ ne (toJson $server.serviceAccount.automountToken) "false" }}
       terminationGracePeriodSeconds: 30
       imagePullSecrets: {{ $.Values.global.imagePullSecrets | toJson }}
       nodeSelector: {{ $server.nodeSelector | toJson }}
@@ -82,6 +85,16 @@ spec:
           env: &environment
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # A member that was removed joins again in a new pod, but not when its container restarts.
+            - name: STRONGROOM_INSTANCE_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.uid } }
+            # For commands in the pod.
+{{- if not (has "STRONGROOM_ADDR" $extraNames) }}
+            - { name: STRONGROOM_ADDR, value: '$(POD).{{ $name }}-internal.{{ $.Release.Namespace }}.svc:8200' }
+{{- end }}
+{{- if not (has "STRONGROOM_CACERT" $extraNames) }}
+            - { name: STRONGROOM_CACERT, value: /var/lib/strongroom/tls/ca.pem }
+{{- end }}
 {{- range $variable, $value := $server.extraEnvironmentVars }}
             - { name: {{ $variable }}, value: {{ $value | quote }} }
 {{- end }}
@@ -135,11 +148,13 @@ spec:
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           # It serves clients: unsealed, with a leader, and not behind.
           readinessProbe:
             httpGet: { path: /healthz, port: metrics }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources: {{ $server.resources | toJson }}
           volumeMounts:
             - { name: config, mountPath: /etc/strongroom, readOnly: true }
