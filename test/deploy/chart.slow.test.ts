@@ -8,6 +8,7 @@ import { freePorts } from '../../src/cli/local-cluster/index.ts';
 import { connect } from '../../src/client/index.ts';
 import { chartNamespace, renderedChart, valuesOf } from '../harness/kubernetes/chart.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
+import { KUBERNETES_PROGRAMS } from '../harness/kubernetes/real-cluster.ts';
 import { requirement } from '../harness/requirements.ts';
 import { Strongroom } from '../harness/strongroom-process.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -15,7 +16,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 const values = valuesOf('chart');
 const chartWith = (server: Thing) =>
   renderedChart({ ...values, server: { ...values.server, ...server } }, 'chart');
-const helm = resolve('node_modules/.kubernetes/bin/helm');
+const helm = `${KUBERNETES_PROGRAMS}/helm`;
 const hasHelm = requirement('Helm', existsSync(helm), 'install micromamba');
 
 it.runIf(hasHelm)('the charts are what Helm expects', () => {

@@ -14,7 +14,6 @@ const LONGEST = [
   'chaos/test/system/commands.long.test.ts',
   'chaos/test/seeds.long.test.ts',
   'chaos/test/system/faults.long.test.ts',
-  'test/deploy/kubernetes.long.test.ts',
   'test/system/seal-migration.long.test.ts',
   'chaos/test/seeded/catalogue.cases.test.ts',
   'test/system/lost-majority.long.test.ts',

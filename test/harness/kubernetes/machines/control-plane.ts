@@ -1,119 +1,68 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { KubernetesApi } from '../../../../src/delivery/kubernetes/index.ts';
+import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { HOST, jsonFile, SERVICES, shell, startDaemon, until } from './daemon.ts';
 
 const STORE = 'http://127.0.0.1:2379';
-const PORT = 6443;
-const START_MS = 120_000;
-const POLL_MS = 200;
 
-/** The part of Kubernetes that decides: etcd, the API server, the controllers and the scheduler. */
-export interface ControlPlane {
-  readonly api: KubernetesApi;
-  /** With all rights. */
-  readonly kubeconfig: string;
-  readonly port: number;
-}
-
-/** @param host an address of this process's network that all pods reach. */
-export async function startControlPlane(
-  programs: string,
-  folder: string,
-  host: string,
-): Promise<ControlPlane> {
-  const at = (name: string) => join(folder, name);
-  mkdirSync(folder, { recursive: true });
-  execFileSync('openssl', ['genrsa', '-out', at('accounts.key'), '2048'], { stdio: 'ignore' });
-  execFileSync(
-    'openssl',
-    [
-      'req',
-      '-x509',
-      '-newkey',
-      'rsa:2048',
-      '-nodes',
-      '-days',
-      '2',
-      '-subj',
-      '/CN=kubernetes',
-      '-addext',
-      `subjectAltName=IP:${host},DNS:kubernetes.default.svc`,
-      '-keyout',
-      at('server.key'),
-      '-out',
-      at('server.crt'),
-    ],
-    { stdio: 'ignore' },
-  );
-  const token = execFileSync('openssl', ['rand', '-hex', '16'], { encoding: 'utf8' }).trim();
-  writeFileSync(at('tokens.csv'), `${token},admin,admin,"system:masters"\n`);
-  const kubeconfig = at('kubeconfig');
-  const server = { server: `https://${host}:${PORT}`, 'certificate-authority': at('server.crt') };
-  // JSON is valid YAML.
-  const config = {
+/** Starts everything of Kubernetes but the kubelets, and writes `kubeconfig`, with all rights, to the working folder. */
+export async function startControlPlane(): Promise<void> {
+  await shell(`
+    openssl genrsa -out accounts.key 2048
+    openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=kubernetes -keyout server.key -out server.crt \
+      -addext subjectAltName=IP:${HOST},IP:10.96.0.1,DNS:kubernetes.default.svc`);
+  const token = randomUUID();
+  writeFileSync('tokens.csv', `${token},admin,admin,"system:masters"\n`);
+  const cluster = {
+    server: `https://${HOST}:6443`,
+    'certificate-authority': resolve('server.crt'),
+  };
+  const kubeconfig = jsonFile('kubeconfig', {
     apiVersion: 'v1',
     kind: 'Config',
-    clusters: [{ name: 'test', cluster: server }],
+    clusters: [{ name: 'test', cluster }],
     users: [{ name: 'admin', user: { token } }],
     contexts: [{ name: 'test', context: { cluster: 'test', user: 'admin' } }],
     'current-context': 'test',
-  };
-  writeFileSync(kubeconfig, JSON.stringify(config));
+  });
 
-  const start = (program: string, flags: Readonly<Record<string, string>>) => {
-    const log = openSync(at(`${program}.log`), 'a');
-    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    spawn(join(programs, program), args, { stdio: ['ignore', log, log] });
-  };
-  start('etcd', {
-    'data-dir': at('etcd'),
+  startDaemon('etcd', {
+    'data-dir': 'etcd',
     'listen-client-urls': STORE,
     'advertise-client-urls': STORE,
     'unsafe-no-fsync': 'true',
   });
-  start('kube-apiserver', {
+  startDaemon('kube-apiserver', {
     'etcd-servers': STORE,
-    'bind-address': host,
-    'advertise-address': host,
-    'secure-port': `${PORT}`,
-    'tls-cert-file': at('server.crt'),
-    'tls-private-key-file': at('server.key'),
-    'token-auth-file': at('tokens.csv'),
+    'bind-address': HOST,
+    'advertise-address': HOST,
+    'tls-cert-file': 'server.crt',
+    'tls-private-key-file': 'server.key',
+    'token-auth-file': 'tokens.csv',
     'authorization-mode': 'RBAC',
-    'service-account-key-file': at('accounts.key'),
-    'service-account-signing-key-file': at('accounts.key'),
+    'service-account-key-file': 'accounts.key',
+    'service-account-signing-key-file': 'accounts.key',
     'service-account-issuer': 'https://kubernetes.default.svc',
-    'service-cluster-ip-range': '10.96.0.0/16',
-    // Webhooks are called at the addresses of their pods, because nothing forwards those of services.
-    'enable-aggregator-routing': 'true',
+    'service-cluster-ip-range': SERVICES,
+    // The cache only costs time in a cluster this small.
+    'watch-cache': 'false',
+    'kubelet-preferred-address-types': 'InternalIP',
   });
-  const api = new KubernetesApi({
-    host: server.server,
-    ca: readFileSync(at('server.crt'), 'utf8'),
-    token: () => token,
-  });
-  const deadline = Date.now() + START_MS;
-  const isReady = () =>
-    api.request('Cannot read the namespace', { method: 'GET', path: '/api/v1/namespaces/default' });
-  for (;;) {
-    try {
-      await isReady();
-      break;
-    } catch (error) {
-      if (Date.now() > deadline) throw error;
-      await sleep(POLL_MS);
-    }
-  }
-  start('kube-controller-manager', {
+  await until('kubectl get --raw /readyz');
+  startDaemon('kube-controller-manager', {
     kubeconfig,
     'leader-elect': 'false',
-    'service-account-private-key-file': at('accounts.key'),
-    'root-ca-file': at('server.crt'),
-    // The machines here send no signs of life.
-    'node-monitor-grace-period': '10h',
+    'service-account-private-key-file': 'accounts.key',
+    'root-ca-file': 'server.crt',
+    // On a busy machine, a late kubelet must not count as lost.
+    'node-monitor-grace-period': '1h',
   });
-  start('kube-scheduler', { kubeconfig, 'leader-elect': 'false' });
-  return { api, kubeconfig, port: PORT };
+  startDaemon('kube-scheduler', { kubeconfig, 'leader-elect': 'false' });
+  // The size of the connection table is a setting of the whole machine, and 0 leaves it alone.
+  startDaemon('kube-proxy', { kubeconfig, 'conntrack-max-per-core': '0', 'oom-score-adj': '0' });
+  writeFileSync(
+    'Corefile',
+    `. {\n bind ${HOST}\n kubernetes cluster.local {\n kubeconfig ${kubeconfig} test\n }\n template ANY ANY svc {\n rcode NXDOMAIN\n }\n}\n`,
+  );
+  startDaemon('coredns', { conf: 'Corefile' });
 }

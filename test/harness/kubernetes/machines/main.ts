@@ -1,153 +1,83 @@
 /**
- * A Kubernetes cluster of real control programs whose pods are processes of this machine, each with a separate network,
- * file system and user. No container engine is needed. Everything disappears when this process exits.
+ * A Kubernetes cluster with three real kubelets, in namespaces of its own and without a route out. It writes only to the
+ * working folder. Its processes, mounts and networks disappear when this process exits.
  *
- *   unshare --net --pid --mount-proc --fork --kill-child node main.ts PROGRAMS FOLDER
+ *   enclose.sh NAME '--net --ipc --pid --fork --mount-proc' node main.ts ARCHIVE IMAGE
  *
- * Prints a line of JSON when the cluster is ready. Then runs programs in pods: for each line of JSON in its standard
- * input, it prints one with the result. Exits when its standard input closes.
+ * Prints a line when the cluster is ready, and exits when its standard input closes.
  */
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { inspect } from 'node:util';
-import type { Thing } from '../places.ts';
+import { spawn } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { startControlPlane } from './control-plane.ts';
-import { Pod } from './pod.ts';
-import { HUB, layHub } from './pod-network.ts';
+import { HOST, jsonFile, SERVICES, shell, until } from './daemon.ts';
 
-const MACHINES = ['machine-1', 'machine-2', 'machine-3'];
-const POLL_MS = 250;
+const MACHINES = [1, 2, 3];
+const VOLUMES = 16;
 
-const [programs = '', folder = ''] = process.argv.slice(2);
-const pods = new Map<string, Pod>();
-/** The ids of pods that are gone. A list that was read before still has them. */
-const removed = new Set<string>();
+process.stdin.once('end', () => process.exit()).resume();
 
-mkdirSync(join(folder, 'image'), { recursive: true });
-const command = join(folder, 'image', 'strongroom');
-writeFileSync(command, '#!/bin/sh\nexec node /opt/strongroom/dist/cli/main.js "$@"\n');
-chmodSync(command, 0o755);
-writeFileSync(join(folder, 'nsswitch.conf'), 'hosts: files\npasswd: files\n');
-writeFileSync(
-  join(folder, 'passwd'),
-  'root:x:0:0::/root:/bin/sh\nstrongroom:x:10001:10001::/var/lib/strongroom:/bin/sh\n',
-);
-writeFileSync(join(folder, 'hosts'), '127.0.0.1 localhost\n');
+await shell(`
+  # The mounts of /sys show the machine's network, so they are replaced.
+  mkdir /run/cgroup
+  mount --move /sys/fs/cgroup /run/cgroup
+  mount -t tmpfs tmpfs /sys
+  mount -t sysfs -o ro sysfs /sys
+  mount --move /run/cgroup /sys/fs/cgroup
+  # A kubelet would change these settings for the whole machine, so it sees files that have the values it wants.
+  for part in vm kernel fs; do mount --bind -o ro /proc/sys/$part /proc/sys/$part; done
+  while read -r setting value; do
+    file=$(mktemp /run/setting.XXXXXX)
+    echo $value > $file
+    mount --bind $file /proc/sys/$setting
+  done <<< 'vm/overcommit_memory 1
+    vm/panic_on_oom 0
+    kernel/panic 10
+    kernel/panic_on_oops 1
+    kernel/keys/root_maxkeys 1000000
+    kernel/keys/root_maxbytes 25000000'
+  # On a busy machine, the whole cgroup would get only as much time as one process.
+  echo 8192 | tee /sys/fs/cgroup/cpu*/cpu.shares
+  mount --bind "$PWD" "$PWD"
+  mount -o remount,bind,ro /
 
-layHub();
-const { api, kubeconfig, port } = await startControlPlane(programs, join(folder, 'control'), HUB);
-const list = async (path: string, query = {}): Promise<readonly Thing[]> => {
-  const { items } = await api.request(`Cannot list ${path}`, { method: 'GET', path, query });
-  return items as readonly Thing[];
-};
+  ip link set lo up
+  # Without an address of its own, the bridge takes that of a pod, and changes it when the pod ends.
+  ip link add pods address 02:00:00:00:00:01 up type bridge
+  ip address add ${HOST}/16 dev pods
+  ip route add ${SERVICES} dev pods
+  echo 1 | tee /proc/sys/net/ipv4/ip_forward /proc/sys/net/bridge/bridge-nf-call-iptables`);
+// Enters the writable mount.
+process.chdir(process.cwd());
 
-for (const name of MACHINES) {
-  const metadata = {
-    name,
-    labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' },
+await startControlPlane();
+for (const number of MACHINES) {
+  const name = `machine-${number}`;
+  mkdirSync(name);
+  const command = [process.execPath, join(import.meta.dirname, 'machine.ts'), `${number}`];
+  spawn(join(import.meta.dirname, 'enclose.sh'), [name, '', ...command, ...process.argv.slice(2)], {
+    cwd: name,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  }).once('exit', () => process.exit(1));
+}
+
+// Every machine can mount every volume, so they follow a pod like disks in a network.
+const anywhere = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] };
+const items = Array.from({ length: VOLUMES }, (_, at) => {
+  const name = `volume-${at}`;
+  mkdirSync(name);
+  const spec = {
+    capacity: { storage: '20Gi' },
+    accessModes: ['ReadWriteOncePod'],
+    local: { path: resolve(name) },
+    nodeAffinity: { required: { nodeSelectorTerms: [anywhere] } },
   };
-  const path = '/api/v1/nodes';
-  await api.request('Cannot add the machine', { method: 'POST', path, body: { metadata } });
-  const capacity = { cpu: '64', memory: '256Gi', pods: '110' };
-  const conditions = [{ type: 'Ready', status: 'True', reason: 'KubeletReady' }];
-  await api.request('Cannot report the machine', {
-    method: 'PATCH',
-    path: `${path}/${name}/status`,
-    patch: 'merge',
-    body: { status: { capacity, allocatable: capacity, conditions } },
-  });
-}
-
-const machine = { api, apiHost: HUB, apiPort: port, folder, onChange: () => void writeHosts() };
-
-/** Pods find each other by this file instead of DNS. The name of a service leads to its first pod that is ready. */
-async function writeHosts(): Promise<void> {
-  const lines = ['127.0.0.1 localhost'];
-  for (const { address, object } of pods.values()) {
-    const { hostname, subdomain } = object.spec;
-    const { namespace } = object.metadata;
-    if (address === undefined || subdomain === undefined) continue;
-    const name = `${hostname}.${subdomain}.${namespace}.svc`;
-    lines.push(`${address} ${name} ${name}.cluster.local`);
-  }
-  for (const { metadata, subsets = [] } of await list('/api/v1/endpoints')) {
-    const ip = subsets[0]?.addresses?.[0]?.ip;
-    const name = `${metadata.name}.${metadata.namespace}.svc`;
-    if (ip !== undefined) lines.push(`${ip} ${name} ${name}.cluster.local`);
-  }
-  writeFileSync(join(folder, 'hosts'), `${lines.join('\n')}\n`);
-}
-
-/** Each claim gets an empty disk. */
-async function provideDisks(): Promise<void> {
-  for (const claim of await list('/api/v1/persistentvolumeclaims')) {
-    const { name, namespace, uid } = claim.metadata;
-    if (claim.status.phase !== 'Pending' || claim.spec.volumeName !== undefined) continue;
-    const spec = {
-      capacity: claim.spec.resources.requests,
-      accessModes: claim.spec.accessModes,
-      storageClassName: claim.spec.storageClassName,
-      claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid },
-      hostPath: { path: join(folder, 'disks', uid) },
-    };
-    const path = '/api/v1/persistentvolumes';
-    await api
-      .request('Cannot add the disk', {
-        method: 'POST',
-        path,
-        body: { metadata: { name: `disk-${uid}` }, spec },
-      })
-      // It was added before, and isn't bound yet.
-      .catch(() => undefined);
-  }
-}
-
-async function runPods(): Promise<void> {
-  for (const object of await list('/api/v1/pods', { fieldSelector: 'spec.nodeName!=' })) {
-    const { uid, deletionTimestamp } = object.metadata;
-    const found = pods.get(uid);
-    if (removed.has(uid)) continue;
-    if (found === undefined) {
-      const pod = new Pod(machine, object);
-      pods.set(uid, pod);
-      pod.run().catch(report);
-    } else if (
-      deletionTimestamp !== undefined &&
-      found.object.metadata.deletionTimestamp === undefined
-    ) {
-      found.object = object;
-      found
-        .remove()
-        .catch(report)
-        .finally(() => {
-          removed.add(uid);
-          pods.delete(uid);
-        });
-    }
-  }
-}
-
-async function runInPod(line: string): Promise<void> {
-  const { id, namespace, pod: name, container, command } = JSON.parse(line);
-  const pod = [...pods.values()].find(
-    ({ object: { metadata } }) => metadata.name === name && metadata.namespace === namespace,
-  );
-  const found = pod?.container(container);
-  const result = (await found?.exec(command)) ?? { status: 1, output: `There is no pod ${name}` };
-  process.stdout.write(`${JSON.stringify({ id, ...result })}\n`);
-}
-
-function report(error: unknown): void {
-  process.stderr.write(`${inspect(error)}\n`);
-}
-
-process.stdout.write(`${JSON.stringify({ kubeconfig, host: `https://${HUB}:${port}` })}\n`);
-const lines = createInterface({ input: process.stdin });
-lines.on('line', (line) => void runInPod(line).catch(report));
-lines.on('close', () => process.exit());
-for (;;) {
-  await Promise.all([provideDisks(), runPods(), writeHosts()]).catch(report);
-  await sleep(POLL_MS);
-}
+  return { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec };
+});
+await shell(
+  `kubectl create -f ${jsonFile('volumes.json', { apiVersion: 'v1', kind: 'List', items })}`,
+);
+await until(
+  `kubectl wait --for=condition=Ready ${MACHINES.map((at) => `node/machine-${at}`).join(' ')}`,
+);
+process.stdout.write('ready\n');

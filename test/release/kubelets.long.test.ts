@@ -1,0 +1,318 @@
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { programVersion } from '../../src/lib/index.ts';
+import type { Thing } from '../harness/kubernetes/places.ts';
+import {
+  hasKubelets,
+  type RealCluster,
+  startRealCluster,
+} from '../harness/kubernetes/real-cluster.ts';
+import { samplesOf, stepsOf } from '../harness/manual/samples.ts';
+import { releaseFile } from '../harness/release.ts';
+
+const IMAGE = `localhost/strongroom:${programVersion()}`;
+/** Each look starts a process, and the cluster needs the processor. */
+const SLOWLY = { interval: 1_000, timeout: 300_000 };
+const WAIT = '--timeout=300s';
+const WRITES_BETWEEN_STEPS = 20;
+
+let cluster: RealCluster;
+let chart: string;
+/** What `helm install` printed. */
+let notes: string;
+let rootToken = '';
+
+/** Runs a script on the operator's machine. */
+const sh = (script: string, input?: string) => cluster.shell(script, input);
+/** Runs a script in a pod of the vault, as root of the vault. All these pods see the folder `shared`. */
+const inPod = (script: string, pod = 'strongroom-2') =>
+  sh(
+    `kubectl exec -i ${pod} -c strongroom -- sh -e`,
+    `export STRONGROOM_TOKEN=${rootToken}; cd /shared; ${script}`,
+  );
+const apply = (...items: readonly Thing[]) =>
+  sh('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+const eventually = <T>(look: () => Promise<T>) => expect.poll(look, SLOWLY);
+const upgrade = (flags: string) => sh(`helm upgrade strongroom '${chart}' --reuse-values ${flags}`);
+
+async function voters(): Promise<readonly Thing[]> {
+  const { members } = JSON.parse(await inPod('strongroom operator members list --format json'));
+  return members.filter(({ healthy, role }: Thing) => healthy && /leader|follower/.test(role));
+}
+
+/** Waits until exactly this many pods are ready, and each of them is a healthy voter. */
+async function settled(count: number): Promise<void> {
+  const names = Array.from({ length: count }, (_, at) => `strongroom-${at}`);
+  const ready = `'{range .items[*]}{.metadata.name} {.status.containerStatuses[0].ready}{"\\n"}{end}'`;
+  await eventually(() => sh(`kubectl get pods -l app=strongroom -o jsonpath=${ready}`)).toBe(
+    names.map((name) => `${name} true\n`).join(''),
+  );
+  await eventually(async () => (await voters()).map(({ name }) => name).sort()).toEqual(names);
+}
+
+async function loseVolumes(...pods: readonly string[]): Promise<void> {
+  await sh(`kubectl delete pvc --wait=false ${pods.map((pod) => `data-${pod}`).join(' ')}`);
+  await sh(`kubectl delete pod ${pods.join(' ')}`);
+}
+
+/** The numbers of the writes that the vault has acknowledged to the writer. */
+const acknowledged = () =>
+  readFileSync(join(cluster.folder, 'writes'), 'utf8').match(/(?<=^200 \S+\/)\d+(?=\n)/gm) ?? [];
+
+async function expectNoLostWrite(): Promise<void> {
+  const written = acknowledged();
+  const stored = new Set((await inPod('strongroom kv list secret/log')).split(/\s+/));
+  expect(written.filter((number) => !stored.has(number))).toEqual([]);
+}
+
+async function expectMoreWrites(): Promise<void> {
+  const enough = acknowledged().length + WRITES_BETWEEN_STEPS;
+  await eventually(async () => acknowledged().length).toBeGreaterThan(enough);
+  await expectNoLostWrite();
+}
+
+/** The commands in the chart's notes that contain these words. */
+const noted = (words: RegExp) =>
+  notes
+    .split('\n')
+    .filter((line) => line.startsWith('  ') && words.test(line))
+    .join('\n');
+
+describe.runIf(hasKubelets())('the release on real kubelets', () => {
+  let hasFailed = false;
+
+  beforeAll(async () => {
+    chart = await releaseFile('chart');
+    cluster = await startRealCluster(await releaseFile('image'), IMAGE);
+    await sh(
+      'kubectl create namespace vault; kubectl config set-context --current --namespace vault',
+    );
+  }, 1_800_000);
+  afterAll(() => cluster?.[Symbol.asyncDispose]());
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed, 'each step needs the ones before it');
+    onTestFailed(async () => {
+      hasFailed = true;
+      const state = `kubectl get pods -A -o wide; kubectl events -A --types=Warning | tail -n 20
+        kubectl logs -l app=strongroom --prefix --tail=30 --ignore-errors`;
+      process.stderr.write(await sh(state).catch(String));
+    });
+  });
+
+  it('starts with `helm install`, and initialises itself with an HSM', async () => {
+    const shared = join(cluster.folder, 'shared');
+    mkdirSync(shared);
+    chmodSync(shared, 0o777);
+    writeFileSync(join(shared, 'softhsm.conf'), 'directories.tokendir = /shared\n', {
+      mode: 0o644,
+    });
+    const volumes = [
+      { name: 'shared', hostPath: { path: shared } },
+      { name: 'pin', secret: { secretName: 'pin', defaultMode: 0o400 } },
+    ];
+    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+    const createToken = {
+      name: 'token',
+      image: IMAGE,
+      command: 'softhsm2-util --init-token --free --label vault --pin 123456 --so-pin 654321'.split(
+        ' ',
+      ),
+      env: [{ name: 'SOFTHSM2_CONF', value: '/shared/softhsm.conf' }],
+      volumeMounts,
+    };
+    await sh(`kubectl create secret generic pin --from-literal=pin=123456
+      kubectl wait --for=create serviceaccount/default ${WAIT}`);
+    const spec = { restartPolicy: 'Never', volumes, containers: [createToken] };
+    await apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'token' }, spec });
+    await eventually(() => sh('kubectl get pod token')).toMatch(/ (?:Completed|Error) /);
+    expect(await sh('kubectl logs token')).toContain('The token has been initialized');
+
+    const module = '/usr/lib/softhsm/libsofthsm2.so';
+    const server = {
+      image: { repository: 'localhost/strongroom' },
+      seal: [{ name: 'hsm', kind: 'pkcs11', module, token: 'vault', pinFile: '/pin/pin' }],
+      resources: { requests: { cpu: '100m' } },
+      extraEnvironmentVars: { SOFTHSM2_CONF: '/shared/softhsm.conf' },
+      volumes,
+      volumeMounts,
+    };
+    notes = await sh(`helm install strongroom '${chart}' --values -`, JSON.stringify({ server }));
+    await sh(`kubectl rollout status statefulset/strongroom ${WAIT}`);
+    rootToken = JSON.parse(await sh(noted(/init\.json/))).rootToken;
+    await settled(3);
+  });
+
+  it('lets an operator log in as its notes say, through `kubectl port-forward`', async () => {
+    const script = `
+      strongroom() { '${process.execPath}' '${resolve('dist/cli/main.js')}' "$@"; }
+      trap 'kill $!' EXIT
+      ${noted(/ca\.pem|port-forward/).replace('8200 &', '8200 > /dev/null &')}
+      curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/health
+      ${noted(/strongroom login/)} -
+      strongroom kv put secret/first a=1`;
+    await sh(script, rootToken);
+    expect(await sh('kubectl exec strongroom-1 -- strongroom status')).toMatch(/sealed +false/);
+  });
+
+  it("loses no write when the leader's pod is deleted", async () => {
+    await sh(`
+      service=strongroom.vault.svc:8200
+      curl --silent --cacert ca.pem --rate 10/s --max-time 10 --header 'X-Vault-Token: ${rootToken}' \
+        --resolve $service:$(kubectl get service strongroom -o jsonpath='{.spec.clusterIP}') \
+        --json '{"data":{"a":"1"}}' --write-out '%{stderr}%{http_code} %{url}\\n' \
+        "https://$service/v1/secret/data/log/[1-100000]" > /dev/null 2> writes &
+      echo $! > writer; touch writes`);
+    await expectMoreWrites();
+    await eventually(async () => {
+      const leader = (await voters()).find(({ role }) => role === 'leader');
+      return await sh(`kubectl delete pod ${leader?.name}`);
+    }).toContain('deleted');
+    await settled(3);
+    await expectMoreWrites();
+  });
+
+  it('readmits a pod that has lost its volume', async () => {
+    // The first pod is the one that could found a second cluster.
+    await loseVolumes('strongroom-0');
+    await settled(3);
+    await expectMoreWrites();
+  });
+
+  it('loses no write in an upgrade, after which the certificates have the new hosts', async () => {
+    // Five voters have to fit on three machines later.
+    const term = { weight: 1, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname' } };
+    const affinity = {
+      podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [term] },
+    };
+    const server = { affinity, service: { hosts: ['vault.example'] } };
+    await upgrade(`--set-json 'server=${JSON.stringify(server)}'`);
+    await sh(`kubectl rollout status statefulset/strongroom ${WAIT}`);
+    await settled(3);
+    await expectMoreWrites();
+    await sh('kill $(cat writer)');
+    const askEachPod = `
+      for ip in $(kubectl get pods -l app=strongroom -o jsonpath='{.items[*].status.podIP}'); do
+        curl -sS --cacert ca.pem --resolve vault.example:8200:$ip https://vault.example:8200/v1/sys/seal-status
+      done`;
+    await eventually(async () => (await sh(askEachPod)).match(/"sealed":false/g)).toHaveLength(3);
+  });
+
+  it('recovers from the loss of two volumes as the manual says', async () => {
+    await inPod('strongroom operator snapshot save backup');
+    await loseVolumes('strongroom-0', 'strongroom-1');
+    const readme = readFileSync('deploy/kubernetes/README.md', 'utf8');
+    const [command] =
+      /(?<=kubectl exec -it POD -- )strongroom operator recover[^`]+/.exec(readme) ?? [];
+    // It changes nothing while the remaining node still counts on its leader.
+    await eventually(() => inPod(`${command} --yes`)).toContain('The cluster continues');
+    await settled(3);
+    await expectNoLostWrite();
+  });
+
+  it('scales down and up, whether a member is removed before or after its pod', async () => {
+    await upgrade('--set server.ha.replicas=5');
+    await settled(5);
+    await inPod('strongroom operator members remove strongroom-4');
+    const restarted =
+      "kubectl get pod strongroom-4 -o jsonpath='{.status.containerStatuses[0].restartCount}'";
+    // Twice, so the removal has outlasted a restart.
+    await eventually(async () => Number(await sh(restarted))).toBeGreaterThan(1);
+    await upgrade('--set server.ha.replicas=3');
+    await settled(3);
+    await inPod('strongroom operator members remove strongroom-3');
+    await upgrade('--set server.ha.replicas=5');
+    await settled(5);
+    await expectNoLostWrite();
+  });
+
+  it("creates credentials for the cluster with its pods' own account", async () => {
+    const manual = samplesOf(readFileSync('docs/kubernetes-accounts.md', 'utf8'));
+    await apply(parse(manual.find(({ language }) => language === 'yaml')?.text ?? ''));
+    await sh(`kubectl create namespace shop
+      kubectl create clusterrolebinding accounts --clusterrole=strongroom-accounts --serviceaccount=vault:strongroom`);
+    await inPod(`strongroom secrets enable kubernetes
+      strongroom write kubernetes/roles/pods allowed_kubernetes_namespaces=shop \
+        generated_role_rules='{"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]}'`);
+    const token = await inPod(
+      'strongroom write -field=service_account_token kubernetes/creds/pods kubernetes_namespace=shop',
+    );
+    await eventually(() => sh(`kubectl auth can-i list pods -n shop --token=${token}`)).toBe(
+      'yes\n',
+    );
+    expect(await sh(`kubectl auth whoami --token=${token}`)).toContain(
+      'system:serviceaccount:shop:',
+    );
+  });
+
+  it("checks a login with the caller's own token, if its pods' account may not review tokens", async () => {
+    const jwt = await sh(`kubectl create serviceaccount job -n shop > /dev/null
+      kubectl create clusterrolebinding job --clusterrole=system:auth-delegator --serviceaccount=shop:job > /dev/null
+      kubectl create token job -n shop`);
+    await inPod(`strongroom auth enable -path=own kubernetes
+      strongroom write auth/own/config kubernetes_host=https://kubernetes.default.svc
+      strongroom write auth/own/role/job bound_service_account_names=job bound_service_account_namespaces=shop`);
+    expect(await inPod(`strongroom write auth/own/login role=job jwt=${jwt}`)).toContain('token');
+  });
+
+  it('delivers secrets and their changes by injector and controller as the manual says', async () => {
+    const samples = samplesOf(readFileSync('docs/kubernetes.md', 'utf8'));
+    const sample = (words: string) => samples.find(({ text }) => text.includes(words))?.text ?? '';
+    const text = (sample('helm install') + sample('auth enable'))
+      .replace(/(?<=helm install \S+ )\S+/, `'${await releaseFile('secrets-chart')}'`)
+      .replace(/(?<=image=)\S+/, IMAGE)
+      .replace('vault.example:8200', 'strongroom.vault.svc:8200')
+      .replace('cluster.example:6443', 'kubernetes.default.svc');
+    await sh('cp ca.pem shared');
+    for (const { command } of stepsOf({ language: 'sh', text }))
+      await (/^(?:helm|kubectl) /.test(command)
+        ? sh(`cd shared; umask 022; ${command}`)
+        : inPod(command));
+    await inPod('strongroom kv put secret/shop/db user=app password=first');
+
+    const metadata = { name: 'web', namespace: 'shop' };
+    const labels = { app: 'web' };
+    const { annotations } = parse(sample('agent-inject-template')).metadata;
+    const secretKeyRef = { name: 'shop-db', key: 'DATABASE_URL' };
+    const container = {
+      name: 'web',
+      image: 'busybox:test',
+      securityContext: { runAsUser: 1000 },
+      env: [{ name: 'DATABASE_URL', valueFrom: { secretKeyRef } }],
+    };
+    const spec = {
+      serviceAccountName: 'web',
+      terminationGracePeriodSeconds: 1,
+      containers: [container],
+    };
+    // Fails until the API server reaches the injector.
+    await eventually(() =>
+      apply(
+        { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+        parse(sample('kind: SyncedSecret')),
+        { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, annotations }, spec },
+      ),
+    ).toContain('pod/web');
+    const template = { metadata: { labels }, spec };
+    await apply({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { selector: { matchLabels: labels }, template },
+    });
+    const arrives = async (password: string) => {
+      const url = `postgres://app:${password}@db/shop`;
+      await eventually(() => sh('kubectl exec -n shop web -c web -- cat /vault/secrets/db')).toBe(
+        url,
+      );
+      await eventually(() =>
+        sh("kubectl exec -n shop deployment/web -- sh -c 'echo $DATABASE_URL'"),
+      ).toBe(`${url}\n`);
+    };
+    await arrives('first');
+    // The file changes in the running pod. The variable changes because the deployment is restarted.
+    await inPod('strongroom kv put secret/shop/db user=app password=second');
+    await arrives('second');
+  });
+});
