@@ -63,6 +63,32 @@ it('a changed configuration replaces the pods, and more read replicas do not', (
   expect(podWith({ ...off, config })).toEqual(podWith(off));
 });
 
+it("a variable of the values replaces the chart's own, because Kubernetes rejects duplicates", () => {
+  const all = chartWith({
+    extraEnvironmentVars: { STRONGROOM_ADDR: 'vault.example:8200' },
+    extraSecretEnvironmentVars: [
+      { envName: 'STRONGROOM_CACERT', secretName: 'ca', secretKey: 'path' },
+    ],
+  });
+  const [{ env }] =
+    all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec.containers ?? [];
+  expect(env.map(({ name }: Thing) => name)).toEqual([
+    'POD',
+    'STRONGROOM_INSTANCE_ID',
+    'STRONGROOM_ADDR',
+    'STRONGROOM_CACERT',
+  ]);
+});
+
+it.each([
+  [{}, true],
+  [{ automountToken: false }, false],
+])("with the account settings %o, mounting the account's token is %s", (settings, isMounted) => {
+  const all = chartWith({ serviceAccount: { annotations: {}, ...settings } });
+  const pod = all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec;
+  expect(pod.automountServiceAccountToken).toBe(isMounted);
+});
+
 it('nobody reaches the metrics if no namespace is named for them', () => {
   const policy = chartWith({ metricsFrom: [] }).find(({ kind }) => kind === 'NetworkPolicy');
   expect(JSON.stringify(policy)).not.toContain('metrics');
