@@ -9,6 +9,7 @@ import {
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { clusterAt } from '../certificates/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { removedFolder } from './rejoin.ts';
 
 /** How long to look for an existing cluster. Nodes that start at the same time may answer a little later. */
 const QUERY_MS = 15_000;
@@ -27,6 +28,8 @@ export async function founds(
 ): Promise<boolean> {
   const { bootstrap, join, name } = config;
   if (!bootstrap || join === undefined) return bootstrap;
+  // A node that was removed from a cluster would found a second one at the same addresses.
+  if (existsSync(removedFolder(config.dataDir))) return false;
   const { clock, log, signal } = options;
   log.info(
     { addresses: join.addresses },

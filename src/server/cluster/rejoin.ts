@@ -1,7 +1,7 @@
 /**
  * Lets a removed node join again as a new member once its pod was replaced, as when a set of pods is scaled down and
- * up and finds its old volumes. The pod that was running when the node was removed stays out, however often its
- * container restarts, or a removal would undo itself.
+ * up and finds its old volumes. A pod in which the node has been a working member stays out, however often its container
+ * restarts. Any other pod has the join key, and could join with an empty volume, too.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
@@ -18,6 +18,7 @@ type Config = Pick<NodeConfig, 'dataDir' | 'join'>;
 const OF_MEMBER =
   /^(?:tls|log|sidecar|founded|state(?:\.damaged.*|\.superseded)?|(?:identity|contacts|rebuild|sole-voter)\.json)$/;
 
+export const removedFolder = (dataDir: string): string => join(dataDir, 'removed');
 const instanceFile = (dataDir: string) => join(dataDir, 'instance');
 
 /** The id of the pod or machine. Undefined without a join key, because the node could not join by itself then. */
@@ -43,7 +44,7 @@ export async function clearForRejoin(config: Config, log: Logger): Promise<void>
   if (instance === undefined || !existsSync(removalNoteFile(dataDir))) return;
   const file = instanceFile(dataDir);
   if (existsSync(file) && readFileSync(file, 'utf8') === instance) return;
-  const folder = join(dataDir, 'removed');
+  const folder = removedFolder(dataDir);
   await mkdir(folder, { recursive: true, mode: 0o700 });
   for (const name of readdirSync(dataDir).filter((entry) => OF_MEMBER.test(entry))) {
     await rm(join(folder, name), { recursive: true, force: true });

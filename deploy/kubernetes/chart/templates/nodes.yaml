@@ -85,7 +85,7 @@ spec:
           env: &environment
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # A member that was removed joins again in a new pod, but not when its container restarts.
+            # A member that was removed joins again, unless it has worked in this very pod.
             - name: STRONGROOM_INSTANCE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
             # For commands in the pod.

@@ -129,6 +129,7 @@ export async function requestReview(
   };
   const askAs = async (reviewer: string) => ({
     isOwnReviewer: reviewer === token,
+    isFallback: reviewer === token && !config.tokenReviewerJwt && Boolean(own),
     answer: await requestJson(address, {
       method: 'POST',
       headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
@@ -152,7 +153,7 @@ async function reviewed(
   token: string,
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
-  const { answer, isOwnReviewer } = await requestReview(
+  const { answer, isOwnReviewer, isFallback } = await requestReview(
     outside,
     config,
     token,
@@ -163,8 +164,14 @@ async function reviewed(
     throw unavailable();
   });
   // The request was authenticated with the token itself, so the cluster does not accept it.
-  if (answer.status === 401 && isOwnReviewer)
+  if (answer.status === 401 && isOwnReviewer) {
+    if (isFallback)
+      c.log.warn(
+        { mount: c.mount.path },
+        "The node's account may not review tokens: bind it to system:auth-delegator",
+      );
     throw wrongCredentials('The API server does not recognise the token');
+  }
   if (answer.status !== 200 && answer.status !== 201) {
     c.log.warn(
       { mount: c.mount.path, status: answer.status },
