@@ -115,7 +115,11 @@ export async function requestReview(
   token: string,
   audiences: readonly string[],
   signal: ProofContext['signal'],
-): Promise<{ readonly answer: JsonResponse; readonly isOwnReviewer: boolean }> {
+): Promise<{
+  readonly answer: JsonResponse;
+  readonly isOwnReviewer: boolean;
+  readonly isFallback: boolean;
+}> {
   const host = config.kubernetesHost.replace(/\/$/, '');
   const address = safeAddress(`${host}/apis/authentication.k8s.io/v1/tokenreviews`);
   if (address === undefined) throw new Error('The address does not use TLS');
