@@ -55,9 +55,7 @@ export function nodePackage(name: string, version: string): string {
     const digest = createHash('sha512').update(readFileSync(archive)).digest('base64');
     if (INTEGRITY[wanted] !== `sha512-${digest}`)
       throw new Error(`Cannot use ${wanted}: its checksum is not the one in platforms.ts`);
-    run(['tar', '-xzf', archive, '--strip-components=1', 'package/bin', 'package/LICENSE'], {
-      cwd: folder,
-    });
+    run(['tar', '-xzf', archive, '--strip-components=1', '--exclude=include'], { cwd: folder });
     rmSync(archive);
   });
 }
