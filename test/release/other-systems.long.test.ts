@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
@@ -64,6 +64,11 @@ test.runIf(hasAll && hasRoot())(
   async () => {
     const [wine, folder] = [join(toolsFolder, 'wine'), temporaryFolder()];
     unpackPackages(['wine64'], wine);
+    // The script of Debian's package would do this.
+    copyFileSync(
+      join(wine, 'usr/x86_64-w64-mingw32/lib/zlib1.dll'),
+      join(wine, 'usr/lib/x86_64-linux-gnu/wine/x86_64-windows/zlib1.dll'),
+    );
     mkdirSync(join(folder, 'prefix'));
     writeFileSync(
       join(folder, 'agent.hcl'),
