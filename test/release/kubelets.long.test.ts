@@ -49,7 +49,9 @@ async function settled(count: number): Promise<void> {
   await eventually(() => sh(`kubectl get pods -l app=strongroom -o jsonpath=${ready}`)).toBe(
     names.map((name) => `${name} true\n`).join(''),
   );
-  await eventually(async () => (await voters()).map(({ name }) => name).sort()).toEqual(names);
+  await eventually(async () => (await voters()).map(({ name }): string => name).sort()).toEqual(
+    names,
+  );
 }
 
 async function loseVolumes(...pods: readonly string[]): Promise<void> {
@@ -314,5 +316,6 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     // The file changes in the running pod. The variable changes because the deployment is restarted.
     await inPod('strongroom kv put secret/shop/db user=app password=second');
     await arrives('second');
+    expect(await sh('kubectl get syncedsecret shop-db -n shop')).toContain('True');
   });
 });

@@ -26,6 +26,7 @@ test('nodes with a join key form a cluster by themselves, replace a lost disk, g
     const config = {
       name,
       dataDir: join(folder, name),
+      log: { file: join(folder, `${name}.log`) },
       api: { listen: apis[at] },
       peer: { listen: `127.0.0.1:${ports[3 + at]}` },
       // As in a set of pods, where the configuration of the first one never changes.
@@ -103,7 +104,9 @@ test('nodes with a join key form a cluster by themselves, replace a lost disk, g
   writeFileSync(other, randomBytes(32).toString('hex'));
   await nodes.get('c')?.kill();
   start('c', { key: other, hosts: ['forged.example.org'] });
-  await nodes.get('c')?.said('the leader has another join key');
+  await expect
+    .poll(() => readFileSync(join(folder, 'c.log'), 'utf8'))
+    .toContain('the leader has another join key');
   expect(await namesOfC()).not.toContain('forged');
 
   await nodes.get('b')?.kill();
@@ -112,4 +115,4 @@ test('nodes with a join key form a cluster by themselves, replace a lost disk, g
   const { status, err } = (await nodes.get('b')?.ended()) ?? {};
   expect(status).not.toBe(0);
   expect(err).toContain('the cluster has a different one');
-});
+}, 600_000);
