@@ -151,7 +151,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
       strongroom() { '${process.execPath}' '${resolve('dist/cli/main.js')}' "$@"; }
       trap 'kill $!' EXIT
       ${noted(/ca\.pem|port-forward/).replace('8200 &', '8200 > /dev/null &')}
-      curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/health
+      curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/seal-status
       ${noted(/strongroom login/)} -
       strongroom kv put secret/first a=1`;
     await sh(script, rootToken);
