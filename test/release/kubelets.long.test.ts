@@ -49,7 +49,9 @@ async function settled(count: number): Promise<void> {
   await eventually(() => sh(`kubectl get pods -l app=strongroom -o jsonpath=${ready}`)).toBe(
     names.map((name) => `${name} true\n`).join(''),
   );
-  await eventually(async () => (await voters()).map(({ name }) => name).sort()).toEqual(names);
+  await eventually(async () => (await voters()).map(({ name }): string => name).sort()).toEqual(
+    names,
+  );
 }
 
 async function loseVolumes(...pods: readonly string[]): Promise<void> {
@@ -149,7 +151,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
       strongroom() { '${process.execPath}' '${resolve('dist/cli/main.js')}' "$@"; }
       trap 'kill $!' EXIT
       ${noted(/ca\.pem|port-forward/).replace('8200 &', '8200 > /dev/null &')}
-      curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/health
+      curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/seal-status
       ${noted(/strongroom login/)} -
       strongroom kv put secret/first a=1`;
     await sh(script, rootToken);
@@ -314,5 +316,6 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     // The file changes in the running pod. The variable changes because the deployment is restarted.
     await inPod('strongroom kv put secret/shop/db user=app password=second');
     await arrives('second');
+    expect(await sh('kubectl get syncedsecret shop-db -n shop')).toContain('True');
   });
 });
