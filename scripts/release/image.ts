@@ -113,7 +113,7 @@ function writeBase(root: string, arch: string, parts: string): Component[] {
   });
 }
 
-/** Writes the OCI image layout, and the `manifest.json` that Docker before version 25 needs. */
+/** Writes the format of `docker save`. In an OCI layout, containerd would not find the image by its short name. */
 function writeArchive(
   file: string,
   name: string,
@@ -121,38 +121,19 @@ function writeArchive(
   layers: readonly Buffer[],
   folder: string,
 ): void {
-  mkdirSync(join(folder, 'blobs/sha256'), { recursive: true });
-  const pathOf = ({ digest }: { readonly digest: string }) => `blobs/${digest.replace(':', '/')}`;
-  const stored = (type: string, content: Buffer | object) => {
-    const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));
-    const blob = {
-      mediaType: `application/vnd.oci.image.${type}`,
-      digest: digestOf(bytes),
-      size: bytes.length,
-    };
-    writeFileSync(join(folder, pathOf(blob)), bytes);
-    return blob;
+  mkdirSync(folder);
+  const stored = (bytes: Buffer, ending: string) => {
+    const path = digestOf(bytes).replace('sha256:', '') + ending;
+    writeFileSync(join(folder, path), bytes);
+    return path;
   };
-  const manifest = {
-    schemaVersion: 2,
-    mediaType: 'application/vnd.oci.image.manifest.v1+json',
-    config: stored('config.v1+json', config),
-    layers: layers.map((layer) => stored('layer.v1.tar+gzip', gzipSync(layer))),
-  };
-  const annotations = { 'org.opencontainers.image.ref.name': name };
-  const files = {
-    'oci-layout': { imageLayoutVersion: '1.0.0' },
-    'index.json': {
-      schemaVersion: 2,
-      manifests: [{ ...stored('manifest.v1+json', manifest), annotations }],
-    },
-    'manifest.json': [
-      { Config: pathOf(manifest.config), RepoTags: [name], Layers: manifest.layers.map(pathOf) },
-    ],
-  };
-  for (const [path, content] of Object.entries(files))
-    writeFileSync(join(folder, path), JSON.stringify(content));
-  writeFileSync(file, tarOf(folder, ['blobs', ...Object.keys(files)]));
+  const Config = stored(Buffer.from(JSON.stringify(config)), '.json');
+  const Layers = layers.map((layer) => stored(gzipSync(layer), '.tar.gz'));
+  writeFileSync(
+    join(folder, 'manifest.json'),
+    JSON.stringify([{ Config, RepoTags: [name], Layers }]),
+  );
+  writeFileSync(file, tarOf(folder, ['manifest.json', Config, ...Layers]));
 }
 
 function digestOf(bytes: Buffer): string {

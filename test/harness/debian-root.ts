@@ -11,16 +11,18 @@ import { exclusively } from './exclusively.ts';
 const PACKAGES = ['dbus', 'systemd', 'systemd-container', 'softhsm2', 'rpm', 'groff-base'];
 
 /** Returns a minimal Debian from `debootstrap`, which is built once. It needs root. */
-export const debianRoot = (): Promise<string> => exclusively('debian-root', bootstrap);
+export function debianRoot(packages = PACKAGES, suite = aptSource()?.suite ?? ''): Promise<string> {
+  return exclusively('debian-root', () => bootstrap(packages, suite));
+}
 
-async function bootstrap(): Promise<string> {
-  const root = join(toolsFolder, `debian-${PACKAGES.join('-')}`);
+async function bootstrap(packages: readonly string[], suite: string): Promise<string> {
+  const root = join(toolsFolder, [suite, ...packages].join('-'));
   if (existsSync(root)) return root;
   const [partial, tools] = [`${root}.partial`, join(toolsFolder, 'debootstrap')];
   rmSync(partial, { recursive: true, force: true });
   unpackDebian(['debootstrap'], 'amd64', tools);
-  const { suite = '', mirror = '' } = aptSource() ?? {};
-  const args = ['--variant=minbase', `--include=${PACKAGES.join(',')}`, suite, partial, mirror];
+  const mirror = aptSource()?.mirror ?? '';
+  const args = ['--variant=minbase', `--include=${packages.join(',')}`, suite, partial, mirror];
   const env = { ...process.env, DEBOOTSTRAP_DIR: join(tools, 'usr/share/debootstrap') };
   // Its mounts end with it, even if it is killed.
   await promisify(execFile)('unshare', ['--mount', join(tools, 'usr/sbin/debootstrap'), ...args], {

@@ -47,7 +47,7 @@ export const ESSENTIAL = {
 const isEssential = (file: string) =>
   Object.values(ESSENTIAL).some((starts) => starts.some((start) => file.startsWith(start)));
 
-/** CI also runs these every time, but one by one, because each boots machines or builds a release. */
+/** CI runs these next, one by one, because each boots machines or builds a release. */
 const isOfRelease = (file: string) => file.startsWith('test/release/');
 
 /**

@@ -5,7 +5,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { otherLongTests } from './long-tests.ts';
+import { longTests, otherLongTests } from './long-tests.ts';
 import { type Outcome, runWithinBudget } from './within-budget.ts';
 
 const DAY_SECONDS = 24 * 3_600;
@@ -46,7 +46,14 @@ async function run(file: string): Promise<Outcome> {
 
 const files = otherLongTests(changedFiles(), git('rev-parse', 'HEAD').join());
 const hasTime = () => performance.now() < budgetMs;
-const { failed, leftOut } = await runWithinBudget(files, { lanes: 4, hasTime, run });
+// On a slow machine, the first build of a release would take longer than a test may. If it fails, the tests say why.
+const build = "import('./test/harness/release.ts').then((one) => one.releaseFolder())";
+if (hasTime())
+  spawnSync(process.execPath, ['--eval', build], { timeout: Math.ceil(cutMs - performance.now()) });
+const ofRelease = await runWithinBudget(longTests('release'), { lanes: 1, hasTime, run });
+const others = await runWithinBudget(files, { lanes: 4, hasTime, run });
+const failed = [...ofRelease.failed, ...others.failed];
+const leftOut = [...ofRelease.leftOut, ...others.leftOut];
 for (const file of failed) console.log(` FAIL ${file}`);
 for (const file of leftOut) console.log(`Left out for lack of time: ${file}`);
 process.exitCode = failed.length === 0 ? 0 : 1;

@@ -12,7 +12,7 @@ import {
 import { samplesOf, stepsOf } from '../harness/manual/samples.ts';
 import { releaseFile } from '../harness/release.ts';
 
-const IMAGE = `localhost/strongroom:${programVersion()}`;
+const IMAGE = `strongroom:${programVersion()}`;
 /** Each look starts a process, and the cluster needs the processor. */
 const SLOWLY = { interval: 1_000, timeout: 300_000 };
 const WAIT = '--timeout=300s';
@@ -87,7 +87,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
 
   beforeAll(async () => {
     chart = await releaseFile('chart');
-    cluster = await startRealCluster(await releaseFile('image'), IMAGE);
+    cluster = await startRealCluster(await releaseFile('image'));
     await sh(
       'kubectl create namespace vault; kubectl config set-context --current --namespace vault',
     );
@@ -133,7 +133,6 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
 
     const module = '/usr/lib/softhsm/libsofthsm2.so';
     const server = {
-      image: { repository: 'localhost/strongroom' },
       seal: [{ name: 'hsm', kind: 'pkcs11', module, token: 'vault', pinFile: '/pin/pin' }],
       resources: { requests: { cpu: '100m' } },
       extraEnvironmentVars: { SOFTHSM2_CONF: '/shared/softhsm.conf' },

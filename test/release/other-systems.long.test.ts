@@ -1,11 +1,10 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { unpackPackages } from '../../scripts/debian-packages.mjs';
 import { unpackDebian } from '../../scripts/release/debian.ts';
-import { toolsFolder } from '../../scripts/release/tools.ts';
+import { debianRoot } from '../harness/debian-root.ts';
 import { releaseFile } from '../harness/release.ts';
 import { hasRoot, requirement } from '../harness/requirements.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -62,14 +61,9 @@ test.runIf(hasAll && hasRoot())(
 test.runIf(hasAll && hasRoot())(
   'the command line and the agent for Windows work under Wine',
   async () => {
-    const [wine, folder] = [join(toolsFolder, 'wine'), temporaryFolder()];
-    unpackPackages(['wine64'], wine);
-    // The script of Debian's package would do this.
-    copyFileSync(
-      join(wine, 'usr/x86_64-w64-mingw32/lib/zlib1.dll'),
-      join(wine, 'usr/lib/x86_64-linux-gnu/wine/x86_64-windows/zlib1.dll'),
-    );
-    mkdirSync(join(folder, 'prefix'));
+    // The Wine of Debian 12 lacks a call with which Node 24 reserves memory.
+    const [root, folder] = [await debianRoot(['wine64'], 'trixie'), temporaryFolder()];
+    copyFileSync(fileFor('windows-x64.exe'), join(folder, 'strongroom.exe'));
     writeFileSync(
       join(folder, 'agent.hcl'),
       `exit_after_auth = true
@@ -81,18 +75,18 @@ test.runIf(hasAll && hasRoot())(
     }`,
     );
     const out = await alone(
-      `cd $1; mount -t proc proc /proc; mount -t overlay -o lowerdir=$2/usr:/usr none /usr
-    export WINEPREFIX=$1/prefix WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml=
-    export STRONGROOM_TOKEN=dev STRONGROOM_INSECURE_PLAINTEXT=1
-    $3 server --dev --dev-root-token-id dev --dev-no-store-token >&2 &
-    wine() { true | /usr/lib/wine/wine64 "$@" 2>&1 | cat; }
-    wine winecfg -v win10
-    until $3 status >&2; do kill -0 $!; done
-    wine $4 version
-    wine $4 kv put secret/db password=s3cret
-    wine $4 kv get secret/db
-    printf dev > token; wine $4 agent --config agent.hcl; cat rendered`,
-      [folder, wine, executable, fileFor('windows-x64.exe')],
+      `mount -t proc proc $2/proc; mount --rbind /dev $2/dev; mount --bind $1 $2/tmp; root=$2; cd $1
+      export WINEPREFIX=/tmp/prefix WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= TMPDIR=/tmp
+      export STRONGROOM_TOKEN=dev STRONGROOM_INSECURE_PLAINTEXT=1
+      $3 server --dev --dev-root-token-id dev --dev-no-store-token > /dev/null &
+      windows() { chroot $root env -C /tmp /usr/lib/wine/wine64 strongroom.exe "$@" < token > out 2>&1; cat out; }
+      until $3 status > /dev/null; do kill -0 $!; done
+      printf dev > token
+      windows version
+      windows kv put secret/db password=s3cret
+      windows kv get secret/db
+      windows agent --config agent.hcl; cat rendered`,
+      [folder, root, executable],
     );
     expect(out).toContain('Missing: patched LevelDB, because this build has none for win32-x64');
     expect(out).toMatch(/^password +s3cret/m);

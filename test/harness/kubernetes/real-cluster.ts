@@ -43,16 +43,15 @@ export interface RealCluster extends AsyncDisposable {
 /**
  * Starts the cluster of `machines/main.ts`.
  * @param archive an image that every machine imports, besides `busybox:test`.
- * @param image the name under which pods find it, beginning with `localhost/`.
  */
-export async function startRealCluster(archive: string, image: string): Promise<RealCluster> {
+export async function startRealCluster(archive: string): Promise<RealCluster> {
   unpackPrograms();
   const folder = mkdtempSync(join(tmpdir(), 'kubelets-'));
   // No other variables, because one might name a proxy or another cluster.
   const env = { PATH, HOME: folder, TMPDIR: folder, KUBECONFIG: join(folder, 'kubeconfig') };
   const machines = join(import.meta.dirname, 'machines');
   const enclosure = [basename(folder), '--net --ipc --pid --fork --mount-proc --kill-child'];
-  const main = [process.execPath, join(machines, 'main.ts'), archive, image];
+  const main = [process.execPath, join(machines, 'main.ts'), archive];
   const cluster = spawn(join(machines, 'enclose.sh'), [...enclosure, ...main], {
     cwd: folder,
     env,

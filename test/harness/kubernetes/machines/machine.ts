@@ -10,7 +10,7 @@ import { HOST, jsonFile, shell, startDaemon, until } from './daemon.ts';
 import { BUSYBOX_IMAGE, CNI_PLUGINS } from './programs.ts';
 
 const SOCKET = '/run/containerd/containerd.sock';
-const [number = '', archive = '', image = ''] = process.argv.slice(2);
+const [number = '', archive = ''] = process.argv.slice(2);
 const address = `10.200.0.1${number}`;
 
 await shell(`
@@ -47,8 +47,7 @@ writeFileSync(
 startDaemon('containerd', { config: 'containerd.toml' });
 const load = 'ctr --namespace k8s.io images import';
 await until(`${load} '${BUSYBOX_IMAGE}'`);
-// The image gets another name, as it would in a registry.
-await shell(`${load} --base-name ${image} --index-name ${image} '${archive}'`);
+await shell(`${load} '${archive}'`);
 
 const config = jsonFile('kubelet.json', {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
