@@ -17,7 +17,9 @@ export function packagesOf(root, inputs) {
   const folders = inputs.flatMap(
     (file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
   );
-  const packages = [...new Set(folders)].sort().map((folder) => packageIn(join(root, folder)));
+  const packages = [...new Set(folders)]
+    .sort((a, b) => (a < b ? -1 : 1))
+    .map((folder) => packageIn(join(root, folder)));
   return [...new Map(packages.map((one) => [one.purl, one])).values()];
 }
 

@@ -19,8 +19,18 @@ import { unpackDebian } from './debian.ts';
 const USER = 10_001;
 const DATA = 'var/lib/strongroom';
 const WHOLE = [
-  ...['base-files', 'busybox', 'gcc-12-base', 'libc6', 'libgcc-s1', 'libstdc++6', 'libsmartcols1'],
-  ...['softhsm2', 'softhsm2-common', 'libsofthsm2', 'libsqlite3-0', 'libssl3'],
+  'base-files',
+  'busybox',
+  'gcc-12-base',
+  'libc6',
+  'libgcc-s1',
+  'libstdc++6',
+  'libsmartcols1',
+  'softhsm2',
+  'softhsm2-common',
+  'libsofthsm2',
+  'libsqlite3-0',
+  'libssl3',
 ];
 /** A node disables its core dumps with `prlimit`, and the command line looks up names with `getent`. */
 const ONE_PROGRAM = { 'util-linux': 'usr/bin/prlimit', 'libc-bin': 'usr/bin/getent' };

@@ -14,7 +14,7 @@ const HIERARCHIES = existsSync('/sys/fs/cgroup/cgroup.procs')
 export interface Machine {
   readonly host: string;
   /** Runs a script as root in `/root`. @returns its output. Rejects with its error output. */
-  sh(script: string): Promise<string>;
+  readonly sh: (script: string) => Promise<string>;
 }
 
 /**
@@ -63,21 +63,18 @@ async function boot(
   const enter = cgroups.map((cgroup) => `echo $$ > ${cgroup}/cgroup.procs`).join('; ');
   const libraries = `${root}/usr/lib/x86_64-linux-gnu`;
   const nspawn = [
-    ...[
-      `${root}/usr/bin/systemd-nspawn`,
-      '--boot',
-      `--directory=${root}`,
-      '--volatile=overlay',
-      `--machine=${name}`,
-    ],
-    ...[
-      '--register=no',
-      '--keep-unit',
-      '--console=passive',
-      '--link-journal=no',
-      '--resolv-conf=off',
-      '--timezone=off',
-    ],
+    `${root}/usr/bin/systemd-nspawn`,
+    '--boot',
+    `--directory=${root}`,
+    '--volatile=overlay',
+    `--machine=${name}`,
+
+    '--register=no',
+    '--keep-unit',
+    '--console=passive',
+    '--link-journal=no',
+    '--resolv-conf=off',
+    '--timezone=off',
     `--network-namespace-path=/run/netns/${name}`,
     ...Object.entries(shared).map(([inside, outside]) => `--bind=${outside}:${inside}`),
   ];

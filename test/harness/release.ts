@@ -69,7 +69,7 @@ export async function releaseFolder(): Promise<string> {
     maxBuffer: 2 ** 28,
   });
   const cache = resolve('node_modules/.cache/release');
-  const folder = join(cache, hash('sha256', `${commitOf('.')} ${changes}`));
+  const folder = join(cache, hash('sha256', `${commitOf('.')} ${changes.toString()}`));
   await exclusively('release', async () => {
     if (existsSync(join(folder, 'SHA256SUMS'))) return;
     rmSync(cache, { recursive: true, force: true });

@@ -53,7 +53,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
   test('the commands of the manual give three nodes that unseal themselves, and a new package keeps them', async () => {
     const { all, first, others } = await machines(3);
     const install = `apt-get install -y ${await inRelease('deb')}`;
-    for (const { sh } of all) await sh(`! command -v node c++; ${install}`);
+    for (const { sh } of all) await sh(`test -z "$(which node c++)"; ${install}`);
     await first.sh(MAKE_TOKEN);
     const [found = '', joins = ''] =
       readFileSync('docs/first-cluster.md', 'utf8').match(
@@ -184,7 +184,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
       `rpm --upgrade --force --nodeps ${await inRelease('rpm')}; systemctl is-active strongroom`,
     );
     await first.sh(
-      'rpm --erase strongroom; ! systemctl is-active strongroom; test -s /etc/strongroom/node.yaml',
+      'rpm --erase strongroom; test -s /etc/strongroom/node.yaml; ! systemctl is-active strongroom',
     );
   });
 });
