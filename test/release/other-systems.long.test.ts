@@ -76,10 +76,10 @@ test.runIf(hasAll && hasRoot())(
     );
     const out = await alone(
       `mount -t proc proc $2/proc; mount --rbind /dev $2/dev; mount --bind $1 $2/tmp; root=$2; cd $1
-      export WINEPREFIX=/tmp/prefix WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= TMPDIR=/tmp
+      export WINEPREFIX=/tmp/prefix WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml=
       export STRONGROOM_TOKEN=dev STRONGROOM_INSECURE_PLAINTEXT=1
       $3 server --dev --dev-root-token-id dev --dev-no-store-token > /dev/null &
-      windows() { chroot $root env -C /tmp /usr/lib/wine/wine64 strongroom.exe "$@" < token > out 2>&1; cat out; }
+      windows() { chroot $root env -u TMPDIR -u XDG_RUNTIME_DIR -C /tmp /usr/lib/wine/wine64 strongroom.exe "$@" < token > out 2>&1; cat out; }
       until $3 status > /dev/null; do kill -0 $!; done
       printf dev > token
       windows version
