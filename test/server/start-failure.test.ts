@@ -10,7 +10,7 @@ test('a data file that cannot be opened is named, and what to do about it', asyn
   // Nobody can open this file, not even root, which tests may run as.
   const file = join(dataDir, 'format.json');
   symlinkSync(file, file);
-  const live = { current: { dataDir } } as never;
+  const live = { current: { dataDir, seal: { slots: [{ kind: 'dev' }] }, hsms: [] } } as never;
   await expect(startNode(live, { log: quietLogger } as never)).rejects.toMatchObject({
     code: 'store.disk-failed',
     message: expect.stringMatching(/format\.json.*fix the cause and start the node again$/),
