@@ -38,7 +38,7 @@ const root = resolve(flags.root);
  * Packages that stay in `node_modules/`. The licence of `openpgp` requires a library that people can replace. The others
  * are only loaded if a program requests them, and ours doesn't.
  */
-const external = ['openpgp', 'pg-native', '@grpc/proto-loader'];
+const external = ['openpgp', 'pg-native', '@grpc/proto-loader', 'supports-color'];
 /** Only the chaos suite starts containers. The packages for that have machine code, too. */
 const externalOfChaos = [...external, 'testcontainers'];
 /** Some packages are CommonJS and load Node's own modules with `require`, which an ES module lacks. */
@@ -70,17 +70,20 @@ const quickToLoad = {
 const ownNativeCode = {
   name: 'own-native-code',
   setup({ onLoad }) {
-    const loader = `require(${JSON.stringify(join(root, 'src/lib/native-code.ts'))})`;
+    // An absolute path would change the hashes in the names of the modules.
+    const loader = "require('./src/lib/native-code.ts')";
     // LevelDB is loaded at its first use, because a node must first say where it can be unpacked.
     onLoad({ filter: /node_modules.classic-level.binding\.js$/ }, () => ({
       contents: `const load = (_, name) => Object.assign(module.exports, ${loader}.loadLevelDb())[name];
         module.exports = Object.create(new Proxy({}, { get: load }));`,
+      resolveDir: root,
     }));
     onLoad({ filter: /node_modules.pkcs11js.index\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replace(
         'require("./build/Release/pkcs11.node")',
         `${loader}.loadNative('pkcs11')`,
       ),
+      resolveDir: root,
     }));
   },
 };

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const START_MS = 120_000;
 /** Optional packages that others try to load. */
-const optional = ['@node-rs/xxhash', 'kerberos', 'pg-native'];
+const optional = ['@node-rs/xxhash', 'kerberos', 'pg-native', 'supports-color'];
 
 test('every import of the release resolves, and no package is loaded twice', async () => {
   const entryPoints = [
