@@ -111,7 +111,10 @@ test('nodes with a join key form a cluster by themselves, replace a lost disk, g
 
   await nodes.get('b')?.kill();
   rmSync(join(folder, 'b'), { recursive: true });
-  start('b', { key: other });
+  // A third key, because c may become the leader.
+  const third = join(folder, 'third-key');
+  writeFileSync(third, randomBytes(32).toString('hex'));
+  start('b', { key: third });
   const { status, err } = (await nodes.get('b')?.ended()) ?? {};
   expect(status).not.toBe(0);
   expect(err).toContain('the cluster has a different one');

@@ -270,11 +270,14 @@ describe('the links to other nodes', () => {
     const arrived = deferred<void>();
     const gate = deferred<void>();
     const handle = answering(async (question) => {
+      if (question !== 'write') return question;
       arrived.resolve();
-      if (question === 'write') await gate.promise;
+      await gate.promise;
       return question;
     });
     const links = linksTo(await answeringNode({ handle }));
+    // On a busy machine, the first attempt to connect may time out.
+    await expect.poll(() => ask(links, 'first').catch(() => '')).toBe('first');
     const answer = ask(links, 'write');
     await arrived.promise;
     // The next ping is due during the first stall. The second stall begins just after it was sent.
