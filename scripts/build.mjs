@@ -201,8 +201,8 @@ async function bundleFunctions(outdir) {
   const client = { index: 'src/client/functions/index.ts' };
   const extension = { main: 'src/client/functions/extension/main.ts' };
   return [
-    ...(await bundle(outdir, client, [], options)),
-    ...(await bundle(join(outdir, 'extension'), extension, [], options)),
+    ...(await bundle(outdir, client, ['supports-color'], options)),
+    ...(await bundle(join(outdir, 'extension'), extension, ['supports-color'], options)),
   ];
 }
 

@@ -36,6 +36,8 @@ test('every bundled package is in the SBOM, has a licence text, and is seen by "
   const folders = globSync(join(release, '**/*.js'))
     .filter((file) => existsSync(`${file}.map`))
     .flatMap(sourcesOf)
+    // A package's own source map may name files outside it.
+    .filter((source) => existsSync(source))
     .flatMap((source) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(source)?.[0] ?? []);
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
   const licences = execFileSync(executable, ['version', '--licenses'], { encoding: 'utf8' });
