@@ -34,7 +34,7 @@ const WHOLE = [
 ];
 /** A node disables its core dumps with `prlimit`, and the command line looks up names with `getent`. */
 const ONE_PROGRAM = { 'util-linux': 'usr/bin/prlimit', 'libc-bin': 'usr/bin/getent' };
-/** What the charts and people who debug a pod call. `busybox NAME` runs its other commands. */
+/** Commands for the charts, and for debugging a pod. `busybox NAME` runs its other commands. */
 const COMMANDS =
   'sh ash awk cat chmod chown cp cut date df du echo env false grep head hostname id install kill ln ls mkdir mv printf ps rm sed seq sleep stat tail tar tee test timeout touch tr true wc wget';
 

@@ -18,7 +18,7 @@ export interface Machine {
 }
 
 /**
- * Boots a minimal Debian with systemd for each host, in a network without a route out. What they write is gone when the
+ * Boots a minimal Debian with systemd for each host, in a network without a route out. Their files are gone when the
  * test ends. Their temporary folders are mounted with `noexec`, as in hardened systems. It needs root.
  *
  * @param shared folders of this machine, by their paths in all of those.
