@@ -82,7 +82,7 @@ function release(): void {
 
 function buildInCopy(out: string, platforms: readonly string[]): void {
   const copy = mkdtempSync(join(tmpdir(), 'strongroom-release-'));
-  // Files get the same permissions, whoever builds them.
+  // A fixed umask makes the permissions the same in every build.
   process.umask(0o022);
   try {
     // Without changes, `stash create` prints nothing.
