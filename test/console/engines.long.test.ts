@@ -59,9 +59,7 @@ describe.skipIf(chromiumPath === undefined)('the engines in the console', { time
     expect(certificate.subjectAltName).toBe('DNS:www.example.com, DNS:example.com');
     expect(certificate.checkPrivateKey(createPrivateKey(key))).toBe(true);
     await page.getByRole('button', { name: 'Done' }).click();
-    // It ends in 90 days, which is another month.
-    for (let month = 0; month < 3; month++)
-      await page.getByRole('button', { name: 'Next month' }).click();
+    await page.getByRole('button', { name: 'Show calendar' }).click();
     await page.getByRole('listitem').getByRole('button', { name: 'www.example.com' }).click();
     expect(await admin.faults()).toEqual([]);
     const table = page.getByRole('table', { name: 'Certificates' });

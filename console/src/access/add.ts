@@ -1,6 +1,7 @@
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { exists, invite, type LoginMethod, methodOfType, requireNewUser, taken } from './logins.ts';
+import { letNewApprovers } from './own-policy.ts';
 import { createPolicy } from './policies.ts';
 
 export type Group = ResponseFields<'identity.getGroup'>;
@@ -24,7 +25,7 @@ export async function addPerson(input: {
   const hasPassword = method.type === 'userpass';
   if (hasPassword) await requireNewUser(method, name);
   const hasPolicy = policy.text.trim() !== '';
-  if (hasPolicy) await createPolicy(policy.name, policy.text);
+  if (hasPolicy) await createOwnPolicy(policy);
   const { id } = await call('identity.putEntityByName', {
     name,
     policies: { items: hasPolicy ? [policy.name] : [] },
@@ -56,7 +57,7 @@ export async function addTeam(input: {
     (isOutside ? [] : members).map((one) => call('identity.getEntity', { name: one })),
   );
   const hasPolicy = policy.text.trim() !== '';
-  if (hasPolicy) await createPolicy(policy.name, policy.text);
+  if (hasPolicy) await createOwnPolicy(policy);
   const { id } = await call('identity.putGroupByName', {
     name,
     type: isOutside ? 'external' : 'internal',
@@ -108,7 +109,7 @@ export async function addProgram(input: {
   if (await exists(`${type}.getRole`, { mount, ...key }))
     throw taken(`A program called "${name}" already exists`);
   const hasPolicy = policy.text.trim() !== '';
-  if (hasPolicy) await createPolicy(policy.name, policy.text);
+  if (hasPolicy) await createOwnPolicy(policy);
   await call(`${type}.putRole`, {
     mount,
     ...key,
@@ -136,4 +137,10 @@ function boundTo(platform: ProgramPlatform): object {
         boundClaims: JSON.stringify({ repository: platform.repository }),
       };
   }
+}
+
+/** The approvers come before the holder, so that the form can be sent again if that step fails. */
+async function createOwnPolicy(policy: { readonly name: string; readonly text: string }) {
+  await createPolicy(policy.name, policy.text);
+  await letNewApprovers('', policy.text);
 }

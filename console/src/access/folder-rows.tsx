@@ -1,55 +1,61 @@
 import { ComboField } from '../components/combo-field.tsx';
 import { Icon } from '../components/icon.tsx';
-import { showToast } from '../components/toast.tsx';
 import type { Mount } from '../secret/location.ts';
+import { ApprovalRule } from './approvers.tsx';
 import {
   accessLevel,
   accessLevels,
-  engineOf,
   type FolderAccess,
+  isDatabaseRole,
   unnameable,
 } from './folder-policy.ts';
-import { suggestPaths } from './suggest.ts';
+import { withLevel } from './own-policy.ts';
+import { suggestGrants } from './suggest.ts';
 
-/** Chooses folders, and whether somebody may only read them. */
+/** Chooses folders and database roles, what somebody may do with each, and who has to approve it. */
 export function FolderRows(props: {
   readonly folders: readonly FolderAccess[];
   readonly mounts: readonly Mount[];
   readonly onValue: (folders: readonly FolderAccess[]) => void;
-  readonly autofocus?: boolean;
 }) {
-  const { folders, mounts, onValue, autofocus } = props;
+  const { folders, mounts, onValue } = props;
   const add = (path: string) => {
-    const problem = unnameable(path);
-    if (problem !== undefined) return showToast(problem);
-    const isKnown = folders.some((folder) => folder.path === path);
-    if (!isKnown && engineOf(path, mounts) !== undefined)
+    if (!folders.some((folder) => folder.path === path))
       onValue([...folders, { path, may: 'read' }]);
   };
+  const change = (next: FolderAccess) =>
+    onValue(folders.map((folder) => (folder.path === next.path ? next : folder)));
   return (
     <div class="picked">
       <ComboField
         label="Access to secrets"
-        placeholder="Type a folder, such as secret/team/"
-        suggest={(text) => suggestPaths(text, mounts)}
+        placeholder="Type a folder, such as secret/team/, or a database role"
+        suggest={(text) => suggestGrants(text, mounts)}
         onPick={add}
-        {...(autofocus === undefined ? {} : { autofocus })}
+        problemOf={unnameable}
       />
       {folders.length > 0 && (
         <ul class="rows">
           {folders.map((folder) => (
             <li key={folder.path} class="picked-row">
-              <Icon name={folder.path.endsWith('/') ? 'folder' : 'secret'} />
+              <Icon
+                name={
+                  isDatabaseRole(folder.path, mounts)
+                    ? 'database'
+                    : folder.path.endsWith('/')
+                      ? 'folder'
+                      : 'secret'
+                }
+              />
               <span class="path">{folder.path}</span>
               <select
                 aria-label={`Permission for ${folder.path}`}
                 value={folder.may}
-                onChange={({ currentTarget }) => {
-                  const may = accessLevel(currentTarget.value);
-                  onValue(folders.map((other) => (other === folder ? { ...folder, may } : other)));
-                }}
+                onChange={({ currentTarget }) =>
+                  change(withLevel(folder, accessLevel(currentTarget.value)))
+                }
               >
-                {accessLevels.map(([level, label]) => (
+                {accessLevels(folder.path, mounts).map(([level, label]) => (
                   <option key={level} value={level}>
                     {label}
                   </option>
@@ -63,6 +69,7 @@ export function FolderRows(props: {
               >
                 <Icon name="close" />
               </button>
+              <ApprovalRule folder={folder} onValue={change} />
             </li>
           ))}
         </ul>

@@ -1,22 +1,16 @@
 import { useState } from 'preact/hooks';
 import { addressOf } from '../components/address.ts';
-import { call } from '../components/call.ts';
 import { ComboField } from '../components/combo-field.tsx';
 import { FormDialog } from '../components/dialog.tsx';
 import { SelectField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
-import {
-  accessLevel,
-  accessLevels,
-  type FolderAccess,
-  foldersIn,
-  policyFor,
-  unnameable,
-} from './folder-policy.ts';
-import { ownPolicyName, policyText } from './policies.ts';
-import { secretEngines, suggestHolders } from './suggest.ts';
+import { useResponse } from '../components/use-response.ts';
+import { ApprovalRule } from './approvers.tsx';
+import { accessLevel, accessLevels, type FolderAccess, unnameable } from './folder-policy.ts';
+import { grant, withLevel } from './own-policy.ts';
+import { grantableEngines, suggestHolders } from './suggest.ts';
 
-/** A form that grants an existing person, program or team access to a folder or secret. */
+/** A form that grants an existing person, program or team access to a folder, a secret or a database role. */
 export function GrantAccess(props: {
   readonly path: string;
   readonly onClose: () => void;
@@ -26,7 +20,14 @@ export function GrantAccess(props: {
   const [name, setName] = useState('');
   const [displayName, setDisplayName] = useState('');
   const [isTeam, setTeam] = useState(false);
-  const [may, setMay] = useState<FolderAccess['may']>('read');
+  const [folder, setFolder] = useState<FolderAccess>({ path, may: 'read' });
+  const [mounts] = useResponse(grantableEngines, []);
+  const save = async () => {
+    const problem = unnameable(path);
+    if (problem !== undefined)
+      throw new CallError({ code: 'console.unnameable', message: problem, isFinal: true });
+    await grant({ kind: isTeam ? 'team' : 'person', name }, folder);
+  };
   const suggest = async (text: string) => {
     const [people, teams] = await Promise.all([
       suggestHolders('identity.listEntities', text),
@@ -41,7 +42,7 @@ export function GrantAccess(props: {
       isReady={name !== ''}
       onClose={onClose}
       onDone={onDone}
-      onSubmit={() => grant({ path, may }, name, isTeam)}
+      onSubmit={save}
     >
       {name === '' ? (
         <ComboField
@@ -65,34 +66,14 @@ export function GrantAccess(props: {
       )}
       <SelectField
         label="Permission"
-        value={may}
-        options={accessLevels}
-        onValue={(value) => setMay(accessLevel(value))}
+        value={folder.may}
+        options={accessLevels(path, mounts.kind === 'here' ? mounts.value : [])}
+        onValue={(value) => setFolder(withLevel(folder, accessLevel(value)))}
       />
+      <ApprovalRule folder={folder} onValue={setFolder} />
       <p class="soft">
         Not listed? <a href={addressOf('add', 'person', { folder: path })}>Add a person</a>
       </p>
     </FormDialog>
   );
-}
-
-/** Adds the folder to the holder's own policy, and keeps what somebody has written there by hand. */
-async function grant(folder: FolderAccess, name: string, isTeam: boolean): Promise<void> {
-  const problem = unnameable(folder.path);
-  if (problem !== undefined)
-    throw new CallError({ code: 'console.unnameable', message: problem, isFinal: true });
-  const [get, put] = isTeam
-    ? (['identity.getGroup', 'identity.putGroupById'] as const)
-    : (['identity.getEntity', 'identity.putEntityById'] as const);
-  const [{ id, policies }, mounts] = await Promise.all([call(get, { name }), secretEngines()]);
-  const own = ownPolicyName(isTeam ? 'team' : 'person', name);
-  const text = (await policyText(own)) ?? '';
-  const made = foldersIn(text, mounts);
-  const others = made?.folders.filter(({ path }) => path !== folder.path) ?? [];
-  const policy =
-    made === undefined
-      ? `${text.trimEnd()}\n\n${policyFor([folder], mounts)}`
-      : policyFor([...others, folder], mounts, made.passwordAt);
-  await call('policy.put', { name: own, policy });
-  if (!policies.includes(own)) await call(put, { id, policies: { items: [...policies, own] } });
 }

@@ -7,14 +7,14 @@ import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import type { Mount } from '../secret/location.ts';
-import { type FolderAccess, foldersIn, policyFor } from './folder-policy.ts';
-import { FolderRows } from './folder-rows.tsx';
+import { AccessFields } from './access-fields.tsx';
+import { letNewApprovers, replacePolicy, unchangedText } from './own-policy.ts';
 import { type HeldPolicy, policyText, type Reached, reachOf } from './policies.ts';
-import { PolicyText } from './policy-text.tsx';
-import { secretEngines } from './suggest.ts';
+import { grantableEngines } from './suggest.ts';
 
 /** The policy that belongs to one person, team or program alone. */
 export interface OwnPolicy {
+  readonly kind: 'person' | 'team' | 'program';
   readonly name: string;
   /** Replaces the holder's policies with these. */
   readonly hold: (names: readonly string[]) => Promise<unknown>;
@@ -29,20 +29,15 @@ export function MayUse(props: {
 }) {
   const { policies, own, onChange } = props;
   const [loaded, again] = useResponse(async () => {
-    const mounts = await secretEngines();
+    const mounts = await grantableEngines();
     return { mounts, reach: await reachOf(policies, mounts) };
   }, [JSON.stringify(policies)]);
-  const [work, setWork] = useState<Work | undefined>(undefined);
+  const [opened, setOpened] = useState<string | undefined>(undefined);
   const { error, run } = useAction();
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return null;
   const { mounts, reach } = loaded.value;
-  const change = (name: string) =>
-    run(async () => {
-      const text = (await policyText(name)) ?? '';
-      const made = text === '' ? { folders: [] } : foldersIn(text, mounts);
-      setWork({ text, ...made });
-    });
+  const change = (name: string) => run(async () => setOpened((await policyText(name)) ?? ''));
   return (
     <section>
       <header class="section-head">
@@ -88,15 +83,15 @@ export function MayUse(props: {
           />
         </details>
       )}
-      {work !== undefined && own !== undefined && (
+      {opened !== undefined && own !== undefined && (
         <ChangeAccess
           own={own}
           held={policies
             .filter(({ team, login }) => team === '' && login === undefined)
             .map(({ name }) => name)}
           mounts={mounts}
-          work={work}
-          onClose={() => setWork(undefined)}
+          before={opened}
+          onClose={() => setOpened(undefined)}
           onDone={() => {
             showToast('Saved. The change applies immediately');
             onChange();
@@ -126,33 +121,28 @@ function Because({ why: { name, team, login } }: Reached) {
   );
 }
 
-interface Work {
-  readonly text: string;
-  /** The folders that the policy grants; undefined if its text was edited by hand. */
-  readonly folders?: readonly FolderAccess[];
-  readonly passwordAt?: string;
-}
-
 function ChangeAccess(props: {
   readonly own: OwnPolicy;
   readonly held: readonly string[];
   readonly mounts: readonly Mount[];
-  readonly work: Work;
+  /** The text of the policy when the form was opened. */
+  readonly before: string;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
-  const { own, held, mounts, work, onClose, onDone } = props;
-  const [text, setText] = useState(work.text);
-  const [folders, setFolders] = useState(work.folders);
+  const { own, held, mounts, before, onClose, onDone } = props;
+  const [text, setText] = useState(before);
   const save = async () => {
     const others = held.filter((name) => name !== own.name);
     if (text.trim() === '') {
+      await unchangedText(own.name, before, '');
       await own.hold(others);
       await call('policy.delete', { name: own.name });
       return;
     }
-    await call('policy.put', { name: own.name, policy: text });
+    await replacePolicy(own.name, before, text);
     if (!held.includes(own.name)) await own.hold([...others, own.name]);
+    await letNewApprovers(before, text);
   };
   return (
     <FormDialog
@@ -163,39 +153,7 @@ function ChangeAccess(props: {
       onDone={onDone}
       onSubmit={save}
     >
-      {folders !== undefined && (
-        <FolderRows
-          folders={folders}
-          mounts={mounts}
-          onValue={(next) => {
-            setFolders(next);
-            setText(policyFor(next, mounts, work.passwordAt));
-          }}
-        />
-      )}
-      <PolicyDetails name={own.name} text={text} isOpen={folders === undefined} onText={setText} />
+      <AccessFields kind={own.kind} name={own.name} text={text} mounts={mounts} onText={setText} />
     </FormDialog>
-  );
-}
-
-/** Shows the policy text that results from the chosen folders. */
-export function PolicyDetails(props: {
-  readonly name: string;
-  readonly text: string;
-  readonly isOpen?: boolean;
-  readonly onText: (text: string) => void;
-  readonly coming?: string | undefined;
-}) {
-  const { isOpen = false, ...policy } = props;
-  const [isNowOpen, setOpen] = useState(isOpen);
-  return (
-    <details
-      class="others"
-      open={isNowOpen}
-      onToggle={({ currentTarget: { open } }) => setOpen(open)}
-    >
-      <summary>Resulting policy</summary>
-      {isNowOpen && <PolicyText {...policy} />}
-    </details>
   );
 }

@@ -6,17 +6,23 @@ import { Icon } from '../components/icon.tsx';
 export function NamesRow(props: {
   readonly label: string;
   readonly placeholder: string;
+  readonly hint?: string;
+  readonly isRequired?: boolean;
+  readonly problemOf?: (name: string) => string | undefined;
   readonly names: readonly string[];
   readonly suggest: (text: string) => Promise<readonly Suggestion[]>;
   readonly onValue: (names: readonly string[]) => void;
 }) {
-  const { label, placeholder, names, suggest, onValue } = props;
+  const { label, placeholder, hint, isRequired, problemOf, names, suggest, onValue } = props;
   const [labels, setLabels] = useState<Readonly<Record<string, string>>>({});
   return (
     <div class="picked">
       <ComboField
         label={label}
         placeholder={placeholder}
+        hint={hint}
+        isMissing={isRequired === true && names.length === 0}
+        problemOf={problemOf}
         suggest={async (text) =>
           (await suggest(text)).filter(({ value }) => !names.includes(value))
         }

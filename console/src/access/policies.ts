@@ -1,7 +1,7 @@
 import { call } from '../components/call.ts';
 import { CallError } from '../components/post.ts';
-import type { Mount } from '../secret/location.ts';
-import { engineOf } from './folder-policy.ts';
+import { holdsSecrets, type Mount } from '../secret/location.ts';
+import { accessIn, engineOf, GET_CREDENTIALS, isDatabaseRole } from './folder-policy.ts';
 import { taken } from './logins.ts';
 import { targetsOfRule } from './rule-targets.ts';
 
@@ -80,12 +80,15 @@ async function rulesOf(why: HeldPolicy, mounts: readonly Mount[]): Promise<Reach
     const { rules } = await call('policy.test', { name, policy });
     const folders = new Map<string, Reached>();
     const others: Reached[] = [];
+    const stores = mounts.filter(holdsSecrets);
     for (const { path, capabilities } of rules) {
       const may = levelOf(capabilities);
+      if (isDatabaseRole(path, mounts))
+        folders.set(path, { path, may: may.startsWith('Read') ? GET_CREDENTIALS : may, why });
       // A rule such as "*" covers secrets and other things, so it is in both lists.
-      if (engineOf(path, mounts) === undefined)
+      else if (engineOf(path, stores) === undefined)
         others.push({ path, may: capabilities.join(', '), why });
-      for (const location of targetsOfRule(path, mounts)) {
+      for (const location of targetsOfRule(path, stores)) {
         const known = folders.get(location.path);
         // The rule for the values counts, and not the one for their metadata.
         if (known === undefined || location.isValue)
@@ -96,7 +99,17 @@ async function rulesOf(why: HeldPolicy, mounts: readonly Mount[]): Promise<Reach
           });
       }
     }
-    return { folders: [...folders.values()], others, unread: [] };
+    const access = accessIn(policy, mounts);
+    for (const { path, approval } of access?.folders ?? []) {
+      const known = folders.get(path);
+      if (known === undefined || approval === undefined) continue;
+      const what = approval.isForChanges ? 'changes need' : 'needs';
+      const may = `${known.may} (${what} approval by ${approval.teams.join(' or ')})`;
+      folders.set(path, { ...known, may });
+    }
+    const all =
+      access?.isAdministrator === true ? [{ path: 'Everything', may: 'Administrator', why }] : [];
+    return { folders: [...all, ...folders.values()], others, unread: [] };
   } catch (error) {
     if (!(error instanceof CallError) || error.code !== 'auth.permission-denied') throw error;
     return { folders: [], others: [], unread: [why] };

@@ -1,5 +1,6 @@
 import { call } from '../components/call.ts';
 import type { Suggestion } from '../components/combo-field.tsx';
+import { DYNAMIC_ROLES, type Kind, namesOf, STATIC_ROLES } from '../engines/offered.ts';
 import { holdsSecrets, type Mount, reachableMounts, splitPath } from '../secret/location.ts';
 import { FOR_PEOPLE, loginMethods } from './logins.ts';
 
@@ -8,6 +9,43 @@ const SHOWN_MAX = 12;
 /** The engines with secrets, for the folder picker and for policies. */
 export async function secretEngines(): Promise<readonly Mount[]> {
   return (await reachableMounts()).filter(holdsSecrets);
+}
+
+/** The engines in which the forms can grant access. */
+export async function grantableEngines(): Promise<readonly Mount[]> {
+  return (await reachableMounts()).filter((one) => holdsSecrets(one) || one.type === 'database');
+}
+
+/** Folders, secrets and database roles that a typed text can mean. */
+export async function suggestGrants(
+  text: string,
+  mounts: readonly Mount[],
+): Promise<readonly Suggestion[]> {
+  const databases = mounts.filter(({ type }) => type === 'database');
+  const [paths, ...roles] = await Promise.all([
+    suggestPaths(text, mounts.filter(holdsSecrets)),
+    ...databases.flatMap(({ path }) => [
+      suggestRoles(text, path, DYNAMIC_ROLES, 'database role'),
+      suggestRoles(text, path, STATIC_ROLES, 'static database role'),
+    ]),
+  ]);
+  const all = [...paths, ...roles.flat().slice(0, SHOWN_MAX)];
+  // The exact name comes first, because Enter chooses the first one.
+  const isExact = ({ value }: Suggestion) => Number(`/${value}`.endsWith(`/${text}`));
+  return all.toSorted((one, other) => isExact(other) - isExact(one));
+}
+
+async function suggestRoles(
+  text: string,
+  mount: string,
+  kind: Kind,
+  about: string,
+): Promise<readonly Suggestion[]> {
+  // People also know a role by the path of its settings.
+  const word = text.replace(`${mount}/${kind.folder}/`, `${mount}/${kind.use}/`).toLowerCase();
+  return (await namesOf(mount, kind))
+    .map((name): Suggestion => ({ value: `${mount}/${kind.use}/${name}`, icon: 'database', about }))
+    .filter(({ value }) => value.toLowerCase().includes(word));
 }
 
 /**

@@ -3,14 +3,19 @@ import { address, addressOf, go } from '../components/address.ts';
 import { readBookmarks } from '../components/bookmarks.ts';
 import { allowedOf, call } from '../components/call.ts';
 import { Icon, type IconName } from '../components/icon.tsx';
+import { useDebounced } from '../components/use-debounced.ts';
 import { useResponse } from '../components/use-response.ts';
 import { mayCreateSecrets } from '../secret/folder-actions.tsx';
+import { splitPath } from '../secret/location.ts';
 import { pageOf } from '../secret/search-box.tsx';
+import { means, usablePages } from './found-pages.ts';
 
 interface Choice {
-  readonly kind: 'Secret' | 'Page' | 'Action';
+  readonly kind: 'Secret' | 'Field' | 'Page' | 'Action';
   readonly icon: IconName;
   readonly text: string;
+  /** Other words by which it is found. */
+  readonly words?: readonly string[];
   /** Whether the choice only appears when the search text matches it, because a page may have hundreds of them. */
   readonly isDetail?: boolean;
   readonly run: () => void;
@@ -20,6 +25,11 @@ const PAUSE_MS = 100;
 const SECRETS = 8;
 const RECENT = 4;
 const SHOWN = 12;
+/** A search for fields decrypts secrets, so it waits for a longer pause and a few letters. */
+const FIELD_PAUSE_MS = 350;
+const FIELD_LETTERS_MIN = 3;
+/** A folder and the name of a field, such as "secret/shop/ DB_PASSWORD". */
+const IN_FOLDER = /^(\S+\/)\s+([^/]+)$/;
 
 /** Finds secrets, pages, and everything that can be done on the current page. */
 export function Palette({ onClose }: { readonly onClose: () => void }) {
@@ -30,20 +40,31 @@ export function Palette({ onClose }: { readonly onClose: () => void }) {
   // The page can't change while the dialog is open.
   const onPage = useMemo(choicesOnPage, []);
   const [general] = useResponse(generalActions, []);
-  const offered = [...onPage, ...(general.kind === 'here' ? general.value : [])].filter(
-    ({ text: label }, nth, all) => all.findIndex((choice) => choice.text === label) === nth,
-  );
+  const [found] = useResponse(pageChoices, []);
+  const known = found.kind === 'here' ? found.value : [];
+  const offered = [
+    // The menu's links stay where they are when the other pages arrive.
+    ...onPage.map(
+      (one) => known.find((page) => one.kind === 'Page' && page.text === one.text) ?? one,
+    ),
+    ...(general.kind === 'here' ? general.value : []),
+    ...known,
+  ].filter(({ text: label }, nth, all) => all.findIndex((choice) => choice.text === label) === nth);
   const secrets = useSecrets(text.trim());
+  const { fields, note } = useFields(text.trim());
   const words = text.toLowerCase().split(/\s+/);
-  const matching = offered.filter((choice) =>
-    words.every((word) => choice.text.toLowerCase().includes(word)),
-  );
+  const isNamed = (choice: Choice, word: string) => choice.text.toLowerCase().includes(word);
+  const matching = new Set([
+    ...offered.filter((choice) => words.every((word) => isNamed(choice, word))),
+    ...offered.filter((choice) =>
+      words.every((word) => isNamed(choice, word) || means(word, choice.words ?? [])),
+    ),
+  ]);
   // With an empty search, the recent secrets come first.
-  const choices = (
+  const choices =
     text === ''
-      ? [...secrets, ...offered.filter(({ isDetail }) => isDetail !== true)]
-      : [...matching, ...secrets]
-  ).slice(0, SHOWN);
+      ? [...secrets, ...offered.filter(({ isDetail }) => isDetail !== true)].slice(0, SHOWN)
+      : [...[...matching].slice(0, SHOWN), ...secrets, ...fields];
   const chosen = Math.min(at, choices.length - 1);
   useLayoutEffect(() => {
     const { activeElement: opener } = document;
@@ -118,6 +139,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }) {
         ))}
       </ul>
       {choices.length === 0 && <p class="empty">No results.</p>}
+      {note !== '' && <p class="empty">{note}</p>}
     </dialog>
   );
 }
@@ -132,7 +154,7 @@ function useSecrets(text: string): readonly Choice[] {
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     const { found } = await call('search.find', { text, below: '', limit: SECRETS });
     // Users may know the path of a secret without being able to find it.
-    const typed = /^[^/]+\/./.test(text) ? [text.replace(/^\/+/, '')] : [];
+    const typed = /^[^/]+\/./.test(text) && !IN_FOLDER.test(text) ? [text.replace(/^\/+/, '')] : [];
     return [...new Set([...found.map(({ path }) => path), ...typed])];
   }, [text]);
   const paths = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
@@ -141,6 +163,41 @@ function useSecrets(text: string): readonly Choice[] {
     icon: path.endsWith('/') ? 'folder' : 'secret',
     text: path,
     run: () => go(pageOf(path)),
+  }));
+}
+
+/** Secrets that have a field with this name, and a note if that search was incomplete. */
+function useFields(text: string): { readonly fields: readonly Choice[]; readonly note: string } {
+  const settled = useDebounced(text, FIELD_PAUSE_MS);
+  const [loaded] = useResponse(async () => {
+    const [, below = '', name = settled] = IN_FOLDER.exec(settled) ?? [];
+    if (name.length < FIELD_LETTERS_MIN || name.includes('/')) return undefined;
+    const response = await call('search.findFields', { text: name, below, limit: SECRETS });
+    return { ...response, of: settled, name };
+  }, [settled]);
+  if (loaded.kind === 'failed')
+    return { fields: [], note: `Fields were not searched: ${loaded.error.message}.` };
+  if (loaded.value?.of !== text) return { fields: [], note: '' };
+  const { found, next, name, warnings } = loaded.value;
+  const more = `Not all secrets were searched for this field. Put a folder first, such as “${splitPath(next)[0]} ${name}”`;
+  return {
+    fields: found.map(({ path, fields }) => ({
+      kind: 'Field',
+      icon: 'secret',
+      text: `${path}: ${fields.join(', ')}`,
+      run: () => go(pageOf(path)),
+    })),
+    note: [...(next === '' ? [] : [more]), ...warnings].map((one) => `${one}.`).join(' '),
+  };
+}
+
+async function pageChoices(): Promise<readonly Choice[]> {
+  return (await usablePages()).map(({ name, title, words }) => ({
+    kind: 'Page',
+    icon: 'list',
+    text: title,
+    words,
+    run: () => go(addressOf(name)),
   }));
 }
 
@@ -165,6 +222,7 @@ function choicesOnPage(): readonly Choice[] {
 
 const ADDS = [
   { text: 'Add a person', kind: 'person', operation: 'identity.putEntity' },
+  { text: 'Add an administrator', kind: 'person', as: 'administrator', operation: 'policy.put' },
   { text: 'Add a team', kind: 'team', operation: 'identity.putGroup' },
   { text: 'Add a program', kind: 'program', operation: 'policy.put' },
 ] as const;
@@ -183,8 +241,8 @@ async function generalActions(): Promise<readonly Choice[]> {
   });
   return [
     ...(mayCreate ? [action('New secret', addressOf('new'))] : []),
-    ...ADDS.filter(({ operation }) => allowed.includes(operation)).map(({ text, kind }) =>
-      action(text, addressOf('add', kind)),
+    ...ADDS.filter(({ operation }) => allowed.includes(operation)).map((add) =>
+      action(add.text, addressOf('add', add.kind, 'as' in add ? { as: add.as } : {})),
     ),
   ];
 }

@@ -1,9 +1,9 @@
 import type { TargetedKeyboardEvent } from 'preact';
-import { useId, useState } from 'preact/hooks';
-import { useAutofocus } from './field.tsx';
+import { useId, useLayoutEffect, useState } from 'preact/hooks';
+import { FieldNotes, notesOf, useAutofocus } from './field.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { useDebounced } from './use-debounced.ts';
-import { useResponse } from './use-response.ts';
+import { asCallError, useResponse } from './use-response.ts';
 
 const PAUSE_MS = 100;
 
@@ -16,32 +16,63 @@ export interface Suggestion {
   readonly about?: string;
 }
 
-/** A text field that suggests values during typing. The arrows and Enter choose one, or a click does. */
+/**
+ * A text field that suggests values during typing. The arrows and Enter choose one, or a click does. Its form can't be
+ * sent while it has text that was not chosen, because that text would be lost.
+ */
 export function ComboField(props: {
   readonly label: string;
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly placeholder?: string;
   readonly suggest: (text: string) => Promise<readonly Suggestion[]>;
   readonly onPick: (value: string, suggestion: Suggestion) => void;
+  /** Returns why a value can't be chosen. */
+  readonly problemOf?: ((value: string) => string | undefined) | undefined;
+  /** Whether the form needs a choice that was not made yet. */
+  readonly isMissing?: boolean;
   readonly autofocus?: boolean;
 }) {
-  const { label, hint, placeholder, suggest, onPick, autofocus } = props;
+  const { label, hint, placeholder, suggest, onPick, problemOf, isMissing, autofocus } = props;
   const id = useId();
   const [text, setText] = useState('');
   const [isOpen, setOpen] = useState(false);
   const [chosen, setChosen] = useState(0);
-  const wanted = useDebounced(text.trim(), PAUSE_MS);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const typed = text.trim();
+  const wanted = useDebounced(typed, PAUSE_MS);
   const [loaded] = useResponse(
-    () => (isOpen ? suggest(wanted) : Promise.resolve([])),
+    async () => (isOpen ? { of: wanted, found: await suggest(wanted) } : undefined),
     [wanted, isOpen],
   );
-  const found = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
+  const { of, found = [] } = (loaded.kind === 'failed' ? undefined : loaded.value) ?? {};
   const at = Math.min(chosen, found.length - 1);
   const line = useAutofocus<HTMLInputElement>(autofocus);
+  const unfinished =
+    typed !== ''
+      ? `“${typed}” was not added. Choose it from the suggestions, or clear this field.`
+      : isMissing === true
+        ? 'Choose at least one.'
+        : '';
+  useLayoutEffect(() => line.current?.setCustomValidity(unfinished), [unfinished]);
   const pick = (suggestion: Suggestion) => {
+    const refused = problemOf?.(suggestion.value);
+    setProblem(refused && `${refused}.`);
+    if (refused !== undefined) return;
     setText('');
     setOpen(false);
     onPick(suggestion.value, suggestion);
+  };
+  /** The list may be for an earlier text. Nobody has seen the new one then, so only an exact match is chosen. */
+  const enter = async () => {
+    const current = of === typed ? found : await suggest(typed);
+    if (line.current?.value.trim() !== typed) return;
+    const suggestion =
+      of === typed
+        ? found[at]
+        : current.find(({ value, label: name }) => value === typed || name === typed);
+    if (suggestion !== undefined) pick(suggestion);
+    else if (current.length === 0) setProblem(`Nothing to add was found for “${typed}”.`);
+    else setOpen(true);
   };
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -49,11 +80,10 @@ export function ComboField(props: {
       event.preventDefault();
       setOpen(true);
       setChosen(found.length === 0 ? 0 : (at + step + found.length) % found.length);
-    } else if (event.key === 'Enter' && text.trim() !== '') {
+    } else if (event.key === 'Enter' && typed !== '') {
       // The field is cleared instead of submitting its form.
       event.preventDefault();
-      const suggestion = found[at];
-      if (suggestion !== undefined && wanted === text.trim()) pick(suggestion);
+      enter().catch((error: unknown) => setProblem(`${asCallError(error).message}.`));
     } else if (event.key === 'Escape' && isOpen) {
       event.preventDefault();
       event.stopPropagation();
@@ -72,7 +102,8 @@ export function ComboField(props: {
         aria-controls={`${id}-list`}
         aria-autocomplete="list"
         aria-activedescendant={isListed ? `${id}-${at}` : undefined}
-        aria-describedby={hint === undefined ? undefined : `${id}-hint`}
+        aria-describedby={notesOf(id, hint, problem)}
+        aria-invalid={problem !== undefined}
         placeholder={placeholder}
         value={text}
         autocomplete="off"
@@ -81,10 +112,21 @@ export function ComboField(props: {
         onInput={(event) => {
           setText(event.currentTarget.value);
           setChosen(0);
+          setProblem(undefined);
           setOpen(true);
         }}
         onFocus={() => setOpen(true)}
-        onBlur={() => setOpen(false)}
+        onBlur={({ relatedTarget }) => {
+          setOpen(false);
+          // A message would move a button away from the click that is under way.
+          if (typed !== '' && !(relatedTarget instanceof HTMLButtonElement)) setProblem(unfinished);
+        }}
+        onInvalid={(event) => {
+          event.preventDefault();
+          setProblem(unfinished);
+          const { currentTarget: field } = event;
+          if (field.form?.querySelector(':invalid') === field) field.focus();
+        }}
         onKeyDown={onKeyDown}
       />
       <ul
@@ -109,11 +151,7 @@ export function ComboField(props: {
           </li>
         ))}
       </ul>
-      {hint !== undefined && (
-        <p class="hint" id={`${id}-hint`}>
-          {hint}
-        </p>
-      )}
+      <FieldNotes id={id} hint={hint} problem={problem} />
     </div>
   );
 }

@@ -92,7 +92,7 @@ export function SecretTextField(
 }
 
 /** Returns the ids of a field's hint and error, for `aria-describedby`. */
-function notesOf(id: string, hint: ComponentChildren, problem: string | undefined) {
+export function notesOf(id: string, hint: ComponentChildren, problem: string | undefined) {
   const notes = [
     ...(problem === undefined ? [] : [`${id}-problem`]),
     ...(hint === undefined ? [] : [`${id}-hint`]),
@@ -156,7 +156,7 @@ export function CheckField(props: {
   );
 }
 
-function FieldNotes(props: {
+export function FieldNotes(props: {
   readonly id: string;
   readonly hint: ComponentChildren;
   readonly problem: string | undefined;

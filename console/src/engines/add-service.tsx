@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { readyMadeServices } from '../../../src/formats/broker-rules/index.ts';
+import { exists, taken } from '../access/logins.ts';
 import { secretEngines, suggestPaths } from '../access/suggest.ts';
 import { call } from '../components/call.ts';
 import { ComboField } from '../components/combo-field.tsx';
@@ -35,6 +36,9 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
       onDone={onDone}
       isReady={serviceName !== '' && secret !== '' && (!isOther || hostList.length > 0)}
       onSubmit={async () => {
+        // Writing it again would remove its rules.
+        if (await exists('broker.getService', { name: serviceName }))
+          throw taken(`A service called "${serviceName}" already exists`);
         await call('broker.putService', { name: serviceName, template, secret, hosts: hostList });
         showToast(`AI agents can now use ${serviceName}`);
       }}

@@ -22,6 +22,20 @@ export interface Kind {
   readonly only?: Readonly<Record<string, string>>;
 }
 
+export const DYNAMIC_ROLES: Kind = {
+  type: 'database',
+  operation: 'database.listRoles',
+  folder: 'roles',
+  use: 'creds',
+  capabilities: ['read'],
+};
+export const STATIC_ROLES: Kind = {
+  ...DYNAMIC_ROLES,
+  operation: 'database.listStaticRoles',
+  folder: 'static-roles',
+  use: 'static-creds',
+};
+
 export interface Engines {
   readonly mounts: readonly string[];
   readonly offered: readonly Offered[];
@@ -49,11 +63,16 @@ export function mayWrite(rights: Awaited<ReturnType<typeof capabilitiesAt>>, pat
   return may(rights, path, 'create') || may(rights, path, 'update');
 }
 
-async function offeredIn(mount: string, kind: Kind): Promise<readonly Offered[]> {
+/** The names of an engine's roles or keys, as far as the user can know them. */
+export async function namesOf(mount: string, kind: Kind): Promise<readonly string[]> {
   const folder = `${mount}/${kind.folder}`;
-  const use = `${mount}/${kind.use}/`;
   const mayList = may(await capabilitiesAt([folder]), folder, 'list');
-  const names = mayList ? await listed(kind, mount) : await namesInRules(use);
+  return mayList ? await listed(kind, mount) : await namesInRules(`${mount}/${kind.use}/`);
+}
+
+async function offeredIn(mount: string, kind: Kind): Promise<readonly Offered[]> {
+  const use = `${mount}/${kind.use}/`;
+  const names = await namesOf(mount, kind);
   if (names.length === 0) return [];
   const rights = await capabilitiesAt(names.map((name) => use + name));
   return names

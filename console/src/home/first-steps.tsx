@@ -32,7 +32,7 @@ export function FirstSteps() {
           </a>
         </Step>
         <Step isDone={hasLogin} title="Add people, starting with yourself">
-          <a class="button" href={addressOf('add')}>
+          <a class="button" href={addressOf('add', 'person', { as: 'administrator' })}>
             Add a person
           </a>
         </Step>

@@ -1,13 +1,12 @@
 import { useState } from 'preact/hooks';
+import { AccessFields } from '../access/access-fields.tsx';
 import { addPerson, addProgram, addTeam, type ProgramPlatform } from '../access/add.ts';
-import { type FolderAccess, policyFor, unnameable } from '../access/folder-policy.ts';
-import { FolderRows } from '../access/folder-rows.tsx';
+import { type Access, accessIn, policyFor, unnameable } from '../access/folder-policy.ts';
 import { InviteLink } from '../access/invite-link.tsx';
 import { FOR_PEOPLE, LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
-import { PolicyDetails } from '../access/may-use.tsx';
 import { NamesRow } from '../access/names-row.tsx';
 import { ownPolicyName } from '../access/policies.ts';
-import { secretEngines, suggestHolders } from '../access/suggest.ts';
+import { grantableEngines, suggestHolders } from '../access/suggest.ts';
 import { addressOf, go } from '../components/address.ts';
 import { SelectField, TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
@@ -35,13 +34,16 @@ interface Known {
 /** Adds a person, a team or a program, together with what it may use. */
 export function AddPage({ path, query }: PageProps) {
   const [loaded] = useResponse<Known>(async () => {
-    const [mounts, methods] = await Promise.all([secretEngines(), loginMethods()]);
+    const [mounts, methods] = await Promise.all([grantableEngines(), loginMethods()]);
     return { mounts, methods };
   }, []);
   const kind = path === 'team' || path === 'program' ? path : 'person';
   const folder = query.get('folder');
   const isNameable = folder !== null && unnameable(folder) === undefined;
-  const start: readonly FolderAccess[] = isNameable ? [{ path: folder, may: 'read' }] : [];
+  const start: Access = {
+    folders: isNameable ? [{ path: folder, may: 'read' }] : [],
+    isAdministrator: kind === 'person' && query.get('as') === 'administrator',
+  };
   return (
     <>
       <PageHead title={TITLES[kind]} />
@@ -58,7 +60,7 @@ interface Added {
   readonly method: string;
 }
 
-function Adding(props: Known & { readonly kind: Kind; readonly start: readonly FolderAccess[] }) {
+function Adding(props: Known & { readonly kind: Kind; readonly start: Access }) {
   const { kind, start, mounts, methods } = props;
   const forPeople = methods.filter(({ type }) => FOR_PEOPLE.includes(type));
   const outside = forPeople.filter(({ type }) => type !== 'userpass');
@@ -66,15 +68,15 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
   const [name, setName] = useState('');
   const [method, setMethod] = useState(forPeople[0]?.path ?? '');
   const [platform, setPlace] = useState('');
-  const [folders, setFolders] = useState(start);
   const [names, setNames] = useState<readonly string[]>([]);
-  const [edited, setEdited] = useState<string | undefined>(undefined);
+  const [draft, setDraft] = useState<Draft>({ text: policyFor(start, mounts) });
   const [added, setAdded] = useState<Added | undefined>(undefined);
   const chosen = forPeople.find(({ path }) => path === method);
   const hasPassword = kind === 'person' && (chosen?.type ?? 'userpass') === 'userpass';
-  const passwordAt = `auth/${chosen?.path ?? 'userpass'}/users/${name.toLowerCase()}`;
-  const text = edited ?? policyFor(folders, mounts, hasPassword ? passwordAt : undefined);
   const isNamed = NAME.test(name);
+  const user = `auth/${chosen?.path ?? 'userpass'}/users/${name.toLowerCase()}`;
+  const passwordAt = hasPassword && isNamed ? user : undefined;
+  const text = textFor(draft, passwordAt, mounts);
   const policy = { name: ownPolicyName(kind, name), text };
   if (added !== undefined) return <IsAdded added={added} onMore={() => setAdded(undefined)} />;
   const add = async (typed: (field: string) => string) => {
@@ -82,9 +84,8 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
       const made = await addPerson({ name, method: chosen, known: methods, policy, teams: names });
       setAdded({ ...made, name, method: chosen?.description || chosen?.path || '' });
       setName('');
-      setFolders([]);
       setNames([]);
-      setEdited(undefined);
+      setDraft({ text: '' });
     } else if (kind === 'team') {
       const from = outside.find(({ path }) => path === platform);
       const members = from === undefined ? names : { method: from, name: typed('group') };
@@ -174,14 +175,6 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
           autocapitalize="none"
         />
       )}
-      <FolderRows
-        folders={folders}
-        mounts={mounts}
-        onValue={(next) => {
-          setFolders(next);
-          setEdited(undefined);
-        }}
-      />
       {kind === 'person' && (
         <NamesRow
           label="Teams"
@@ -200,16 +193,34 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
           onValue={setNames}
         />
       )}
-      {isNamed && text !== '' && (
-        <PolicyDetails
-          name={policy.name}
-          text={text}
-          onText={setEdited}
-          coming={chosen === undefined ? 'auth/userpass' : undefined}
-        />
-      )}
+      <AccessFields
+        kind={kind}
+        name={isNamed ? policy.name : ''}
+        text={text}
+        mounts={mounts}
+        onText={(next) => setDraft({ text: next, passwordAt })}
+        coming={chosen === undefined ? 'auth/userpass' : undefined}
+      />
     </Form>
   );
+}
+
+/** The policy as it was last edited, and whose password it was for then. */
+interface Draft {
+  readonly text: string;
+  readonly passwordAt?: string | undefined;
+}
+
+/** The rule for the own password follows the name, or it would let the person change somebody else's. */
+function textFor(draft: Draft, passwordAt: string | undefined, mounts: readonly Mount[]): string {
+  if (passwordAt === draft.passwordAt) return draft.text;
+  const access = accessIn(draft.text, mounts);
+  if (access !== undefined) return policyFor({ ...access, passwordAt }, mounts);
+  const ruleFor = (at: string | undefined) => policyFor({ folders: [], passwordAt: at }, mounts);
+  if (draft.passwordAt === undefined) return `${draft.text.trimEnd()}\n\n${ruleFor(passwordAt)}`;
+  return draft.text
+    .replace(ruleFor(draft.passwordAt), ruleFor(passwordAt))
+    .replaceAll(`"${draft.passwordAt}/password"`, `"${passwordAt ?? 'auth/none'}/password"`);
 }
 
 function nameOfPlatform(type: string, path: string): string {

@@ -14,11 +14,13 @@ import { enginesWith } from '../engines/offered.ts';
 import { Start } from '../engines/start.tsx';
 
 const SHOWN = 15;
+const SOON_DAYS = 30;
 
 /** Issues certificates from the vault's own authorities, and shows when existing ones expire. */
 export function CertificatesPage() {
   const [loaded, again] = useResponse(readCertificates, []);
-  const [month, setMonth] = useState(() => monthOf(Date.now()));
+  // The calendar is hidden while there is no month.
+  const [month, setMonth] = useState<number | undefined>(undefined);
   const [day, setDay] = useState<number | undefined>(undefined);
   const [isAll, setAll] = useState(false);
   const [opened, setOpened] = useState<Ending | undefined>(undefined);
@@ -34,7 +36,7 @@ export function CertificatesPage() {
   const { mounts, offered, mayAdd, endings, isPartial, issuers, maySeeEndings } = loaded.value;
   const isNew = issuers.length === 0;
   const wanted = endings.filter(({ endsAtMs }) =>
-    day === undefined ? endsAtMs >= month : dayOf(endsAtMs) === day,
+    day === undefined ? endsAtMs >= (month ?? 0) : dayOf(endsAtMs) === day,
   );
   const visible = isAll ? wanted : wanted.slice(0, SHOWN);
   return (
@@ -58,20 +60,37 @@ export function CertificatesPage() {
       )}
       {!isNew && maySeeEndings && (
         <section class="panel">
-          <Calendar
-            title="Expiring certificates"
-            month={month}
-            onMonth={(next) => {
-              setMonth(next);
-              setDay(undefined);
-            }}
-            day={day}
-            onDay={setDay}
-            entries={endings.map(({ endsAtMs, names }) => ({
-              ms: endsAtMs,
-              name: names[0] ?? 'Certificate',
-            }))}
-          />
+          <header class="section-head">
+            <h2>Issued certificates</h2>
+            {(endings.length > 0 || month !== undefined) && (
+              <button
+                type="button"
+                onClick={() => {
+                  setMonth(month === undefined ? monthOf(endings[0]?.endsAtMs ?? 0) : undefined);
+                  setDay(undefined);
+                }}
+              >
+                {month === undefined ? 'Show calendar' : 'Hide calendar'}
+              </button>
+            )}
+          </header>
+          {endings.length > 0 && <p class="soft">{summaryOf(endings, isPartial)}</p>}
+          {month !== undefined && (
+            <Calendar
+              title="Expiring certificates"
+              month={month}
+              onMonth={(next) => {
+                setMonth(next);
+                setDay(undefined);
+              }}
+              day={day}
+              onDay={setDay}
+              entries={endings.map(({ endsAtMs, names }) => ({
+                ms: endsAtMs,
+                name: names[0] ?? 'Certificate',
+              }))}
+            />
+          )}
           <Table
             caption="Certificates"
             rows={visible}
@@ -130,6 +149,13 @@ export function CertificatesPage() {
       )}
     </>
   );
+}
+
+function summaryOf(endings: readonly Ending[], isPartial: boolean): string {
+  const soonMs = Date.now() + SOON_DAYS * 86_400_000;
+  const soon = endings.filter(({ endsAtMs }) => endsAtMs <= soonMs).length;
+  const count = isPartial ? `At least ${soon}` : soon === 0 ? 'None' : `${soon}`;
+  return `${count} ${soon > 1 ? 'expire' : 'expires'} within ${SOON_DAYS} days. Renewed and revoked certificates are left out.`;
 }
 
 function dayOf(ms: number): number {

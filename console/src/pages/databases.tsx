@@ -1,12 +1,20 @@
 import { useState } from 'preact/hooks';
-import { call } from '../components/call.ts';
+import { GrantAccess } from '../access/grant-access.tsx';
+import { allowedOf } from '../components/call.ts';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { ConnectDatabase } from '../engines/connect-database.tsx';
 import { Connections } from '../engines/connections.tsx';
-import { DatabaseLogin, type IssuedLogin } from '../engines/database-login.tsx';
-import { enginesWith, type Offered } from '../engines/offered.ts';
+import {
+  credentialsPath,
+  DatabaseLogin,
+  type DatabaseRole,
+  getLogin,
+  type IssuedLogin,
+} from '../engines/database-login.tsx';
+import { DYNAMIC_ROLES, enginesWith, STATIC_ROLES } from '../engines/offered.ts';
 import { OfferedButton, OfferedList } from '../engines/offered-list.tsx';
 import { Start } from '../engines/start.tsx';
 
@@ -15,13 +23,37 @@ export function DatabasesPage() {
   const [loaded, again] = useResponse(readDatabases, []);
   const [isConnecting, setConnecting] = useState(false);
   const [issued, setIssued] = useState<IssuedLogin | undefined>(undefined);
+  const [granted, setGranted] = useState<DatabaseRole | undefined>(undefined);
   const { isDoing, error, run } = useAction();
-  const { mounts, offered, mayAdd } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
-  const logIn = ({ mount, name }: Offered) =>
-    run(async () => {
-      const login = await call('database.login', { mount, name });
-      setIssued({ ...login, role: { mount, name } });
-    });
+  const { mounts, offered, mayAdd, mayGrant } =
+    loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
+  const rolesOf = (title: string, isStatic: boolean) => {
+    const roles = offered.filter((role) => role.isStatic === isStatic);
+    if (roles.length === 0) return null;
+    return (
+      <OfferedList
+        title={title}
+        offered={roles}
+        action={(offer) => (
+          <span class="buttons">
+            <OfferedButton
+              text="Get credentials"
+              name={offer.name}
+              isDoing={isDoing}
+              onClick={() => run(async () => setIssued(await getLogin({ ...offer, isStatic })))}
+            />
+            {mayGrant && (
+              <OfferedButton
+                text="Grant access"
+                name={offer.name}
+                onClick={() => setGranted({ ...offer, isStatic })}
+              />
+            )}
+          </span>
+        )}
+      />
+    );
+  };
   return (
     <>
       <PageHead title="Databases">
@@ -41,25 +73,20 @@ export function DatabasesPage() {
           The vault creates database credentials on request, and revokes them after an hour.
         </Start>
       )}
-      {offered.length > 0 && (
-        <OfferedList
-          title="Roles"
-          offered={offered}
-          action={(offer) => (
-            <OfferedButton
-              text="Get credentials"
-              name={offer.name}
-              isDoing={isDoing}
-              onClick={() => logIn(offer)}
-            />
-          )}
-        />
-      )}
+      {rolesOf('Roles', false)}
+      {rolesOf('Static roles', true)}
       {mounts.map((mount) => (
         <Connections key={`${mount} ${offered.length}`} mount={mount} />
       ))}
       {isConnecting && (
         <ConnectDatabase mount={mounts[0]} onClose={() => setConnecting(false)} onDone={again} />
+      )}
+      {granted !== undefined && (
+        <GrantAccess
+          path={credentialsPath(granted)}
+          onClose={() => setGranted(undefined)}
+          onDone={() => showToast('Access granted. It applies immediately')}
+        />
       )}
       {issued !== undefined && (
         <DatabaseLogin login={issued} onClose={() => setIssued(undefined)} />
@@ -68,13 +95,17 @@ export function DatabasesPage() {
   );
 }
 
-const NONE = { mounts: [], offered: [], mayAdd: false };
+const NONE = { mounts: [], offered: [], mayAdd: false, mayGrant: false };
 
-const readDatabases = () =>
-  enginesWith({
-    type: 'database',
-    operation: 'database.listRoles',
-    folder: 'roles',
-    use: 'creds',
-    capabilities: ['read'],
-  });
+async function readDatabases() {
+  const [dynamic, permanent, allowed] = await Promise.all([
+    enginesWith(DYNAMIC_ROLES),
+    enginesWith(STATIC_ROLES),
+    allowedOf(['policy.put']),
+  ]);
+  const offered: readonly DatabaseRole[] = [
+    ...dynamic.offered.map((role) => ({ ...role, isStatic: false })),
+    ...permanent.offered.map((role) => ({ ...role, isStatic: true })),
+  ];
+  return { ...dynamic, offered, mayGrant: allowed.length > 0 };
+}

@@ -77,6 +77,7 @@ function Opened({
     ...ofLogins,
   ];
   const own = {
+    kind: 'person' as const,
     name: ownPolicyName('person', name),
     hold: (items: readonly string[]) =>
       call('identity.putEntityById', { id: person.id, policies: { items } }),

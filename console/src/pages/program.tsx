@@ -81,6 +81,7 @@ function Opened({
   const { isDoing, error, run } = useAction();
   const { type, path: mount } = method;
   const own = {
+    kind: 'program' as const,
     name: ownPolicyName('program', name),
     hold: (items: readonly string[]) =>
       call(`${type}.putRole`, { mount, ...keyOf(method, name), tokenPolicies: { items } }),

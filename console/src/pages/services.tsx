@@ -8,6 +8,7 @@ import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { AddService } from '../engines/add-service.tsx';
 import { ServiceLog } from '../engines/service-log.tsx';
+import { ServiceRules } from '../engines/service-rules.tsx';
 import { readServices, type UsableService } from '../engines/services.ts';
 import { Start } from '../engines/start.tsx';
 
@@ -16,6 +17,7 @@ export function ServicesPage() {
   const [loaded, again] = useResponse(readServices, []);
   const [isAdding, setAdding] = useState(false);
   const [removed, setRemoved] = useState<string | undefined>(undefined);
+  const [edited, setEdited] = useState<UsableService | undefined>(undefined);
   const { services, mayChange } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
   return (
     <>
@@ -51,15 +53,25 @@ export function ServicesPage() {
                   {
                     title: '',
                     isRight: true,
-                    show: ({ name }: UsableService) => (
-                      <button
-                        type="button"
-                        class="quiet"
-                        aria-label={`Remove: ${name}`}
-                        onClick={() => setRemoved(name)}
-                      >
-                        Remove
-                      </button>
+                    show: (service: UsableService) => (
+                      <span class="buttons">
+                        <button
+                          type="button"
+                          class="quiet"
+                          aria-label={`Edit rules: ${service.name}`}
+                          onClick={() => setEdited(service)}
+                        >
+                          Edit rules
+                        </button>
+                        <button
+                          type="button"
+                          class="quiet"
+                          aria-label={`Remove: ${service.name}`}
+                          onClick={() => setRemoved(service.name)}
+                        >
+                          Remove
+                        </button>
+                      </span>
                     ),
                   },
                 ]
@@ -77,6 +89,9 @@ export function ServicesPage() {
         <ServiceLog />
       </div>
       {isAdding && <AddService onClose={() => setAdding(false)} onDone={again} />}
+      {edited !== undefined && (
+        <ServiceRules service={edited} onClose={() => setEdited(undefined)} onDone={again} />
+      )}
       {removed !== undefined && (
         <FormDialog
           title={`Remove ${removed}?`}

@@ -80,6 +80,7 @@ function Opened({
     onChange();
   };
   const own = {
+    kind: 'team' as const,
     name: ownPolicyName('team', name),
     hold: (items: readonly string[]) => call('identity.putGroupById', { id, policies: { items } }),
   };

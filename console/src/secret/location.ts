@@ -21,7 +21,7 @@ export async function locationOf(path: string): Promise<SecretLocation> {
   return { mount, inside: path.slice(mount.path.length + 1) };
 }
 
-export function holdsSecrets({ type }: Mount): boolean {
+export function holdsSecrets({ type }: Pick<Mount, 'type'>): boolean {
   return type === 'kv' || type === 'kv1';
 }
 

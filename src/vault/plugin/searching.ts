@@ -1,4 +1,5 @@
 import type { MountRef } from '../records/mount-record.ts';
+import type { StorageView } from '../storage/storage.ts';
 import type { SecretFacts } from './inventoried.ts';
 
 /** The records of an engine that can be searched by name, and the permissions that this takes. */
@@ -15,4 +16,9 @@ export interface Searching {
   tags?(value: Uint8Array): Readonly<Record<string, string>>;
   /** The facts about the value that the inventory holds in memory. */
   facts?(value: Uint8Array): SecretFacts;
+  /** The JSON object that a read of the secret returns now, to search its field names; undefined if it is deleted. */
+  currentData?(
+    at: { readonly storage: StorageView; readonly mount: MountRef; readonly nowMs: number },
+    path: string,
+  ): Promise<Uint8Array | undefined>;
 }

@@ -16,6 +16,7 @@ import { putConnection } from './put-connection.ts';
 import { kinds } from './records.ts';
 import { redis } from './redis/redis.ts';
 import { resetOperations } from './reset.ts';
+import { roleAddressOperations } from './role-address.ts';
 import { roleOperations } from './roles.ts';
 import { databaseRootRotation } from './root-login.ts';
 import { staticRoles } from './static-role-records.ts';
@@ -70,6 +71,7 @@ export function databaseEngine({
       ...roleOperations(),
       issueLogin(databases, random),
       ...operations,
+      ...roleAddressOperations(databases),
     ],
   };
 }

@@ -28,8 +28,17 @@ export interface DatabaseKind {
   read(details: Details): ReadDetails;
   /** Returns the addresses of the database's servers as "host:port", to recognize connections to the same server. */
   endpoints(details: Details): readonly string[];
+  /** What a client needs to know besides the endpoints. */
+  clientSettings?(details: Details): ClientSettings;
   /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;
+}
+
+interface ClientSettings {
+  readonly kind: string;
+  readonly database: string;
+  /** In the words of PostgreSQL's `sslmode`. */
+  readonly tls: string;
 }
 
 export interface ReadDetails {

@@ -13,7 +13,7 @@ import { destroy } from './operations/destroy.ts';
 import { getSecret } from './operations/get.ts';
 import { getConfig } from './operations/get-config.ts';
 import { getMetadata } from './operations/get-metadata.ts';
-import { getSubkeys } from './operations/get-subkeys.ts';
+import { currentData, getSubkeys } from './operations/get-subkeys.ts';
 import { list } from './operations/list.ts';
 import { patch } from './operations/patch.ts';
 import { patchMetadata } from './operations/patch-metadata.ts';
@@ -100,6 +100,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       valuePath: (mount, path) => `${mount.path}/data/${path}`,
       tags: (value) => decodeSecret(value).customMetadata,
       facts: secretFacts,
+      currentData,
     },
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {

@@ -54,7 +54,14 @@ export function kv1Engine(): Plugin {
           ? { path: name.join('/'), version: 0, isInUse: true }
           : undefined,
     },
-    searching: { kind: SECRET, policyPath: (at, name) => `${at.path}/${name}` },
+    searching: {
+      kind: SECRET,
+      policyPath: (at, name) => `${at.path}/${name}`,
+      async currentData({ storage, mount: at }, name) {
+        if (storage.isDiskSlow) await storage.preload(at.area(SECRET), pathSegments(name, 'path'));
+        return read(storage, at, name);
+      },
+    },
     mountOptions: { version: { about: 'Engine version', values: ['1'] }, type: typeOption },
     watching: {
       kind: SECRET,

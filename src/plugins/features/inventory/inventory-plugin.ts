@@ -10,7 +10,7 @@ import { PAGE_LIMIT_MAX } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
 import { lastReaderOf, usersOf } from '../drift/stored-deliveries.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
-import { warningsOf } from '../search/search-plugin.ts';
+import { warningsOf } from '../search/visible-secrets.ts';
 import { type Chosen, chooseSecrets, type Order, orders, positionOf } from './choose-secrets.ts';
 import * as messages from './inventory-messages.ts';
 import type { InventoryDeps } from './inventory-names.ts';

@@ -12,10 +12,9 @@ import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { Passing } from './name-index.ts';
 import type { SearchDeps } from './search-deps.ts';
 import { VisibleNames } from './visible-names.ts';
+import { CATCH_UP_MS } from './visible-secrets.ts';
 
 const NAMES_MAX = 1_000;
-/** Maximum time to index recent writes first. */
-const CATCH_UP_MS = 30;
 
 /**
  * `search.browse`: shows callers the way to what they may use, also through folders that they may not list. It reveals

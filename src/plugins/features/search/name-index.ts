@@ -197,7 +197,7 @@ export function searchWords(text: string): readonly string[] {
 }
 
 /** Folds a text for searching: ignores case and the encoding of accents, and replaces control characters. */
-function foldedText(text: string): string {
+export function foldedText(text: string): string {
   return text
     .normalize('NFC')
     .toLowerCase()

@@ -85,6 +85,18 @@ export const mysql: DatabaseKind = {
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((host) =>
       'socketPath' in host ? host.socketPath : `${host.host}:${host.port}`,
     ),
+  clientSettings({ connectionUrl, tlsCa, tlsCertificateKey, tlsSkipVerify }) {
+    const isTlsSet = tlsCa !== '' || tlsCertificateKey !== '';
+    const { database, tls } = readAddress(connectionUrl, isTlsSet);
+    const checked = tlsSkipVerify ? 'require' : 'verify-full';
+    const modes = {
+      false: 'disable',
+      preferred: 'prefer',
+      'skip-verify': 'require',
+      true: checked,
+    };
+    return { kind: 'mysql', database, tls: isTlsSet ? checked : modes[tls] };
+  },
   open: (settings) => Promise.resolve(new MysqlDatabase(settings)),
 };
 

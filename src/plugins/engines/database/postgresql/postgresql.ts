@@ -78,6 +78,10 @@ export const postgresql: DatabaseKind = {
   },
   endpoints: ({ connectionUrl, disableEscaping }) =>
     readAddress(connectionUrl, !disableEscaping).hosts.map(({ host, port }) => `${host}:${port}`),
+  clientSettings({ connectionUrl, disableEscaping }) {
+    const { database, sslmode } = readAddress(connectionUrl, !disableEscaping);
+    return { kind: 'postgresql', database, tls: sslmode };
+  },
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
 };
 

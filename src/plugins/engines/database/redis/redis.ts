@@ -68,6 +68,14 @@ export const redis: DatabaseKind = {
     };
   },
   endpoints: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
+  clientSettings(details) {
+    const checked = details.insecureTls ? 'require' : 'verify-full';
+    return {
+      kind: 'redis',
+      database: '',
+      tls: readAddress(details).isEncrypted ? checked : 'disable',
+    };
+  },
   open: (settings) => Promise.resolve(new RedisDatabase(settings)),
 };
 
