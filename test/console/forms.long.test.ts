@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -13,6 +13,7 @@ import {
   startDevelopmentNode,
 } from '../harness/development-node.ts';
 import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
+import { systemProgram } from '../harness/system-files.ts';
 import { startBrowser, timeout, type Visitor, visit } from './browser.ts';
 
 const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -69,8 +70,22 @@ async function welcome(by: Visitor, name: string): Promise<Visitor> {
   await person.page.goto(link);
   await person.page.getByLabel('New password').fill(PASSWORD);
   await person.page.getByRole('button', { name: 'Set password' }).click();
-  await person.page.getByRole('heading', { name: 'Home' }).waitFor();
+  await person.page.getByRole('searchbox').first().waitFor();
   return person;
+}
+
+/** Requests the approval that the page asks for, has it approved, and opens the response. */
+async function haveApproved({ page }: Visitor, approver: Visitor, reason: string) {
+  await page.getByRole('button', { name: 'Request approval' }).click();
+  await page.getByLabel('Reason').fill(reason);
+  await page.getByRole('button', { name: 'Send request' }).click();
+  await page.getByText('Waiting for approval').waitFor();
+  await approver.open('/ui/approvals');
+  await approver.page.getByRole('link', { name: reason }).click();
+  await approver.page.getByRole('button', { name: 'Approve', exact: true }).click();
+  await page.getByRole('button', { name: 'Open the response' }).click();
+  await page.getByRole('button', { name: 'Open', exact: true }).click();
+  await page.getByText('This cannot be opened again').waitFor();
 }
 
 async function search({ page }: Visitor, text: string) {
@@ -166,14 +181,7 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
 
     await ben.open('/ui/secret/secret/shop/prod/app');
     await ben.page.getByRole('button', { name: 'Show all values' }).click();
-    await ben.page.getByRole('button', { name: 'Request approval' }).click();
-    await ben.page.getByLabel('Reason').fill('Ticket 4711');
-    await ben.page.getByRole('button', { name: 'Send request' }).click();
-    await ben.page.getByText('Waiting for approval').waitFor();
-    await cleo.open('/ui/approvals');
-    await cleo.page.getByRole('link', { name: 'Ticket 4711' }).click();
-    await cleo.page.getByRole('button', { name: 'Approve', exact: true }).click();
-    await ben.page.getByRole('button', { name: 'Open the response' }).click();
+    await haveApproved(ben, cleo, 'Ticket 4711');
     await ben.page.getByRole('button', { name: 'Show DB_PASSWORD' }).click();
     await ben.page.getByText('canary').waitFor();
   });
@@ -195,18 +203,14 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await page.getByRole('button', { name: 'Grant ben access' }).click();
     await page.getByText('Access granted').waitFor();
 
-    const [token, approver] = [await tokenOf('ben'), await tokenOf('cleo')];
-    const read = async () => (await ask('GET secret/data/shop/prod/app', undefined, token)).json;
-    const written = await ask(
-      'POST secret/data/shop/prod/app',
-      { data: { DB_PASSWORD: 'next' } },
-      token,
-    );
-    expect((await read()).data.data).toEqual({ DB_PASSWORD: 'canary' });
-    const { accessor, token: key } = written.json.wrap_info;
-    await ask('POST sys/control-group/authorize', { accessor }, approver);
-    await ask('POST sys/wrapping/unwrap', { token: key }, token);
-    expect((await read()).data.data).toEqual({ DB_PASSWORD: 'next' });
+    const stored = async () => (await ask('GET secret/data/shop/prod/app')).json.data.data;
+    await ben.open('/ui/edit/secret/shop/prod/app');
+    await ben.page.getByLabel('Value of DB_PASSWORD').fill('next');
+    await ben.page.getByRole('button', { name: /^Save/ }).click();
+    await ben.page.getByText('This requires approval').waitFor();
+    expect(await stored()).toEqual({ DB_PASSWORD: 'canary' });
+    await haveApproved(ben, cleo, 'Ticket 4712');
+    expect(await stored()).toEqual({ DB_PASSWORD: 'next' });
   });
 
   it('never overwrite text that they cannot show, or a change by somebody else', async () => {
@@ -268,12 +272,12 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await page.keyboard.press('Escape');
     await search(ada, 'secret/shop/ DB_PASSWORD');
     await page.getByRole('option', { name: 'secret/shop/prod/app: DB_PASSWORD' }).waitFor();
-    expect(await page.getByRole('option').count()).toBe(1);
+    expect(await page.getByRole('dialog').getByRole('option').count()).toBe(1);
 
     await ben.open('/ui/inventory');
     await search(ben, 'DB_PASSWORD');
     await ben.page.getByRole('option', { name: 'secret/shop/prod/app: DB_PASSWORD' }).waitFor();
-    expect(await ben.page.getByRole('option').count()).toBe(1);
+    expect(await ben.page.getByRole('dialog').getByRole('option').count()).toBe(1);
     await ben.page.keyboard.press('Enter');
     await ben.page.waitForURL('**/ui/secret/secret/shop/prod/app');
 
@@ -330,6 +334,20 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     expect(approved.json.data.approved).toBe(true);
     expect(await policyOf('team-security')).toContain('sys/control-group/authorize');
 
+    // An approval rule for the use of the secret also stops what the service allows.
+    await ada.open('/ui/access/secret/shop/github');
+    await page.getByRole('button', { name: 'Grant access' }).click();
+    await choose(page, 'Person or team', 'ben');
+    await page.getByLabel('Permission', { exact: true }).selectOption('use');
+    await page.getByLabel('Require approval').check();
+    await choose(page, 'Approved by', 'security');
+    await page.getByRole('button', { name: 'Grant ben access' }).click();
+    await page.getByText('Access granted').waitFor();
+    expect((await use('GET', '/user')).json).toMatchObject({
+      wrap_info: { token: expect.any(String) },
+    });
+
+    await ada.open('/ui/services');
     // Adding it again would remove its rules.
     await page.getByRole('button', { name: 'Add a service' }).click();
     await page.getByLabel('Secret', { exact: true }).fill('secret/shop/github#token');
@@ -337,7 +355,7 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await page.getByText('A service called "github" already exists').waitFor();
   });
 
-  it.skipIf(!hasPostgres || !existsSync('/usr/bin/psql'))(
+  it.skipIf(!hasPostgres)(
     'grant dynamic and static database roles, whose commands connect',
     async () => {
       await using db = await startPostgres();
@@ -377,7 +395,10 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
         await cleo.page.getByText('Password was copied').last().waitFor();
         const password = await cleo.clipboard();
         expect(command).not.toContain(password);
-        const env = { PATH: process.env['PATH'], PGPASSWORD: password };
+        const env = {
+          PATH: `${dirname(systemProgram('/usr/bin/psql'))}:/usr/bin`,
+          PGPASSWORD: password,
+        };
         const { stdout } = await run('sh', ['-c', `${command} -Atc 'SELECT current_user'`], {
           env,
         });
@@ -389,6 +410,18 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
       const token = await tokenOf('cleo');
       for (const path of ['creds/shop-write', 'address/shop-write', 'config/shop'])
         expect((await ask(`GET database/${path}`, undefined, token)).status).toBe(403);
+
+      await page.getByRole('button', { name: 'Grant access: shop-write' }).click();
+      await choose(page, 'Person or team', 'ben');
+      await page.getByLabel('Require approval').check();
+      await choose(page, 'Approved by', 'leads');
+      await page.getByRole('button', { name: 'Grant ben access' }).click();
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+      await ben.open('/ui/databases');
+      await ben.page.getByRole('button', { name: 'Get credentials: shop-write' }).click();
+      await haveApproved(ben, cleo, 'Ticket 4713');
+      await ben.page.getByRole('button', { name: 'Show username' }).click();
+      await ben.page.getByText(/^v-.*shop-wri/).waitFor();
     },
   );
 

@@ -29,10 +29,10 @@ export async function suggestGrants(
       suggestRoles(text, path, STATIC_ROLES, 'static database role'),
     ]),
   ]);
-  const all = [...paths, ...roles.flat().slice(0, SHOWN_MAX)];
-  // The exact name comes first, because Enter chooses the first one.
-  const isExact = ({ value }: Suggestion) => Number(`/${value}`.endsWith(`/${text}`));
-  return all.toSorted((one, other) => isExact(other) - isExact(one));
+  // A role with exactly this name comes first, because Enter chooses the first one.
+  const isNamed = ({ value }: Suggestion) => `/${value}`.endsWith(`/${text}`);
+  const others = roles.flat().filter((role) => !isNamed(role));
+  return [...roles.flat().filter(isNamed), ...paths, ...others.slice(0, SHOWN_MAX)];
 }
 
 async function suggestRoles(

@@ -66,10 +66,10 @@ export function ComboField(props: {
   const enter = async () => {
     const current = of === typed ? found : await suggest(typed);
     if (line.current?.value.trim() !== typed) return;
-    const suggestion =
-      of === typed
-        ? found[at]
-        : current.find(({ value, label: name }) => value === typed || name === typed);
+    const exact = current
+      .slice(0, 1)
+      .find(({ value, label: name }) => [value, name].includes(typed));
+    const suggestion = of === typed ? found[at] : exact;
     if (suggestion !== undefined) pick(suggestion);
     else if (current.length === 0) setProblem(`Nothing to add was found for “${typed}”.`);
     else setOpen(true);

@@ -61,7 +61,7 @@ export function CertificatesPage() {
       {!isNew && maySeeEndings && (
         <section class="panel">
           <header class="section-head">
-            <h2>Issued certificates</h2>
+            <h2>Next to expire</h2>
             {(endings.length > 0 || month !== undefined) && (
               <button
                 type="button"

@@ -37,7 +37,7 @@ const LOGINS = `
 const FOR_EVERY_TOKEN = `
   approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
   drift.report inventory.list inventory.listEnding namespace.findMount
-  namespace.listReachable namespace.reachableMounts search.browse search.find`;
+  namespace.listReachable namespace.reachableMounts search.browse search.find search.findFields`;
 
 it('a caller without a token may log in and use the operations listed here, and nothing else', () => {
   const isLogin = ({ run }: Operation) => run.kind === 'login';
