@@ -83,7 +83,9 @@ async function haveApproved({ page }: Visitor, approver: Visitor, reason: string
   await approver.open('/ui/approvals');
   await approver.page.getByRole('link', { name: reason }).click();
   await approver.page.getByRole('button', { name: 'Approve', exact: true }).click();
+  const isEditing = page.url().includes('/ui/edit/');
   await page.getByRole('button', { name: 'Open the response' }).click();
+  if (isEditing) await page.getByRole('button', { name: 'Leave without saving' }).click();
   await page.getByRole('button', { name: 'Open', exact: true }).click();
   await page.getByText('This cannot be opened again').waitFor();
 }
@@ -282,9 +284,13 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await ben.page.waitForURL('**/ui/secret/secret/shop/prod/app');
 
     const env = { HOME: home, STRONGROOM_ADDR: origin, STRONGROOM_TOKEN: await tokenOf('ben') };
-    const { stdout } = await run(process.execPath, [MAIN, 'search', '--fields', 'db_pass'], {
-      env,
-    });
+    const { stdout } = await run(
+      process.execPath,
+      [MAIN, 'search', '--fields', 'db_pass', '--insecure-plaintext'],
+      {
+        env,
+      },
+    );
     expect(stdout.match(/^secret\S+ +\w+/gm)).toEqual([
       expect.stringMatching(/prod\/app +DB_PASSWORD/),
     ]);

@@ -104,7 +104,7 @@ function Progress({ approval: { token, accessor } }: { readonly approval: Approv
   if (state !== 'approved') return null;
   return (
     <Notice kind="done">
-      The request was approved.{' '}
+      The request was approved. It runs when you open the response.{' '}
       <button type="button" class="strong" onClick={open}>
         Open the response
       </button>

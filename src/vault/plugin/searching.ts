@@ -16,9 +16,15 @@ export interface Searching {
   tags?(value: Uint8Array): Readonly<Record<string, string>>;
   /** The facts about the value that the inventory holds in memory. */
   facts?(value: Uint8Array): SecretFacts;
-  /** The JSON object that a read of the secret returns now, to search its field names; undefined if it is deleted. */
-  currentData?(
+  /** The fields of the secret's current version, for searching; undefined if it is deleted. */
+  fields?(
     at: { readonly storage: StorageView; readonly mount: MountRef; readonly nowMs: number },
     path: string,
-  ): Promise<Uint8Array | undefined>;
+  ): Promise<SearchedFields | undefined>;
+}
+
+interface SearchedFields {
+  readonly names: readonly string[];
+  /** How much was decrypted to learn them. */
+  readonly bytes: number;
 }

@@ -13,7 +13,7 @@ import { destroy } from './operations/destroy.ts';
 import { getSecret } from './operations/get.ts';
 import { getConfig } from './operations/get-config.ts';
 import { getMetadata } from './operations/get-metadata.ts';
-import { currentData, getSubkeys } from './operations/get-subkeys.ts';
+import { getSubkeys } from './operations/get-subkeys.ts';
 import { list } from './operations/list.ts';
 import { patch } from './operations/patch.ts';
 import { patchMetadata } from './operations/patch-metadata.ts';
@@ -29,6 +29,7 @@ import { orderedSecrets } from './rotation/ordered-secrets.ts';
 import { rotationStateRecords } from './rotation/rotate-secret.ts';
 import type { RotationDeps } from './rotation/rotation-context.ts';
 import { rotationOperations } from './rotation/rotation-operations.ts';
+import { searchedFields } from './searched-fields.ts';
 import { kinds, MAX_VERSIONS } from './secret.ts';
 import { decodeSecret } from './secret-record.ts';
 import { syncedSecrets } from './synced-secrets.ts';
@@ -100,7 +101,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       valuePath: (mount, path) => `${mount.path}/data/${path}`,
       tags: (value) => decodeSecret(value).customMetadata,
       facts: secretFacts,
-      currentData,
+      fields: searchedFields,
     },
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {

@@ -19,6 +19,7 @@ import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
 import { typeOption } from '../kv/kv-engine.ts';
 import { data, pathRequest as pathFields, scanRequest, scanResponse } from '../kv/messages.ts';
 import { valuesIn } from '../kv/recognised-values.ts';
+import { fieldsIn } from '../kv/searched-fields.ts';
 import { checkData } from '../kv/secret.ts';
 import { writeFirstVersion } from '../kv/write-version.ts';
 import { importPlain, origins } from './import-plain.ts';
@@ -57,9 +58,10 @@ export function kv1Engine(): Plugin {
     searching: {
       kind: SECRET,
       policyPath: (at, name) => `${at.path}/${name}`,
-      async currentData({ storage, mount: at }, name) {
+      async fields({ storage, mount: at }, name) {
         if (storage.isDiskSlow) await storage.preload(at.area(SECRET), pathSegments(name, 'path'));
-        return read(storage, at, name);
+        const found = read(storage, at, name);
+        return found && fieldsIn(found);
       },
     },
     mountOptions: { version: { about: 'Engine version', values: ['1'] }, type: typeOption },

@@ -1,5 +1,5 @@
 import { isSealWrapped } from '../../../barrier/index.ts';
-import { hasCode, invalidRequest, utf8Text } from '../../../lib/index.ts';
+import { hasCode, invalidRequest } from '../../../lib/index.ts';
 import {
   CallerRights,
   defineOperation,
@@ -86,10 +86,10 @@ async function findFields(deps: SearchDeps, context: ReadContext, request: Searc
     last = path;
     const valuePath = searching.valuePath?.(mount, name) ?? searching.policyPath(mount, name);
     if (!rights.could(valuePath, 'read')) continue;
-    const data = await dataOf(context, secret, warnings);
-    if (data === undefined) continue;
-    bytes += data.length;
-    const fields = Object.keys(JSON.parse(utf8Text(data)) as object).filter((field) => {
+    const stored = await fieldsOf(context, secret, warnings);
+    if (stored === undefined) continue;
+    bytes += stored.bytes;
+    const fields = stored.names.filter((field) => {
       const folded = foldedText(field);
       return words.every((word) => folded.includes(word));
     });
@@ -100,18 +100,18 @@ async function findFields(deps: SearchDeps, context: ReadContext, request: Searc
   return { found, warnings: [...warnings] };
 }
 
-/** The current JSON of a secret; undefined if it has none, or if it is skipped with a warning. */
-async function dataOf(
+/** The fields of a secret; undefined if it has none, or if it is skipped with a warning. */
+async function fieldsOf(
   { storage, nowMs }: ReadContext,
   { mount, searching, name }: VisibleSecret,
   warnings: Set<string>,
-): Promise<Uint8Array | undefined> {
+) {
   if (isSealWrapped(mount.uuid)) {
     warnings.add('Seal-wrapped mounts were not searched, because each secret would need the HSM');
     return undefined;
   }
   try {
-    return await searching.currentData?.({ storage, mount, nowMs }, name);
+    return await searching.fields?.({ storage, mount, nowMs }, name);
   } catch (error) {
     if (!hasCode(error, 'barrier.tampered')) throw error;
     warnings.add('Damaged secrets were not searched');

@@ -1,6 +1,5 @@
 import { utf8Bytes, utf8Text } from '../../../../lib/index.ts';
 import { defineOperation, type MessageSpec } from '../../../../vault/index.ts';
-import type { Searching } from '../../../../vault/plugin/index.ts';
 import * as messages from '../messages.ts';
 import { isDeleted, Secret, secretNotFound, versionNotFound, versionOf } from '../secret.ts';
 
@@ -39,15 +38,6 @@ export const getSubkeys = defineOperation({
     },
   },
 });
-
-/** The data whose field names `kv.getSubkeys` shows for the current version. */
-export const currentData: NonNullable<Searching['currentData']> = async (at, path) => {
-  const secret = new Secret(at.storage, at.mount, path);
-  if (at.storage.isDiskSlow) await secret.preloadVersion(0);
-  const record = secret.record();
-  const version = record && versionOf(record, record.currentVersion);
-  return version === undefined || isDeleted(version, at.nowMs) ? undefined : secret.data(version);
-};
 
 /** Replaces the values in a secret's JSON with null. A list counts as a single value, as in Vault. */
 function formOf(value: unknown, depth: number): unknown {
