@@ -124,7 +124,7 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     const token = await tokenOf('ada');
     const { id } = (await ask('GET identity/entity/name/ada')).json.data;
     for (const line of ['GET secret/data/bank/app', 'GET sys/audit', 'GET sys/auth'])
-      expect((await ask(line, undefined, token)).status, line).toBe(200);
+      expect((await ask(line, undefined, token)).status).toBe(200);
     // The policy "default" would only let her read her own entity.
     await ada.open(`/ui/person/${id}`);
     await ada.page.getByRole('row', { name: 'Everything Administrator' }).waitFor();
