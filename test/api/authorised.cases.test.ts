@@ -47,6 +47,7 @@ const NOT_TO_BE_DONE = new Set([
   'cert.putCrl',
   'cubbyhole.get',
   // A static role already has this name.
+  'database.getAddress',
   'database.getRole',
   'database.login',
   'database.putRole',
