@@ -2,6 +2,18 @@ import type { ComponentType } from 'preact';
 import type { IconName } from './components/icon.tsx';
 import type { PageProps } from './components/page-props.ts';
 
+/** The entries of the menu, in its order, with their icons. The pages of an entry are its tabs. */
+export const groups = {
+  Secrets: 'secret',
+  Engines: 'engine',
+  Integrations: 'plug',
+  Sharing: 'send',
+  Requests: 'approve',
+  Access: 'people',
+  'Audit log': 'eye',
+  Operations: 'node',
+} as const satisfies Record<string, IconName>;
+
 export interface Page {
   /**
    * The first part of the page's address. It must never change, because people store links. "api", "files", "serves"
@@ -9,10 +21,12 @@ export interface Page {
    */
   readonly name: string;
   readonly title: string;
-  /** The page's menu entry. Without one, only other pages link to it. */
+  /** The page's tab, and the menu entry that it belongs to. Without one, only other pages link to it. */
   readonly menu?: {
-    readonly group: 'Secrets' | 'Engines' | 'Requests' | 'Access' | 'Operations';
+    readonly group: keyof typeof groups;
     readonly icon: IconName;
+    /** The label of the tab; by default, the title. */
+    readonly tab?: string;
   };
   /** For a page that is not in the menu: the name of the one that is marked there instead. */
   readonly under?: string;
@@ -24,19 +38,13 @@ export interface Page {
   load(): Promise<ComponentType<PageProps>>;
 }
 
-/** Every page of the console, in the order of the menu. README.md describes how to add one. */
+/** Every page of the console, in the order of their tabs. README.md describes how to add one. */
 export const pages: readonly Page[] = [
   {
     name: '',
-    title: 'Home',
-    menu: { group: 'Secrets', icon: 'home' },
+    title: 'Secrets',
+    menu: { group: 'Secrets', icon: 'folder', tab: 'Browse' },
     load: async () => (await import('./pages/find.tsx')).FindPage,
-  },
-  {
-    name: 'open',
-    title: 'Open a shared secret',
-    menu: { group: 'Secrets', icon: 'letter' },
-    load: async () => (await import('./pages/open.tsx')).OpenPage,
   },
   {
     name: 'folder',
@@ -71,14 +79,20 @@ export const pages: readonly Page[] = [
   {
     name: 'share',
     title: 'Share text once',
-    menu: { group: 'Secrets', icon: 'send' },
+    menu: { group: 'Sharing', icon: 'send' },
     uses: ['wrapping.wrap'],
     load: async () => (await import('./pages/share.tsx')).SharePage,
   },
   {
+    name: 'open',
+    title: 'Open a shared secret',
+    menu: { group: 'Sharing', icon: 'letter' },
+    load: async () => (await import('./pages/open.tsx')).OpenPage,
+  },
+  {
     name: 'copies',
     title: 'Secret sync',
-    menu: { group: 'Secrets', icon: 'copies' },
+    menu: { group: 'Integrations', icon: 'copies' },
     uses: ['sync.listStates'],
     load: async () => (await import('./pages/secret-sync.tsx')).SecretSyncPage,
   },
@@ -113,14 +127,14 @@ export const pages: readonly Page[] = [
   {
     name: 'services',
     title: 'AI agents',
-    menu: { group: 'Engines', icon: 'program' },
+    menu: { group: 'Integrations', icon: 'program' },
     uses: ['broker.putService'],
     load: async () => (await import('./pages/services.tsx')).ServicesPage,
   },
   {
     name: 'rotation',
     title: 'Rotation',
-    menu: { group: 'Engines', icon: 'rotate' },
+    menu: { group: 'Secrets', icon: 'rotate' },
     uses: ['namespace.mount'],
     load: async () => (await import('./pages/rotation.tsx')).RotationPage,
   },
@@ -228,7 +242,7 @@ export const pages: readonly Page[] = [
   {
     name: 'audit',
     title: 'Audit log',
-    menu: { group: 'Operations', icon: 'eye' },
+    menu: { group: 'Audit log', icon: 'eye' },
     uses: ['audit.search'],
     isOfCluster: true,
     load: async () => (await import('./pages/audit.tsx')).AuditPage,

@@ -35,6 +35,8 @@ export interface Visitor {
   open(address: string): Promise<void>;
   /** Navigates within the console, like the browser's own buttons: nothing is loaded again. */
   move(address: string): Promise<void>;
+  /** Clicks the menu's entry, and then the tab, that lead to the page with this title. */
+  goTo(title: string): Promise<void>;
   /** Errors in the browser's console, and violations of its security policy. There should be none. */
   readonly complaints: readonly string[];
   /** The content of the clipboard. The console itself may not read it. */
@@ -136,6 +138,7 @@ export async function visit(
       const go = `history.pushState(null, '', ${JSON.stringify(address)}); dispatchEvent(new PopStateEvent('popstate'))`;
       await page.evaluate(go);
     },
+    goTo: (title) => goTo(page, title),
     async clipboard() {
       const other = await context.newPage();
       await other.goto(`${origin}/v1/sys/health`);
@@ -150,4 +153,16 @@ export async function visit(
       return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join()}`);
     },
   };
+}
+
+async function goTo(page: Page, title: string): Promise<void> {
+  const listed = page.locator('#menu [hidden]').getByText(title, { exact: true });
+  // The menu is complete once the vault has reported the user's permissions.
+  const address = await listed.getAttribute('href');
+  const button = page.getByRole('button', { name: 'Menu', exact: true });
+  if (await button.isVisible()) await button.click();
+  const entry = listed.locator('xpath=../../a');
+  const isFirstTab = (await entry.getAttribute('href')) === address;
+  await entry.click();
+  if (!isFirstTab) await page.locator(`.tabs a[href="${address}"]`).click();
 }

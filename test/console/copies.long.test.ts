@@ -47,7 +47,7 @@ describe.skipIf(chromiumPath === undefined)('the pages for copies', { timeout },
 
   it('add a store once its settings work', async () => {
     const { page } = root;
-    await page.getByRole('link', { name: 'Secret sync', exact: true }).click();
+    await root.goTo('Secret sync');
     await page.getByRole('heading', { name: 'Where do your programs' }).waitFor();
     await show('copies-first');
     await page.getByRole('link', { name: 'GitLab project' }).click();

@@ -150,7 +150,7 @@ describe.skipIf(chromiumPath === undefined)('the engines in the console', { time
       );
       const developer = await fixture.visitor(token);
       await developer.open('/ui/');
-      await developer.page.getByRole('link', { name: 'Databases' }).click();
+      await developer.goTo('Databases');
       // This is the only role that they may use.
       await developer.page.getByRole('button', { name: /^Get credentials/ }).waitFor();
       for (const key of ['ArrowDown', 'Enter']) await developer.page.keyboard.press(key);

@@ -40,7 +40,7 @@ describe.skipIf(chromiumPath === undefined)('somebody who is new to the vault', 
     expect((await stored('shop/db'))['password']).toMatch(/^[A-Za-z0-9]{24}$/);
     // The star appears once the vault has noted the visit.
     await page.getByRole('button', { name: 'Favourite' }).waitFor();
-    await page.getByRole('link', { name: 'Home' }).click();
+    await visitor.goTo('Secrets');
     await page.getByText('Store a secret: done').waitFor();
     // The secret is among the recent ones, which the browser doesn't store.
     await page.getByRole('link', { name: 'db secret/shop/' }).waitFor();
@@ -117,7 +117,7 @@ describe.skipIf(chromiumPath === undefined)('somebody who is new to the vault', 
     vault.clock.advance(9 * DAY_MS);
     await page.clock.setFixedTime(vault.clock.nowMs);
     await vault.inventory.lookAhead(new AbortController().signal);
-    await page.getByRole('link', { name: 'Home' }).click();
+    await visitor.goTo('Secrets');
     await page.locator('section', { hasText: 'Favourites' }).getByText('shop/').waitFor();
     await page.locator('section', { hasText: 'Expiring this week' }).getByText('trial').waitFor();
     expect(visitor.complaints).toEqual([]);

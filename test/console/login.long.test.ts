@@ -120,7 +120,7 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     // A page with unsaved changes asks before it is left.
     await ana.page.getByRole('link', { name: 'Edit' }).click();
     await ana.page.getByLabel('Value of note').fill('more');
-    await ana.page.getByRole('link', { name: 'Home' }).click();
+    await ana.goTo('Secrets');
     await ana.page.getByRole('button', { name: 'Stay' }).click();
     expect(await ana.page.getByLabel('Value of note').inputValue()).toBe('more');
     await ana.page.goBack();

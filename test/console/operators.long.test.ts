@@ -140,7 +140,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     // The page is notified.
     await asker.page.getByRole('button', { name: 'Log in with emergency access' }).click();
     await asker.page.getByText('You now have emergency access').waitFor();
-    await asker.page.getByRole('heading', { name: 'Home' }).waitFor();
+    await asker.page.getByRole('heading', { name: 'Secrets', exact: true }).waitFor();
     expect([...asker.complaints, ...boss.complaints]).toEqual([]);
   });
 
@@ -149,46 +149,43 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
       'path "secret/data/db" { capabilities = ["read"] }',
     );
     const developer = await fixture.visitor(token);
+    /** Each entry of the menu, followed by its pages. */
     const offered = async ({ page }: Visitor) => {
-      await page.getByRole('link', { name: 'Inventory' }).waitFor();
+      const menu = page.getByRole('navigation', { name: 'Console' });
+      await menu.getByRole('link', { name: 'Sharing' }).waitFor();
       await page.waitForLoadState('networkidle');
-      return await page
-        .getByRole('navigation', { name: 'Console' })
-        .getByRole('link')
-        .allInnerTexts();
+      const entries = await menu.getByRole('listitem').all();
+      return await Promise.all(
+        entries.map(async (entry) => {
+          const [name, ...pages] = await entry.locator('a').allTextContents();
+          return `${name}: ${pages.join(', ')}`;
+        }),
+      );
     };
     await developer.open('/ui/nodes');
     await developer.page.getByText('This requires read on sys/cluster/status').waitFor();
     expect(await offered(developer)).toEqual([
-      'Home',
-      'Open a shared secret',
-      'Inventory',
-      'Share text once',
+      'Secrets: Secrets, Inventory',
+      'Sharing: Share text once, Open a shared secret',
     ]);
     // The search offers no more than the menu.
     await developer.page.keyboard.press('Control+k');
     await developer.page.getByRole('option', { name: 'Inventory' }).waitFor();
     expect(await developer.page.getByRole('option', { name: /^(New|Add) / }).count()).toBe(0);
     await visitor(ben).open('/ui/');
-    expect((await offered(visitor(ben))).slice(4)).toEqual(['Approvals', 'Emergency access']);
+    expect((await offered(visitor(ben))).slice(2)).toEqual([
+      'Requests: Approvals, Emergency access',
+    ]);
     await visitor(root).open('/ui/');
-    expect((await offered(visitor(root))).slice(4)).toEqual([
-      'Secret sync',
-      'Databases',
-      'Certificates',
-      'Encryption keys',
-      'SSH',
-      'AI agents',
-      'Rotation',
-      'Approvals',
-      'Emergency access',
-      'People and access',
-      'Auth methods',
-      'Nodes',
-      'Seal and HSM',
-      'Backups',
-      'Audit log',
-      'Load and limits',
+    expect(await offered(visitor(root))).toEqual([
+      'Secrets: Secrets, Inventory, Rotation',
+      'Engines: Databases, Certificates, Encryption keys, SSH',
+      'Integrations: Secret sync, AI agents',
+      'Sharing: Share text once, Open a shared secret',
+      'Requests: Approvals, Emergency access',
+      'Access: People and access, Auth methods',
+      'Audit log: Audit log',
+      'Operations: Nodes, Seal and HSM, Backups, Load and limits',
     ]);
     expect(developer.complaints).toEqual([]);
     await developer.context.close();

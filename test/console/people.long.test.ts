@@ -22,7 +22,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
 
   it('get one folder and a link, choose a password, read, and are shut out when they leave', async () => {
     const { page } = root;
-    await page.getByRole('link', { name: 'People and access' }).click();
+    await root.goTo('People and access');
     await page.getByRole('link', { name: 'Add a person' }).click();
     await page.getByLabel('Name', { exact: true }).fill('ana');
     await page.getByRole('combobox', { name: 'Access to secrets' }).fill('team');
@@ -47,7 +47,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await ana.page.getByRole('link', { name: 'db' }).click();
     await ana.page.getByRole('button', { name: 'Show password' }).click();
     await ana.page.getByText('canary').waitFor();
-    expect(await ana.page.getByRole('link', { name: 'People and access' }).count()).toBe(0);
+    expect(await ana.page.getByRole('link', { name: 'Access', exact: true }).count()).toBe(0);
 
     // Somebody else who has the link, too, can't use it.
     const other = await fixture.visitor();

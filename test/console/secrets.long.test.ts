@@ -237,7 +237,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByLabel('Show changed values').check();
     await page.getByText(`${EVIL}!`, { exact: true }).last().waitFor();
     expect(await page.locator('img').count()).toBe(0);
-    await page.getByRole('link', { name: 'Home' }).click();
+    await root.goTo('Secrets');
     await page.getByRole('button', { name: 'Leave without saving' }).click();
   });
 

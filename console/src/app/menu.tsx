@@ -4,42 +4,78 @@ import { namespaceHeaders } from '../components/namespace-headers.ts';
 import { post } from '../components/post.ts';
 import type { Person } from '../components/session.ts';
 import { type Loaded, useResponse } from '../components/use-response.ts';
-import { type Page, pages } from '../pages.ts';
+import { groups, type Page, pages } from '../pages.ts';
 
-const groups = ['Secrets', 'Engines', 'Requests', 'Access', 'Operations'] as const;
 const operations = [...new Set(pages.flatMap(({ uses = [] }) => uses))];
 
-/** The pages that the user may use here, according to the vault. Links can also lead to other pages. */
-export function Menu({ current, person }: { readonly current: string; readonly person: Person }) {
+interface MenuProps {
+  readonly current: Page | undefined;
+  readonly offered: readonly Page[];
+}
+
+/** An entry for each group in which the user may use a page. It opens the first of these. */
+export function Menu({ current, offered }: MenuProps) {
+  const marked = tabOf(current)?.menu?.group;
+  return (
+    <ul>
+      {Object.entries(groups).map(([group, icon]) => {
+        const tabs = offered.filter(({ menu }) => menu?.group === group);
+        if (tabs[0] === undefined) return null;
+        return (
+          <li key={group}>
+            <a href={addressOf(tabs[0].name)} aria-current={group === marked ? 'true' : undefined}>
+              <Icon name={icon} />
+              {group}
+            </a>
+            {/* Ctrl-K finds pages by the links of the menu. */}
+            <span hidden>
+              {tabs.map(({ name, title }) => (
+                <a key={name} href={addressOf(name)}>
+                  {title}
+                </a>
+              ))}
+            </span>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+/** The pages in the same group as the current one. */
+export function Tabs({ current, offered }: MenuProps) {
+  const marked = tabOf(current);
+  const group = marked?.menu?.group;
+  const tabs = offered.filter(({ menu }) => menu?.group === group);
+  return (
+    <nav class="tabs" aria-label="Related pages">
+      {tabs.map((page) => (
+        <a
+          key={page.name}
+          href={addressOf(page.name)}
+          aria-current={page === current ? 'page' : page === marked ? 'true' : undefined}
+        >
+          {page.menu !== undefined && <Icon name={page.menu.icon} />}
+          {page.menu?.tab ?? page.title}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+/** Returns the page whose tab is marked while this one is open. */
+function tabOf(page: Page | undefined): Page | undefined {
+  return pages.find(({ name }) => name === page?.under) ?? page;
+}
+
+/** The pages with a tab that the user may use here, according to the vault. Links can also lead to other pages. */
+export function useOfferedPages(person: Person): readonly Page[] {
   const namespace = namespaceNow();
   const [rights] = useResponse(
     () => post<Rights>('rights', { operations }, namespaceHeaders()),
     [namespace, person],
   );
-  const marked = pages.find(({ name }) => name === current)?.under ?? current;
-  return groups.map((group) => {
-    const found = pages.filter(({ menu }) => menu?.group === group);
-    const offered = found.filter((page) => isOffered(page, namespace, rights));
-    if (offered.length === 0) return null;
-    return (
-      <section key={group}>
-        <h2>{group}</h2>
-        <ul>
-          {offered.map(({ name, title, menu }) => (
-            <li key={name}>
-              <a
-                href={addressOf(name)}
-                aria-current={name === marked ? (name === current ? 'page' : 'true') : undefined}
-              >
-                {menu !== undefined && <Icon name={menu.icon} />}
-                {title}
-              </a>
-            </li>
-          ))}
-        </ul>
-      </section>
-    );
-  });
+  return pages.filter((page) => page.menu !== undefined && isOffered(page, namespace, rights));
 }
 
 export interface Rights {

@@ -12,7 +12,7 @@ import { outdated, useResponse } from '../components/use-response.ts';
 import { type Page, pages } from '../pages.ts';
 import { followKeys } from './keys.ts';
 import { Lost } from './lost.tsx';
-import { Menu } from './menu.tsx';
+import { Menu, Tabs, useOfferedPages } from './menu.tsx';
 import { PersonMenu } from './person-menu.tsx';
 
 /** The frame around each page: the current location, the menu, and the user. */
@@ -24,6 +24,7 @@ export function Shell({ person }: { readonly person: Person }) {
   const [isSearching, setSearching] = useState(false);
   useEffect(() => followKeys(() => setSearching(true)), []);
   const namespace = namespaceNow();
+  const offered = useOfferedPages(person);
   return (
     <div class="shell">
       <a class="skip" href="#page">
@@ -50,12 +51,13 @@ export function Shell({ person }: { readonly person: Person }) {
           <span>Search</span>
           <kbd>Ctrl K</kbd>
         </button>
+        <nav id="menu" class={isOpen ? 'menu open' : 'menu'} aria-label="Console">
+          <Menu current={page} offered={offered} />
+        </nav>
         <PersonMenu person={person} />
       </header>
       {isSearching && <Search onClose={() => setSearching(false)} />}
-      <nav id="menu" class={isOpen ? 'menu open' : 'menu'} aria-label="Console">
-        <Menu current={now.page} person={person} />
-      </nav>
+      <Tabs current={page} offered={offered} />
       <main id="page" tabIndex={-1}>
         <Lost />
         <Outdated />
@@ -64,7 +66,7 @@ export function Shell({ person }: { readonly person: Person }) {
             <h1>Page not found</h1>
             <p>
               This link may be for a newer version of Strongroom.{' '}
-              <a href={addressOf('')}>Go to the home page</a>
+              <a href={addressOf('')}>Go to the secrets</a>
             </p>
           </>
         ) : (

@@ -1,9 +1,11 @@
 /** The SVG path of each icon, on a 16 by 16 grid and in the colour of the text. */
 const paths = {
   search: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.4 10.4l3.1 3.1',
-  folder: 'M1.5 4.5v8h13v-7h-6l-1.5-2h-5.5z',
-  secret: 'M5.5 5a3.5 3.5 0 1 0 3.2 4.9h2.3v2h2.3v-2h1.2v-2.6H8.7A3.5 3.5 0 0 0 5.5 5M5.2 8.6h.1',
-  engine: 'M2.5 3.5h11v3.6h-11zM2.5 8.9h11v3.6h-11zM5 5.3h.1M5 10.7h.1',
+  folder:
+    'M1.8 4.3c0-.8.6-1.4 1.4-1.4h2.6l1.7 1.8h5.3c.8 0 1.4.6 1.4 1.4v5.6c0 .8-.6 1.4-1.4 1.4H3.2c-.8 0-1.4-.6-1.4-1.4z',
+  secret:
+    'M5.2 7.6a3.1 3.1 0 1 0 0 6.2 3.1 3.1 0 0 0 0-6.2M7.5 8.5l6-6M11.5 4.5l2.2 2.2M9.6 6.4l1.4 1.4',
+  engine: 'M8 2l6 3-6 3-6-3zM2 8l6 3 6-3M2 11l6 3 6-3',
   plus: 'M8 3v10M3 8h10',
   menu: 'M2.5 4.5h11M2.5 8h11M2.5 11.5h11',
   person:
@@ -16,7 +18,7 @@ const paths = {
   down: 'M4 6.2l4 4 4-4',
   warning: 'M8 2.5l6 11H2zM8 6.5v3M8 11.6v.1',
   done: 'M3 8.5l3.3 3.3L13 5',
-  approve: 'M2.5 3.5h11v9h-11zM5 8l2.2 2.2L11 6.2',
+  approve: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M5.5 8.2l1.8 1.8 3.3-3.6',
   list: 'M5.5 4h8M5.5 8h8M5.5 12h8M2.5 4h.1M2.5 8h.1M2.5 12h.1',
   node: 'M8 2l5.5 3v6L8 14l-5.5-3V5zM8 8v6M8 8l5.5-3M8 8L2.5 5',
   letter: 'M2 4h12v8.5H2zM2.3 4.3L8 9l5.7-4.7',
@@ -26,7 +28,7 @@ const paths = {
   copies: 'M5.5 5.5h8v8h-8zM5.5 10.5h-3v-8h8v3',
   dice: 'M2.5 2.5h11v11h-11zM5.5 5.5h.1M10.5 5.5h.1M8 8h.1M5.5 10.5h.1M10.5 10.5h.1',
   act: 'M9 1.5L3 9h4.5L7 14.5 13 7H8.5z',
-  home: 'M2 7.5L8 2.5l6 5M3.5 6.5v7h9v-7M6.5 13.5V9.5h3v4',
+  plug: 'M6 1.8V5M10 1.8V5M3.8 5h8.4v2.6a4.2 4.2 0 0 1-8.4 0zM8 11.8v2.5',
   lock: 'M3.5 7.5h9v6h-9zM5.5 7.5v-2a2.5 2.5 0 0 1 5 0v2M8 10v1.5',
   backup: 'M2.5 3h11v3h-11zM3.5 6v7h9V6M6.5 8.5h3',
   load: 'M2.5 13.5h11M4 11V8M7 11V4M10 11V6.5M13 11V2.5',

@@ -36,7 +36,7 @@ export function FindPage({ query }: PageProps) {
   }, [text]);
   return (
     <>
-      <PageHead title="Home">
+      <PageHead title="Secrets">
         <NewSecret />
       </PageHead>
       <SearchBox
