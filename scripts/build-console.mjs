@@ -2,7 +2,7 @@
 // that names them.
 //
 //   node scripts/build-console.mjs [FOLDER]     dist/console when absent
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
@@ -10,6 +10,22 @@ import { build } from 'esbuild';
 import { licences } from './licences.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+
+/** Turns `url("devicon:NAME")` in a style sheet into a file. The package has all its logos in one JSON file. */
+const logos = {
+  name: 'logos',
+  setup(builder) {
+    const folder = join(root, 'node_modules/@iconify-json/devicon');
+    const { icons, width, height } = JSON.parse(readFileSync(join(folder, 'icons.json'), 'utf8'));
+    builder.onResolve({ filter: /^devicon:/ }, ({ path }) => ({
+      path: join(folder, `${path.slice('devicon:'.length)}.svg`),
+    }));
+    builder.onLoad({ filter: /devicon[\\/]\w+\.svg$/ }, ({ path }) => ({
+      contents: `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}">${icons[basename(path, '.svg')].body}</svg>`,
+      loader: 'file',
+    }));
+  },
+};
 
 /** @param folder is deleted and created again. @returns the source files in the bundle. */
 export async function buildConsole(folder) {
@@ -28,7 +44,8 @@ export async function buildConsole(folder) {
     target: ['chrome111', 'firefox115', 'safari16.4'],
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    loader: { '.svg': 'copy' },
+    loader: { '.svg': 'copy', '.woff2': 'file' },
+    plugins: [logos],
     minify: true,
     metafile: true,
     logLevel: 'warning',
@@ -39,6 +56,8 @@ export async function buildConsole(folder) {
   for (const { path, contents } of outputFiles) {
     const name = basename(path);
     writeFileSync(join(folder, name), contents);
+    // Fonts are compressed already.
+    if (name.endsWith('.woff2')) continue;
     writeFileSync(join(folder, `${name}.gz`), gzipSync(contents, { level: 9 }));
     writeFileSync(join(folder, `${name}.br`), brotliCompressSync(contents));
   }
@@ -57,6 +76,7 @@ export async function buildConsole(folder) {
 <title>Strongroom</title>
 <link rel="icon" href="${named(/^icon-.*\.svg$/)}">
 <link rel="stylesheet" href="${named(/^main-.*\.css$/)}">
+<link rel="preload" href="${named(/^geist-latin-wght-.*\.woff2$/)}" as="font" crossorigin>
 <script type="module" src="${named(/^main-.*\.js$/)}"></script>
 <div id="console"><p class="late">The console failed to load. The vault may be updating, so try again in a moment.</p><noscript>The console needs JavaScript. The command line does not: strongroom --help</noscript></div>
 </html>

@@ -66,7 +66,10 @@ export function packageIn(folder) {
 }
 
 /** Some packages have their licence in the README, and some only name it. */
-function textWithoutFile(folder, { name, license, author = `the authors of ${name}` }) {
+function textWithoutFile(folder, { name, license, iconSet, ...manifest }) {
+  // Iconify's packages name the author in a file of their own.
+  const about = iconSet ? JSON.parse(readFileSync(join(folder, iconSet.info), 'utf8')) : manifest;
+  const { author = `the authors of ${name}` } = about;
   const readme = join(folder, 'README.md');
   const text = existsSync(readme) ? readFileSync(readme, 'utf8') : '';
   const section = /^#+ licen[cs]e\s+([^#]*Permission[^#]*)/im.exec(text)?.[1];

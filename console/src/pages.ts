@@ -21,6 +21,8 @@ export interface Page {
    */
   readonly name: string;
   readonly title: string;
+  /** What the page is for, in a line below its title. */
+  readonly about?: string;
   /** The page's tab, and the menu entry that it belongs to. Without one, only other pages link to it. */
   readonly menu?: {
     readonly group: keyof typeof groups;
@@ -73,6 +75,7 @@ export const pages: readonly Page[] = [
   {
     name: 'inventory',
     title: 'Inventory',
+    about: 'Who owns each secret, how old it is, and who reads it.',
     menu: { group: 'Secrets', icon: 'list' },
     load: async () => (await import('./pages/inventory.tsx')).InventoryPage,
   },
@@ -92,6 +95,7 @@ export const pages: readonly Page[] = [
   {
     name: 'copies',
     title: 'Secret sync',
+    about: 'For programs that can’t reach the vault. Changes are synced within seconds.',
     menu: { group: 'Integrations', icon: 'copies' },
     uses: ['sync.listStates'],
     load: async () => (await import('./pages/secret-sync.tsx')).SecretSyncPage,
@@ -99,6 +103,7 @@ export const pages: readonly Page[] = [
   {
     name: 'databases',
     title: 'Databases',
+    about: 'Short-lived database credentials, created on request.',
     menu: { group: 'Engines', icon: 'database' },
     uses: ['database.login', 'namespace.mount'],
     load: async () => (await import('./pages/databases.tsx')).DatabasesPage,
@@ -106,6 +111,7 @@ export const pages: readonly Page[] = [
   {
     name: 'certificates',
     title: 'Certificates',
+    about: 'TLS certificates from your own certificate authority.',
     menu: { group: 'Engines', icon: 'certificate' },
     uses: ['pki.issue', 'namespace.mount'],
     load: async () => (await import('./pages/certificates.tsx')).CertificatesPage,
@@ -113,6 +119,7 @@ export const pages: readonly Page[] = [
   {
     name: 'keys',
     title: 'Encryption keys',
+    about: 'Encrypt data with keys that stay in the vault.',
     menu: { group: 'Engines', icon: 'secret' },
     uses: ['transit.encrypt', 'namespace.mount'],
     load: async () => (await import('./pages/keys.tsx')).KeysPage,
@@ -120,6 +127,7 @@ export const pages: readonly Page[] = [
   {
     name: 'ssh',
     title: 'SSH',
+    about: 'Short-lived certificates and passwords for your servers.',
     menu: { group: 'Engines', icon: 'terminal' },
     uses: ['ssh.sign', 'namespace.mount'],
     load: async () => (await import('./pages/ssh.tsx')).SshPage,
@@ -127,6 +135,7 @@ export const pages: readonly Page[] = [
   {
     name: 'services',
     title: 'AI agents',
+    about: 'Services that agents call without seeing the credentials.',
     menu: { group: 'Integrations', icon: 'program' },
     uses: ['broker.putService'],
     load: async () => (await import('./pages/services.tsx')).ServicesPage,
@@ -134,6 +143,7 @@ export const pages: readonly Page[] = [
   {
     name: 'rotation',
     title: 'Rotation',
+    about: 'Secrets and accounts that get new values on a schedule.',
     menu: { group: 'Secrets', icon: 'rotate' },
     uses: ['namespace.mount'],
     load: async () => (await import('./pages/rotation.tsx')).RotationPage,
@@ -141,6 +151,7 @@ export const pages: readonly Page[] = [
   {
     name: 'approvals',
     title: 'Approvals',
+    about: 'Requests that need the approval of somebody else.',
     menu: { group: 'Requests', icon: 'approve' },
     uses: ['approval.list', 'approval.approve'],
     load: async () => (await import('./pages/approvals.tsx')).ApprovalsPage,
@@ -148,6 +159,7 @@ export const pages: readonly Page[] = [
   {
     name: 'emergencies',
     title: 'Emergency access',
+    about: 'Extra permissions for a limited time.',
     menu: { group: 'Requests', icon: 'alarm' },
     uses: ['emergency.ask'],
     load: async () => (await import('./pages/emergencies.tsx')).EmergenciesPage,
@@ -155,6 +167,7 @@ export const pages: readonly Page[] = [
   {
     name: 'people',
     title: 'People and access',
+    about: 'Who can log in, and what they may use.',
     menu: { group: 'Access', icon: 'people' },
     uses: ['identity.listEntities', 'identity.listGroups', 'policy.list'],
     load: async () => (await import('./pages/people.tsx')).PeoplePage,
@@ -198,6 +211,7 @@ export const pages: readonly Page[] = [
   {
     name: 'logins',
     title: 'Auth methods',
+    about: 'How people and programs log in.',
     menu: { group: 'Access', icon: 'door' },
     uses: ['namespace.enableAuth'],
     load: async () => (await import('./pages/logins.tsx')).LoginsPage,
@@ -217,6 +231,7 @@ export const pages: readonly Page[] = [
   {
     name: 'nodes',
     title: 'Nodes',
+    about: 'The health and replication lag of each node.',
     menu: { group: 'Operations', icon: 'node' },
     uses: ['cluster.status'],
     isOfCluster: true,
@@ -225,6 +240,7 @@ export const pages: readonly Page[] = [
   {
     name: 'seal',
     title: 'Seal and HSM',
+    about: 'What protects the root key, and how nodes unseal.',
     menu: { group: 'Operations', icon: 'lock' },
     // Anybody may request the state of the seal, but only gets a few details.
     uses: ['cluster.status'],
@@ -234,6 +250,7 @@ export const pages: readonly Page[] = [
   {
     name: 'backups',
     title: 'Backups',
+    about: 'When a backup was last restored and verified.',
     menu: { group: 'Operations', icon: 'backup' },
     uses: ['cluster.backups'],
     isOfCluster: true,
@@ -242,6 +259,7 @@ export const pages: readonly Page[] = [
   {
     name: 'audit',
     title: 'Audit log',
+    about: 'Who read or changed what, and what was denied.',
     menu: { group: 'Audit log', icon: 'eye' },
     uses: ['audit.search'],
     isOfCluster: true,
@@ -250,6 +268,7 @@ export const pages: readonly Page[] = [
   {
     name: 'load',
     title: 'Load and limits',
+    about: 'Current traffic, rate limits and lockouts.',
     menu: { group: 'Operations', icon: 'load' },
     uses: ['cluster.top'],
     isOfCluster: true,

@@ -10,7 +10,8 @@ import { managedKeys, noHsms } from '../../src/vault/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { type ConsoleFixture, startConsole, timeout, type Visitor } from './browser.ts';
 
-const FIRST_PAGE_BYTES_MAX = 50_000;
+/** Everything that the browser transfers, including the font and the responses of the API. */
+const FIRST_PAGE_BYTES_MAX = 80_000;
 /** Every page of the menu, and one of each kind that others link to. */
 const addresses = `
   open inventory share copies copies/add/google databases certificates keys ssh services rotation approvals emergencies people
@@ -95,7 +96,7 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', { timeo
     expect([...found, ...visitor.complaints]).toEqual([]);
   });
 
-  it.each(['login', 'home page'])('begins after 50 KB at most, with the %s', async (first) => {
+  it.each(['login', 'home page'])('begins after 80 KB at most, with the %s', async (first) => {
     const visitor = await fixture.visitor(
       first === 'login' ? undefined : fixture.tls.vault.rootToken,
     );
@@ -106,6 +107,9 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', { timeo
     const bytes = await visitor.page.evaluate<number>(
       'performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0)',
     );
+    expect(
+      await visitor.page.evaluate("document.fonts.load('1em Geist').then((all) => all.length)"),
+    ).toBe(1);
     expect(bytes).toBeGreaterThan(0);
     expect(bytes).toBeLessThan(FIRST_PAGE_BYTES_MAX);
   });

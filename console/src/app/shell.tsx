@@ -5,6 +5,7 @@ import { Icon } from '../components/icon.tsx';
 import { Mark } from '../components/mark.tsx';
 import { Notice } from '../components/notice.tsx';
 import { lostNode, untilNodeAnswers } from '../components/other-node.ts';
+import { CurrentPage } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import type { Person } from '../components/session.ts';
 import { useStore } from '../components/store.ts';
@@ -119,7 +120,12 @@ function Loaded({ page, ...props }: PageProps & { readonly page: Page }) {
   }, [state]);
   const isLost = useStore(lostNode) !== undefined;
   const LoadedPage = loaded.get(page.name);
-  if (LoadedPage !== undefined) return <LoadedPage {...props} />;
+  if (LoadedPage !== undefined)
+    return (
+      <CurrentPage.Provider value={page}>
+        <LoadedPage {...props} />
+      </CurrentPage.Provider>
+    );
   if (state === 'loading' || isLost) return <p class="unseen">Loading</p>;
   return (
     <Notice kind="problem">

@@ -46,7 +46,7 @@ export type IconName = keyof typeof paths;
 /** An icon. It is hidden from screen readers, because the text beside it or the button's label says the same. */
 export function Icon({ name }: { readonly name: IconName }) {
   return (
-    <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+    <svg class={name === 'folder' ? 'icon folder' : 'icon'} viewBox="0 0 16 16" aria-hidden="true">
       <path d={paths[name]} />
     </svg>
   );

@@ -1,6 +1,14 @@
-import type { ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { type ComponentChildren, createContext } from 'preact';
+import { useContext, useEffect, useRef } from 'preact/hooks';
 import { addressOf } from './address.ts';
+import type { IconName } from './icon.tsx';
+
+/** The current row of `pages.ts`. */
+export const CurrentPage = createContext<{
+  readonly title: string;
+  readonly about?: string;
+  readonly menu?: { readonly icon: IconName };
+}>({ title: '' });
 
 /**
  * The heading of a page, with its actions. It sets the title of the browser's tab. When the page is opened
@@ -13,6 +21,7 @@ export function PageHead(props: {
   readonly children?: ComponentChildren;
 }) {
   const { title, within = '', children } = props;
+  const page = useContext(CurrentPage);
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${within}${title} - Strongroom`;
@@ -29,6 +38,7 @@ export function PageHead(props: {
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
+        {title === page.title && page.about !== undefined && <p>{page.about}</p>}
       </div>
       {children !== undefined && <div class="actions">{children}</div>}
     </header>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
+import { Logo } from '../components/logo.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { SameAction, writeStep } from '../components/same-action.tsx';
 import { Table } from '../components/table.tsx';
@@ -31,7 +32,11 @@ export function Connections({ mount }: { readonly mount: string }) {
         rows={loaded.value}
         keyOf={({ name }) => name}
         columns={[
-          { title: 'Name', isName: true, show: ({ name }) => name },
+          {
+            title: 'Name',
+            isName: true,
+            show: ({ name, pluginName }) => <Logo of={pluginName}>{name}</Logo>,
+          },
           { title: 'Address', show: addressIn },
           {
             title: 'Password rotated',

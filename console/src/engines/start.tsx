@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { Empty } from '../components/empty.tsx';
 import { PolicyManagers } from '../components/policy-managers.tsx';
 
 /** The empty state of an engine's page: what the engine is for, and how to begin. */
@@ -10,21 +11,19 @@ export function Start(props: {
   readonly onStart: () => void;
 }) {
   const { title, children, button, onStart } = props;
+  const action =
+    button === undefined ? (
+      <p>
+        You do not have access to anything here. <PolicyManagers />
+      </p>
+    ) : (
+      <button type="button" class="strong" onClick={onStart}>
+        {button}
+      </button>
+    );
   return (
-    <section class="panel">
-      <h2>{title}</h2>
-      <p>{children}</p>
-      {button === undefined ? (
-        <p class="soft">
-          You do not have access to anything here. <PolicyManagers />
-        </p>
-      ) : (
-        <div class="answers">
-          <button type="button" class="strong" onClick={onStart}>
-            {button}
-          </button>
-        </div>
-      )}
-    </section>
+    <Empty title={title} action={action}>
+      {children}
+    </Empty>
   );
 }

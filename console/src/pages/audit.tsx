@@ -12,6 +12,7 @@ import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
+import { AuditChart } from '../operation/audit-chart.tsx';
 import {
   type AuditFilter,
   type AuditFound,
@@ -134,6 +135,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
         </p>
       )}
       <MissingRecords beforeMs={missingBeforeMs} />
+      <AuditChart found={found} />
       <div class="secret-table">
         <Table
           caption="Audit log"

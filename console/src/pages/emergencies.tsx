@@ -3,6 +3,7 @@ import { addressOf, go } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { Command } from '../components/command.tsx';
 import { FormDialog } from '../components/dialog.tsx';
+import { Empty } from '../components/empty.tsx';
 import { SelectField, TextField } from '../components/field.tsx';
 import { Form, type Typed } from '../components/form.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -52,10 +53,10 @@ function All() {
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {loaded.kind === 'here' && found.length === 0 && (
-        <p class="empty">
+        <Empty title="Access for emergencies">
           Emergency access is not set up here, or you do not have permission to use it. Operators
           set it up with <Command words={['auth', 'enable', 'emergency']} />
-        </p>
+        </Empty>
       )}
       {found.map(({ path }) => (
         <Requests key={path} mount={path} />

@@ -8,8 +8,15 @@ import type { PageProps } from '../components/page-props.ts';
 import type { CallError } from '../components/post.ts';
 import { Star } from '../components/star.tsx';
 import { useResponse } from '../components/use-response.ts';
+import { EmptyFolder } from '../secret/empty-folder.tsx';
 import { FolderActions } from '../secret/folder-actions.tsx';
-import { filterIn, filters, listFolder, listSecrets } from '../secret/listed-secrets.ts';
+import {
+  filterIn,
+  filters,
+  listFolder,
+  listFolders,
+  listSecrets,
+} from '../secret/listed-secrets.ts';
 import { holdsSecrets, locationOf, splitPath } from '../secret/location.ts';
 import { ReachableNames } from '../secret/reachable-names.tsx';
 import { pageOf, SearchBox } from '../secret/search-box.tsx';
@@ -66,10 +73,15 @@ export function FolderPage({ path: input, query }: PageProps) {
               ? listFolder(path, location, after, limit)
               : listSecrets({ filter, below: path, order, after, limit })
           }
+          listFolders={
+            filter === '' && order === 'path' ? (after) => listFolders(path, after) : undefined
+          }
           empty={
-            filter === ''
-              ? 'This folder is empty. Choose “New secret” to add one.'
-              : 'No secrets in this folder match the filter.'
+            filter === '' ? (
+              <EmptyFolder path={path} />
+            ) : (
+              'No secrets in this folder match the filter.'
+            )
           }
           refused={(error) => <Closed error={error} path={path} />}
         />

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { addressOf, go } from '../components/address.ts';
 import { call } from '../components/call.ts';
+import { Empty } from '../components/empty.tsx';
 import { SelectField, TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Problem } from '../components/notice.tsx';
@@ -9,6 +10,7 @@ import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
+import { NewSecret } from '../secret/folder-actions.tsx';
 import { filterIn, filters, listSecrets } from '../secret/listed-secrets.ts';
 import { SecretTable } from '../secret/secret-table.tsx';
 
@@ -52,9 +54,13 @@ export function InventoryPage({ query }: PageProps) {
           isDeleted={filter === 'deleted'}
           list={(after, limit) => listSecrets({ filter, below, order, after, limit })}
           empty={
-            filter === '' && below === ''
-              ? 'There are no secrets yet.'
-              : 'No secrets match the filter.'
+            filter === '' && below === '' ? (
+              <Empty title="No secrets yet" action={<NewSecret />}>
+                Each secret appears here with its owner, age and readers.
+              </Empty>
+            ) : (
+              'No secrets match the filter.'
+            )
           }
         />
       </section>

@@ -4,6 +4,7 @@ import { SelectField } from '../components/field.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { Sparkline, useHistory } from '../components/sparkline.tsx';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
@@ -50,6 +51,9 @@ function Traffic() {
       limit: ROWS,
     });
   const [loaded] = useResponse(load, [by], EVERY_MS);
+  const rates = useHistory(loaded, ({ rows }) =>
+    rows.map((row) => [keyOf(row), Number(row.requestsPerSecond)]),
+  );
   const title = GROUPS.find(([one]) => one === by)?.[1] ?? '';
   return (
     <section>
@@ -72,19 +76,19 @@ function Traffic() {
               <Table
                 caption="Busiest clients now"
                 rows={loaded.value.rows}
-                keyOf={(row) =>
-                  JSON.stringify([
-                    row.entityId,
-                    row.accessor,
-                    row.address,
-                    row.namespace,
-                    row.mount,
-                    row.operation,
-                  ])
-                }
+                keyOf={keyOf}
                 empty="There were no requests in the last few seconds."
                 columns={[
                   { title, isName: true, show: (row) => groupOf(row, by) },
+                  {
+                    title: 'Trend',
+                    show: (row) => (
+                      <Sparkline
+                        values={rates(keyOf(row))}
+                        format={(rate) => `${rate} per second`}
+                      />
+                    ),
+                  },
                   {
                     title: 'Requests per second',
                     isRight: true,
@@ -103,6 +107,10 @@ function Traffic() {
       )}
     </section>
   );
+}
+
+function keyOf({ entityId, accessor, address, namespace, mount, operation }: Row): string {
+  return JSON.stringify([entityId, accessor, address, namespace, mount, operation]);
 }
 
 function groupOf(row: Row, by: string): string {

@@ -14,6 +14,7 @@ import { DescribedRow } from '../components/described-row.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form, type Typed } from '../components/form.tsx';
 import { LinesField } from '../components/lines-field.tsx';
+import { Logo } from '../components/logo.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
@@ -52,7 +53,11 @@ function Overview() {
             {
               title: 'Name',
               isName: true,
-              show: (method) => <MethodName method={method} mayChange={mayAdd} />,
+              show: (method) => (
+                <Logo of={method.type}>
+                  <MethodName method={method} mayChange={mayAdd} />
+                </Logo>
+              ),
             },
             { title: 'Type', show: ({ type }) => LOGIN_TYPES[type] ?? type },
             { title: 'Path', show: ({ path }) => <code>{path}</code> },
@@ -67,12 +72,19 @@ function Overview() {
               <DescribedRow
                 key={name}
                 href={addressOf('logins', name)}
+                type={name}
                 title={title}
                 about={about}
               />
             ))}
-            {ready.map(({ title, about, add }) => (
-              <DescribedRow key={add} href={addressOf('add', add)} title={title} about={about} />
+            {ready.map(({ type, title, about, add }) => (
+              <DescribedRow
+                key={add}
+                href={addressOf('add', add)}
+                type={type}
+                title={title}
+                about={about}
+              />
             ))}
           </ul>
         </section>

@@ -2,6 +2,7 @@ import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
+import { Sparkline, useHistory } from '../components/sparkline.tsx';
 import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
@@ -29,6 +30,9 @@ export function NodesPage() {
 
 function Nodes() {
   const [loaded] = useResponse(() => call('cluster.status'), [], EVERY_MS);
+  const lags = useHistory(loaded, ({ members }) =>
+    members.filter(({ role }) => role !== 'unreachable').map(({ node, lagMs }) => [node, lagMs]),
+  );
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return null;
   const { members, node } = loaded.value;
@@ -106,6 +110,10 @@ function Nodes() {
           { title: 'Role', show: (member) => <span class="whole">{roleOf(member)}</span> },
           { title: 'State', show: (member) => <Health member={member} /> },
           { title: 'Lag', show: behind },
+          {
+            title: 'Lag trend',
+            show: (member) => <Sparkline values={lags(member.node)} format={lag} top={LATE_MS} />,
+          },
           {
             title: 'Version',
             show: ({ version }) => version && <span class="whole">{version}</span>,

@@ -3,6 +3,7 @@ import { FOR_PROGRAMS, LOGIN_TYPES, type LoginMethod, loginMethods } from '../ac
 import { findHolders, type Holder, justBefore, nameOfHolder } from '../access/suggest.ts';
 import { addressOf } from '../components/address.ts';
 import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
+import { Empty } from '../components/empty.tsx';
 import { Icon, type IconName } from '../components/icon.tsx';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
@@ -100,8 +101,8 @@ export function PeoplePage({ query }: PageProps) {
 }
 
 /** The button that adds an item. Only shown to users who may do that. */
-function Add({ kind: { adds } }: { readonly kind: Kind }) {
-  const [what, label, operation] = adds;
+function Add(props: { readonly kind: Kind; readonly label?: string }) {
+  const [what, label, operation] = props.kind.adds;
   const [loaded] = useResponse(() => allowedOf([operation]), [operation]);
   if (loaded.kind !== 'here' || loaded.value.length === 0) return null;
   return (
@@ -110,7 +111,7 @@ function Add({ kind: { adds } }: { readonly kind: Kind }) {
       href={what === 'policy' ? addressOf('policy') : addressOf('add', what)}
     >
       <Icon name="plus" />
-      {label}
+      {props.label ?? label}
     </a>
   );
 }
@@ -147,8 +148,15 @@ function List({ kind }: { readonly kind: Kind }) {
           />
         </label>
       )}
-      {rows.length === 0 && (
-        <p class="empty">{wanted === '' ? kind.empty : 'No matching names.'}</p>
+      {rows.length === 0 && wanted !== '' && <p class="empty">No matching names.</p>}
+      {rows.length === 0 && wanted === '' && (
+        <Empty
+          title={kind.title}
+          icon={kind.icon}
+          action={<Add kind={kind} label="Add the first one" />}
+        >
+          {kind.empty}
+        </Empty>
       )}
       <ul class="rows">
         {rows.map(({ name, href, about }) => (

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { addressOf } from '../components/address.ts';
 import { Command } from '../components/command.tsx';
 import { FormDialog } from '../components/dialog.tsx';
+import { Empty } from '../components/empty.tsx';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { SameAction } from '../components/same-action.tsx';
@@ -33,13 +34,13 @@ export function RotationPage() {
     <>
       <PageHead title="Rotation" />
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {loaded.kind !== 'failed' && loaded.value !== undefined && (
-        <section class="panel">
+      {loaded.kind !== 'failed' && loaded.value?.length === 0 && <NoRotations />}
+      {found.length > 0 && (
+        <section>
           <Table
             caption="Rotated secrets"
             rows={rows}
             keyOf={pathOf}
-            empty={<Empty />}
             columns={[
               { title: 'Secret', isName: true, show: (rotation) => <Name one={rotation} /> },
               { title: 'State', show: (rotation) => <Phase one={rotation} /> },
@@ -83,12 +84,12 @@ export function RotationPage() {
   );
 }
 
-function Empty() {
+function NoRotations() {
   return (
-    <>
+    <Empty title="Rotate secrets on a schedule">
       No secrets are rotated automatically yet. To rotate a password every month, run{' '}
       <Command words={['write', 'secret/rotation/shop/db', 'rotation_period=30d']} />
-    </>
+    </Empty>
   );
 }
 

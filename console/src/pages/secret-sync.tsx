@@ -1,6 +1,7 @@
 import { addressOf } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { DescribedRow } from '../components/described-row.tsx';
+import { Logo } from '../components/logo.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
@@ -34,10 +35,6 @@ function Overview() {
   return (
     <>
       <PageHead title="Secret sync" />
-      <p class="soft">
-        Sync secrets to other services, for programs that can’t reach the vault. Changes are synced
-        within seconds.
-      </p>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {destinations !== undefined && (!isFirst || !mayAdd) && (
         <Table
@@ -57,10 +54,11 @@ function Overview() {
         <section>
           <h2>{isFirst ? 'Where do your programs read secrets?' : 'Add another destination'}</h2>
           <ul class="rows described">
-            {Object.entries(STORE_FORMS).map(([name, { title, about }]) => (
+            {Object.entries(STORE_FORMS).map(([name, { type, title, about }]) => (
               <DescribedRow
                 key={name}
                 href={addressOf('copies', `add/${name}`)}
+                type={type}
                 title={title}
                 about={about}
               />
@@ -73,7 +71,11 @@ function Overview() {
 }
 
 function StoreName({ type, name }: Destination) {
-  return <a href={addressOf('copies', `${type}/${name}`)}>{name}</a>;
+  return (
+    <Logo of={type}>
+      <a href={addressOf('copies', `${type}/${name}`)}>{name}</a>
+    </Logo>
+  );
 }
 
 function StoreState({ secrets, troubled, syncStatus, reason, ending }: Destination) {

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
+import { Logo } from '../components/logo.tsx';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { SameAction } from '../components/same-action.tsx';
@@ -45,7 +46,11 @@ export function ServicesPage() {
           rows={services}
           keyOf={({ name }) => name}
           columns={[
-            { title: 'Name', isName: true, show: ({ name }) => name },
+            {
+              title: 'Name',
+              isName: true,
+              show: ({ name, hosts }) => <Logo of={hosts[0] ?? ''}>{name}</Logo>,
+            },
             { title: 'Hosts', show: ({ hosts }) => hosts.join(', ') },
             { title: 'Allowed', show: allowedAt },
             ...(mayChange

@@ -1,3 +1,4 @@
+import { Empty } from '../components/empty.tsx';
 import { When } from '../components/when.tsx';
 import { isOpen, type Request, RequestState } from './request.tsx';
 
@@ -21,7 +22,7 @@ export function RequestLists<One extends Request>(
   const closed = requests.filter((request) => !isOpen(request));
   return (
     <>
-      {open.length === 0 && <p class="empty">{empty}</p>}
+      {open.length === 0 && <Empty title="All caught up">{empty}</Empty>}
       <RequestList title="Open" requests={open} {...listed} />
       <RequestList title="Closed" requests={closed} {...listed} />
     </>

@@ -38,6 +38,15 @@ export function listSecrets(request: {
   return call('inventory.list', { ...filters[filter].query, ...rest });
 }
 
+/** The largest page that the vault returns. */
+export const PAGE_MAX = 1000;
+
+/** Lists only the folders in a folder. @throws CallError */
+export function listFolders(path: string, after: string): Promise<ListedPage> {
+  const request = { below: path, order: 'path', direct: true, after, limit: PAGE_MAX };
+  return call('inventory.list', { ...request, onlyFolders: true });
+}
+
 /**
  * Lists the secrets and folders in a folder, sorted by name.
  * @param path ends with "/".

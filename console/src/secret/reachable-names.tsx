@@ -1,11 +1,10 @@
 import type { ComponentChildren } from 'preact';
 import { call, capabilitiesAt, may } from '../components/call.ts';
-import { Icon } from '../components/icon.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Problem } from '../components/notice.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { holdsSecrets, type Mount, reachableMounts } from './location.ts';
-import { pageOf } from './search-box.tsx';
+import { NameTiles } from './name-tiles.tsx';
 
 export type Browsed = ResponseFields<'search.browse'>;
 
@@ -54,16 +53,7 @@ export function ReachableNames(props: {
   if (names.length === 0) return <>{children}</>;
   return (
     <>
-      <ul class="rows">
-        {names.map((name) => (
-          <li key={name}>
-            <a href={pageOf(path + name)}>
-              <Icon name={name.endsWith('/') ? 'folder' : 'secret'} />
-              <span class="path">{name}</span>
-            </a>
-          </li>
-        ))}
-      </ul>
+      <NameTiles paths={names.map((name) => path + name)} below={path} />
       <p class="soft">
         Only items that you have access to are shown. This folder may contain more.
       </p>

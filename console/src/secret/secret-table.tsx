@@ -9,13 +9,12 @@ import { type Column, Table } from '../components/table.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { exactly, When } from '../components/when.tsx';
 import { BulkActions } from './bulk-actions.tsx';
-import type { ListedPage, ListedSecret } from './listed-secrets.ts';
+import { type ListedPage, type ListedSecret, PAGE_MAX } from './listed-secrets.ts';
 import { splitPath } from './location.ts';
+import { NameTiles } from './name-tiles.tsx';
 import { pageOf } from './search-box.tsx';
 
 const PAGE = 100;
-/** The largest page that the vault returns. */
-const PAGE_MAX = 1000;
 const DAY_MS = 86_400_000;
 
 /** The sort orders of each column: at the first click on its title, and at the second. */
@@ -28,7 +27,7 @@ const SORTS: Readonly<Record<string, readonly [first: string, second?: string]>>
 };
 
 /**
- * Secrets with their details, which can be sorted and selected. Only the rows that are shown are requested, so a folder
+ * Folders, followed by secrets with their details, which can be sorted and selected. Only the rows that are shown are requested, so a folder
  * with a million secrets opens as fast as a small one. It needs a new key for another list.
  *
  * @param props.below names are shown without this path.
@@ -40,19 +39,33 @@ export function SecretTable(props: {
   readonly onOrder: (order: string) => void;
   /** @throws CallError */
   readonly list: (after: string, limit: number) => Promise<ListedPage>;
-  readonly empty: string;
+  /** Lists the folders after a position, so that they come first even if the secrets take several pages. */
+  readonly listFolders?: ((after: string) => Promise<ListedPage>) | undefined;
+  /** Shown if there is nothing. A text gets a frame. */
+  readonly empty: ComponentChildren;
   readonly isDeleted: boolean;
   /** Renders what is shown if the user may not list the secrets. */
   readonly refused?: (error: CallError) => ComponentChildren;
 }) {
-  const { caption, below, order, onOrder, list, empty, isDeleted, refused } = props;
+  const { caption, below, order, onOrder, list, listFolders, empty, isDeleted, refused } = props;
   const [further, setFurther] = useState<readonly ListedPage[]>([]);
   const [count, setCount] = useState(PAGE);
   const [first, again] = useResponse(() => list('', count), []);
   const { isDoing, error, run } = useAction();
   const pages =
     first.kind === 'failed' || first.value === undefined ? [] : [first.value, ...further];
-  const secrets = pages.flatMap((page) => page.secrets);
+  const rest = pages[0]?.next ?? '';
+  const [later] = useResponse(
+    async () => (rest === '' ? undefined : await listFolders?.(rest)),
+    [rest],
+  );
+  const listed = pages.flatMap((page) => page.secrets);
+  const secrets = listed.filter(({ path }) => !path.endsWith('/'));
+  // If that request fails, each folder still appears with its page of the list.
+  const laterFolders = (later.kind === 'failed' ? undefined : later.value?.secrets) ?? [];
+  const folders = [...new Set([...listed, ...laterFolders].map(({ path }) => path))].filter(
+    (path) => path.endsWith('/'),
+  );
   const selection = useSelection(
     secrets,
     ({ path }) => path,
@@ -65,18 +78,16 @@ export function SecretTable(props: {
   const reload = () => {
     selection.selectAll(false);
     // The rows that were shown are requested again at once.
-    setCount(Math.min(PAGE_MAX, Math.max(PAGE, secrets.length)));
+    setCount(Math.min(PAGE_MAX, Math.max(PAGE, listed.length)));
     setFurther([]);
     again();
   };
   const hasDetails = secrets.some(({ changedAtMs = 0 }) => changedAtMs !== 0);
-  // The expiry column is hidden unless it is needed, because few secrets expire.
-  const isEnding = order === 'end' || secrets.some(({ endsAtMs = 0 }) => endsAtMs !== 0);
-  const isUsed = secrets.some(({ users = [] }) => users.length > 0);
-  const columns = COLUMNS.map((column) => column(below)).filter(({ title, isName }) => {
-    if (title === 'Used by') return isUsed;
-    return title === 'Expires' ? isEnding : hasDetails || isName === true;
-  });
+  // A column without values is hidden, unless the table is sorted by it.
+  const columns = COLUMNS.map((column) => column(below)).filter(
+    ({ title, isFilled }) =>
+      secrets.some(isFilled) || (hasDetails && SORTS[title]?.includes(order)),
+  );
   const sorted = (column: Column<ListedSecret>): Column<ListedSecret> => {
     const [one = '', other = one] = SORTS[column.title] ?? [];
     if (one === '') return column;
@@ -93,23 +104,26 @@ export function SecretTable(props: {
           {warning}
         </Notice>
       ))}
-      <div class="secret-table">
-        <Table
-          caption={caption}
-          rows={secrets}
-          keyOf={({ path }) => path}
-          empty={empty}
-          selection={hasDetails ? selection : undefined}
-          columns={hasDetails ? columns.map(sorted) : columns}
-        />
-      </div>
+      <NameTiles paths={folders} below={below} />
+      {listed.length === 0 && (typeof empty === 'string' ? <p class="empty">{empty}</p> : empty)}
+      {secrets.length > 0 && (
+        <div class="secret-table">
+          <Table
+            caption={caption}
+            rows={secrets}
+            keyOf={({ path }) => path}
+            selection={hasDetails ? selection : undefined}
+            columns={hasDetails ? columns.map(sorted) : columns}
+          />
+        </div>
+      )}
       <Problem error={error} />
       {next !== '' && (
         <p class="more-rows">
           <button type="button" disabled={isDoing} onClick={more}>
             Show {PAGE} more
           </button>
-          <span>{secrets.length} shown</span>
+          <span>{listed.length} shown</span>
         </p>
       )}
       {(order === 'read' || order === 'unread') && readsKnownSinceMs > Date.now() - 90 * DAY_MS && (
@@ -127,27 +141,45 @@ export function SecretTable(props: {
   );
 }
 
-const COLUMNS: readonly ((below: string) => Column<ListedSecret>)[] = [
+type SecretColumn = Column<ListedSecret> & { readonly isFilled: (secret: ListedSecret) => boolean };
+
+const COLUMNS: readonly ((below: string) => SecretColumn)[] = [
   (below) => ({
     title: 'Name',
     isName: true,
+    isFilled: () => true,
     show: ({ path }) => <Name path={path} below={below} />,
   }),
   () => ({
     title: 'Owner',
+    isFilled: ({ owner = '' }) => owner !== '',
     show: ({ owner }) => (owner ? <span class="unbroken">{owner}</span> : null),
   }),
   () => ({
     title: 'Changed',
+    isFilled: ({ changedAtMs = 0 }) => changedAtMs !== 0,
     show: ({ changedAtMs: ms, changedBy: name }) => <WhenBy ms={ms} name={name} />,
   }),
   () => ({
     title: 'Last read',
+    isFilled: ({ lastReadAtMs = 0 }) => lastReadAtMs !== 0,
     show: ({ lastReadAtMs: ms, lastReader: name }) => <WhenBy ms={ms} name={name} />,
   }),
-  () => ({ title: 'Used by', show: ({ users = [] }) => users.join(', ') }),
-  () => ({ title: 'Expires', show: ({ endsAtMs: ms }) => <WhenBy ms={ms} name="" /> }),
-  () => ({ title: 'Problems', show: (secret) => <Problems secret={secret} /> }),
+  () => ({
+    title: 'Used by',
+    isFilled: ({ users = [] }) => users.length > 0,
+    show: ({ users = [] }) => users.join(', '),
+  }),
+  () => ({
+    title: 'Expires',
+    isFilled: ({ endsAtMs = 0 }) => endsAtMs !== 0,
+    show: ({ endsAtMs: ms }) => <WhenBy ms={ms} name="" />,
+  }),
+  () => ({
+    title: 'Problems',
+    isFilled: hasProblems,
+    show: (secret) => <Problems secret={secret} />,
+  }),
 ];
 
 /** Matches the credentials path of a static role, which has no page in the console. */
@@ -157,7 +189,7 @@ function Name({ path, below }: { readonly path: string; readonly below: string }
   const [within, name] = splitPath(path.slice(below.length));
   const visible = (
     <>
-      <Icon name={path.endsWith('/') ? 'folder' : 'secret'} />
+      <Icon name="secret" />
       <span class="path">
         {within !== '' && <span class="within">{within}</span>}
         {name}
@@ -188,10 +220,14 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   unread: 'Unread',
 };
 
+function hasProblems({ problems = [], whyUnchanged = '', hidden }: ListedSecret): boolean {
+  return hidden === true || problems.length > 0 || whyUnchanged !== '';
+}
+
 function Problems({ secret }: { readonly secret: ListedSecret }) {
   const { problems = [], whyUnchanged = '', hidden } = secret;
   if (hidden === true) return <span class="soft">No permission to view details</span>;
-  if (problems.length === 0 && whyUnchanged === '') return null;
+  if (!hasProblems(secret)) return null;
   return (
     <span class="states">
       {problems.map((problem) => (

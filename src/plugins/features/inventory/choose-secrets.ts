@@ -31,6 +31,8 @@ export interface SecretQuery extends Filters {
   readonly order: Order;
   /** Only the secrets directly in the folder `below`, and its folders. */
   readonly direct: boolean;
+  /** With `direct`: only the folders. */
+  readonly onlyFolders: boolean;
   readonly after: string;
   readonly limit: number;
 }
@@ -70,7 +72,7 @@ export async function chooseSecrets(
     const sight = new VisibleNames(context.caller.acl, mount, at.searching, inside);
     const own = query.below.endsWith('/') ? '' : (withinMount(mount, query.below) ?? '');
     // The same path may be a secret and a folder.
-    if (own !== '' && own > after && at.has(own) === true)
+    if (own !== '' && !query.onlyFolders && own > after && at.has(own) === true)
       choice.take(at, own, at.factsOf(own), sight);
     const steps = query.direct
       ? choice.inFolder(at, { folder, after }, sight)
@@ -138,9 +140,10 @@ class Choice {
     let count = 0;
     for (const name of await at.names(from, most, passing)) {
       const end = name === undefined ? -1 : name.path.indexOf('/', folder.length);
-      if (name !== undefined && end < 0)
-        this.take(at, name.path, at.factsOf(name.path), sight, passing);
-      else if (name !== undefined) {
+      if (name !== undefined && end < 0) {
+        if (!this.#query.onlyFolders)
+          this.take(at, name.path, at.factsOf(name.path), sight, passing);
+      } else if (name !== undefined) {
         const path = name.path.slice(0, end + 1);
         // A folder is listed with the one above, and also for callers who may list something in it.
         const seen = isListed ? 'seen' : sight.of(name);

@@ -40,6 +40,7 @@ export const listRequest = {
     type: 'uint32',
     about: `Maximum number of results, up to ${PAGE_LIMIT_MAX}; 0: ${LISTED_DEFAULT}`,
   },
+  onlyFolders: { type: 'bool', about: 'With `direct`: leaves out the secrets' },
 } as const satisfies MessageSpec;
 
 const secret = message('InventorySecret', {

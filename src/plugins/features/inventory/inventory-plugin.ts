@@ -84,11 +84,14 @@ async function list(
   const order = orderOf(request.order);
   if (request.direct && (order !== 'path' || !isAnything(request)))
     throw invalidRequest('"direct" needs order "path", and no filter');
+  if (request.onlyFolders && !request.direct) throw invalidRequest('"only_folders" needs "direct"');
   const limit = Math.min(request.limit || messages.LISTED_DEFAULT, PAGE_LIMIT_MAX);
   await deps.pace.catchUp(CATCH_UP_MS);
   const moment = { nowMs: c.nowMs, readsKnownSinceMs: readsKnownSince(c.storage) };
   const choose = () => chooseSecrets(deps, c, { ...request, order, limit }, moment);
-  const chosen = order === 'path' ? await choose() : await alone.run(c, choose);
+  // Other orders, and the search for folders, may look at every name.
+  const isQuick = order === 'path' && !request.onlyFolders;
+  const chosen = isQuick ? await choose() : await alone.run(c, choose);
   const page = chosen.slice(0, limit);
   const last = page.at(-1);
   const rights = new CallerRights(c);

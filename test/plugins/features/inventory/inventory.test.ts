@@ -178,6 +178,7 @@ it("the inventory shows a folder's own secrets and folders in pages, to anybody 
     if (after === '') break;
   }
   expect(paged).toEqual(all);
+  expect(await paths({ ...folder, onlyFolders: true })).toEqual(['secret/team/sub/']);
   const lists = await v.tokenWith('path "secret/metadata/team/" { capabilities = ["list"] }');
   expect(await paths(folder, { token: lists })).toEqual(all);
   expect(await paths({ ...folder, below: 'secret/' }, { token: lists })).toEqual(['secret/team/']);
