@@ -339,7 +339,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     for (const visitor of [root, narrow]) await visitor.open('/ui/');
     /** Each page, with the text that shows when it is complete. */
     const pages = [
-      ['', 'heading', 'Browse'],
+      ['', 'heading', 'secret/'],
       ['?q=db', 'link', 'secret/team/db'],
       ['folder/secret/team/', 'link', 'db'],
       ['secret/secret/team/db', 'button', 'Show password'],
