@@ -120,6 +120,7 @@ function levelOf(capabilities: readonly string[]): string {
   if (capabilities.includes('deny')) return 'Denied';
   const may = [
     ...(capabilities.includes('read') ? ['Read'] : []),
+    ...(capabilities.includes('read-fields') ? ['Read some fields'] : []),
     ...(capabilities.some((capability) => ['create', 'update', 'patch'].includes(capability))
       ? ['change']
       : []),

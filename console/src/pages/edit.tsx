@@ -42,6 +42,13 @@ export function EditPage({ path }: PageProps) {
 
 async function begin(path: string): Promise<Work> {
   const { location, rights, metadata } = await openSecret(path, 0);
+  if (rights.someFields)
+    throw new CallError({
+      code: 'kv.hidden-fields',
+      message:
+        'You may read only some fields, so saving here would erase the others. Change single fields with: strongroom kv patch',
+      isFinal: true,
+    });
   const newest = metadata?.versions.find(({ version }) => version === metadata.currentVersion);
   const isEmpty = newest !== undefined && isGone(newest);
   if (rights.read && !isEmpty) {

@@ -70,7 +70,8 @@ function Opened(props: {
   // The newest version is requested without its number, because the vault only then records who has it.
   const readVersion = async () => {
     const content = await readSecret(location, isOld ? version.version : 0);
-    if (isVersioned && !isOld && content.version !== version?.version) onChange();
+    if (isVersioned && !isOld && !rights.someFields && content.version !== version?.version)
+      onChange();
     return content;
   };
   return (
@@ -96,6 +97,9 @@ function Opened(props: {
       {newest !== undefined && newestBefore !== undefined && newest > newestBefore && (
         <Notice kind="fact">Version {newest} was saved while you had this page open.</Notice>
       )}
+      {rights.someFields && (
+        <Notice kind="fact">You may read only some fields. This secret may have more.</Notice>
+      )}
       {isOld && (
         <Notice kind="warning">
           This is an older version. <a href={addressOf('secret', path)}>Open version {newest}</a>
@@ -111,12 +115,12 @@ function Opened(props: {
         // The key makes sure that values of one version are never shown for another.
         <Values
           key={version?.version}
-          names={names}
-          mayRead={rights.read}
+          names={rights.someFields ? undefined : names}
+          mayRead={rights.read || rights.someFields}
           needs={dataPath(location)}
           read={readVersion}
         >
-          <Share location={location} version={version?.version ?? 0} />
+          {rights.read && <Share location={location} version={version?.version ?? 0} />}
         </Values>
       )}
       {isVersioned && (

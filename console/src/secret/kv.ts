@@ -10,6 +10,8 @@ export type Version = Metadata['versions'][number];
 
 export interface Rights {
   readonly read: boolean;
+  /** The user may read only some fields, so they can't replace the secret without erasing the others. */
+  readonly someFields: boolean;
   readonly names: boolean;
   readonly write: boolean;
   readonly delete: boolean;
@@ -106,11 +108,13 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
   const rights = await capabilitiesAt([data, ...kinds.map(at), drift, copies, whoCan, audit]);
   const can = (path: string, capability: string) => may(rights, path, capability);
   const isVersioned = mount.type === 'kv';
+  const someFields = isVersioned && can(data, 'read-fields') && !can(data, 'read');
   return {
     read: can(data, 'read'),
+    someFields,
     // A user who may read the values may also see the field names.
     names: isVersioned && (can(at('subkeys'), 'read') || can(data, 'read')),
-    write: can(data, 'update'),
+    write: can(data, 'update') && !someFields,
     delete: isVersioned ? can(at('delete'), 'update') : can(data, 'delete'),
     undelete: isVersioned && can(at('undelete'), 'update'),
     destroy: isVersioned && can(at('destroy'), 'update'),

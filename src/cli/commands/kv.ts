@@ -342,6 +342,8 @@ function printSecret(
       return parts.join('\n');
     },
   });
+  if (response.partial === true)
+    cli.warn({ warnings: ['This token may read only some fields. The secret may have more'] });
 }
 
 function printField(
@@ -361,7 +363,7 @@ function printField(
   if (!Object.hasOwn(data, field)) {
     throw new StrongroomError(
       'cli.no-such-field',
-      `Cannot print field ${JSON.stringify(field)}: this version of the secret does not have it`,
+      `Cannot print field ${JSON.stringify(field)}: this version of the secret does not have it${response.partial === true ? ', or this token may not read it' : ''}`,
     );
   }
   const value = data[field];

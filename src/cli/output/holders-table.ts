@@ -14,7 +14,7 @@ export function holdersTable(holders: readonly messages.WhoCanHolder[]): string 
     { readonly first: messages.WhoCanHolder; readonly all: messages.WhoCanHolder[] }
   >();
   for (const holder of holders) {
-    const key = JSON.stringify([holder.kind, holder.policies]);
+    const key = JSON.stringify([holder.kind, holder.policies, holder.readableFields]);
     const row = rows.get(key) ?? { first: holder, all: [] };
     row.all.push(holder);
     rows.set(key, row);
@@ -25,9 +25,13 @@ export function holdersTable(holders: readonly messages.WhoCanHolder[]): string 
       first.kind,
       first.policies.map(textOf).join(', '),
       String(all.length),
-      namesOf(all),
+      namesOf(all) + onlyFields(first),
     ]),
   );
+}
+
+function onlyFields({ readableFields }: messages.WhoCanHolder): string {
+  return readableFields.length === 0 ? '' : `; only the fields ${readableFields.join(', ')}`;
 }
 
 /**

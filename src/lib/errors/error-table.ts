@@ -149,6 +149,7 @@ export const errorTable = {
   'kv.version-deleted': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.already-there': { grpc: 'ALREADY_EXISTS', http: 409, retry: 'never' },
   'kv.changed-here': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
+  'kv.hidden-fields': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.invalid-data': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'kv.check-and-set-mismatch': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.check-and-set-required': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

@@ -53,6 +53,14 @@ export interface OperationOptions<
   ): { readonly [Name in keyof Request & string]?: string | null | undefined };
   /** Returns the further rights that the request needs because of stored data. @throws StrongroomError */
   alsoNeeds?(request: MessageOf<Request>, scope: RequestScope): AlsoNeeded;
+  /**
+   * For the read of a secret: how its response is limited to some of the secret's fields. Without this, a rule with
+   * `readable_fields` doesn't allow the operation.
+   */
+  readonly byFields?: {
+    accepts(request: MessageOf<Request>): boolean;
+    limit(response: ResponseFields<Response>, fields: readonly string[]): ResponseFields<Response>;
+  };
   /** Fields that are part of the path, in addition to those of the template. */
   readonly alsoInPath?: readonly (keyof Request & string)[];
   /** For `create-or-update`: whether the request's target exists already. */
@@ -137,6 +145,13 @@ export interface Operation extends OperationFace {
   readonly otherPaths: OtherPathFinder | undefined;
   /** Returns the further rights that a request needs; undefined if the operation's own capability is enough. */
   readonly alsoNeeds: ((request: Payload, scope: RequestScope) => AlsoNeeded) | undefined;
+  /** Limits a response to some fields of a secret; undefined if the operation needs the right to read all. */
+  readonly byFields:
+    | {
+        accepts(request: Payload): boolean;
+        limit(response: Payload, fields: readonly string[]): Payload;
+      }
+    | undefined;
   /** The request's fields, by the names that policies use. */
   parameters(request: Payload): Payload;
   readonly parameterFields: ParameterFields;
@@ -226,6 +241,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     alsoNeeds:
       options.alsoNeeds &&
       ((request, scope) => options.alsoNeeds?.(typed(request), scope) ?? { access: [] }),
+    byFields: options.byFields as Operation['byFields'],
     parameters: (request) => providedParameters(options.request, request),
     parameterFields: parameterFields(
       options.request,

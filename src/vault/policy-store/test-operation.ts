@@ -2,7 +2,7 @@ import { revision } from '../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import { message } from '../plugin/message.ts';
 import { parsePolicy } from '../policy/parse-policy.ts';
-import { everyCapability } from '../policy/policy-rule.ts';
+import { reportedCapabilities } from '../policy/policy-rule.ts';
 import { testPolicy } from '../policy/test-policy.ts';
 import { testsInPolicy } from '../policy/tests-in-policy.ts';
 import { lostRules } from './lost-rules.ts';
@@ -49,7 +49,7 @@ export function testOperation(all: () => readonly Operation[]): Operation {
         return {
           rules: rules.map((policyRule) => ({
             path: policyRule.path,
-            capabilities: [...everyCapability(policyRule)],
+            capabilities: [...reportedCapabilities(policyRule)],
           })),
           results: resultsOf(text),
           warnings: lostRules(rules, await policyScope(all(), storage, namespace)),

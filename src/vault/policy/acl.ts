@@ -4,8 +4,8 @@ import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { mergeRules, withinLimits } from './parameters.ts';
-import type { Capability, Factor } from './policy-rule.ts';
-import { byPriority, everyCapability, isOfFolder, type PolicyRule } from './policy-rule.ts';
+import type { Capability, Factor, PartialRights } from './policy-rule.ts';
+import { byPriority, isOfFolder, type PolicyRule, reportedCapabilities } from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
 
 /** The result of a check, or the first reason to refuse the request. */
@@ -17,6 +17,8 @@ export type Judgement =
   | 'capability'
   | 'sudo'
   | 'parameters'
+  /** A rule allows only a part of the response, and the question is about all of it. */
+  | 'partial'
   /** Others must approve the request first. */
   | 'approval';
 
@@ -33,6 +35,11 @@ export interface AclQuestion {
   readonly wrapMs?: number | 'any' | undefined;
   /** Whether this is a request, which counts as a use of the rule, and not just a query of permissions. */
   readonly isUse?: boolean;
+  /**
+   * Whether a right to a part of the response is enough. Only code that removes the rest may set this, so by default a
+   * caller who may read some fields of a secret may not read it.
+   */
+  readonly isPartEnough?: boolean;
   /** Whether the required people have approved the request; absent: nobody has. */
   readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
   /** Returns the request's parameters. It is called only if a rule limits them. */
@@ -71,9 +78,10 @@ const STRENGTH: Readonly<Record<Judgement, number>> = {
   sudo: 2,
   allowed: 3,
   approval: 4,
-  parameters: 5,
-  wrapping: 6,
-  deny: 7,
+  partial: 5,
+  parameters: 6,
+  wrapping: 7,
+  deny: 8,
 };
 
 function stronger(one: Decision, other: Decision): Decision {
@@ -220,8 +228,12 @@ export class Acl {
     if (grant === undefined) return 'no-rule';
     if (grant.capabilities.has('deny') || isEmpty(grant)) return 'deny';
     if (grant.wrappedOnly && !isWrappedLong(grant, question.wrapMs)) return 'wrapping';
-    const isControlled = !has(grant.capabilities, question);
-    if (isControlled && !mayWithApproval(grant, question))
+    let isControlled = !has(grant.capabilities, question);
+    if (grant.partial !== undefined && isPartial(grant, question.capability)) {
+      if (question.isPartEnough !== true) return 'partial';
+      if (question.sudo && !isWithin(grant, 'sudo')) return 'sudo';
+      isControlled = factorsFor(grant, question).length > 0;
+    } else if (isControlled && !mayWithApproval(grant, question))
       return isWithin(grant, question.capability) ? 'sudo' : 'capability';
     if (
       grant.limits !== undefined &&
@@ -241,18 +253,14 @@ export class Acl {
     if (this.isRoot) return ['root'];
     const grant = this.#find(path, true);
     if (grant === undefined || grant.capabilities.has('deny')) return ['deny'];
-    const all = everyCapability(grant);
+    const all = reportedCapabilities(grant);
     return all.length === 0 ? ['deny'] : all;
   }
 
   /** Whether anything is allowed in a folder, such as "team/kv/", or somewhere below it. */
   reaches(folder: string): boolean {
     if (this.isRoot || !this.capabilities(folder).includes('deny')) return true;
-    for (const { path, capabilities, controlled } of this.grants) {
-      const isAny = capabilities.size > 0 || controlled !== undefined;
-      if (isAny && !capabilities.has('deny') && mayMatchBelow(path, folder)) return true;
-    }
-    return false;
+    return this.grants.some((grant) => allowsAnything(grant) && mayMatchBelow(grant.path, folder));
   }
 
   /** The grant that decides about a path. Root has none. */
@@ -333,8 +341,18 @@ export class Acl {
 }
 
 /** Whether a grant has no capabilities. It then denies what wider rules allow, as in Vault. */
-function isEmpty({ capabilities, controlled }: Grant): boolean {
-  return capabilities.size === 0 && controlled === undefined;
+function isEmpty({ capabilities, controlled, partial }: Grant): boolean {
+  return capabilities.size === 0 && controlled === undefined && partial === undefined;
+}
+
+/** Whether a grant allows any request, at least in part or with approval. */
+export function allowsAnything(grant: Grant): boolean {
+  return !isEmpty(grant) && !grant.capabilities.has('deny');
+}
+
+/** Whether a capability shows only a part. Fields don't limit a `read` that another policy allows for the same path. */
+export function isPartial(grant: Grant, capability: Capability): boolean {
+  return grant.partial?.capabilities.includes(capability) === true && !isWithin(grant, capability);
 }
 
 type NeededRight = Pick<AclQuestion, 'capability' | 'sudo'>;
@@ -413,6 +431,7 @@ function merged(a: Grant, b: Grant): Grant {
     path: a.path,
     policies,
     ...mergedControl(a, b),
+    ...mergedPartial(a.partial, b.partial),
     limits:
       a.limits === undefined || b.limits === undefined
         ? (a.limits ?? b.limits)
@@ -457,6 +476,24 @@ function mergedControl(a: Grant, b: Grant): Pick<Grant, 'capabilities' | 'contro
       ttlMs: lesser(a.controlled?.ttlMs, b.controlled?.ttlMs),
       ...(groups.some(({ needsReason }) => needsReason === true) ? { needsReason: true } : {}),
       factors,
+    },
+  };
+}
+
+function mergedPartial(
+  a: PartialRights | undefined,
+  b: PartialRights | undefined,
+): Pick<Grant, 'partial'> {
+  if (a === undefined || b === undefined) {
+    const partial = a ?? b;
+    return partial === undefined ? {} : { partial };
+  }
+  const union = <Item extends string>(one: readonly Item[], other: readonly Item[]) =>
+    [...new Set([...one, ...other])].sort((x, y) => (x < y ? -1 : 1));
+  return {
+    partial: {
+      capabilities: union(a.capabilities, b.capabilities),
+      fields: union(a.fields, b.fields),
     },
   };
 }

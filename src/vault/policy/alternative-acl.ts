@@ -7,6 +7,7 @@ const ORDER: readonly Judgement[] = [
   'deny',
   'allowed',
   'approval',
+  'partial',
   'wrapping',
   'parameters',
   'sudo',

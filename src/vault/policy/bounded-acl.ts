@@ -8,7 +8,7 @@ import {
   type Side,
 } from './acl.ts';
 import type { Grant } from './grant.ts';
-import type { Capability, Factor } from './policy-rule.ts';
+import { type Capability, type Factor, READ_FIELDS } from './policy-rule.ts';
 
 /** Several sets of rules that must all allow a request: those of a caller, and what limits them. */
 export class BoundedAcl extends Acl {
@@ -51,7 +51,11 @@ export class BoundedAcl extends Acl {
   }
 
   override capabilities(path: string): readonly string[] {
-    const all = this.#limiting.map((acl) => acl.capabilities(path));
+    const own = this.#limiting.map((acl) => acl.capabilities(path));
+    const isLimited = own.some((capabilities) => capabilities.includes(READ_FIELDS));
+    const all = own.map((capabilities) =>
+      capabilities.map((one) => (isLimited && one === 'read' ? READ_FIELDS : one)),
+    );
     const [first = ['root'], ...others] = all;
     const shared = first.filter((capability) =>
       others.every((other) => other.includes(capability)),

@@ -7,7 +7,13 @@ export interface PathUse extends Pick<AclQuestion, 'alsoAllowedAt' | 'alsoLimite
 }
 
 /** Judgements that rule out a request, regardless of its fields and of approvals. */
-const IMPOSSIBLE: ReadonlySet<Judgement> = new Set(['deny', 'no-rule', 'capability', 'sudo']);
+const IMPOSSIBLE: ReadonlySet<Judgement> = new Set([
+  'deny',
+  'no-rule',
+  'capability',
+  'sudo',
+  'partial',
+]);
 
 /** Whether a request could be allowed with the right fields, a wrapped response and the approval of others. */
 export function couldAllow(
@@ -15,8 +21,10 @@ export function couldAllow(
   path: string,
   capability: Capability,
   uses: readonly PathUse[],
+  { isPartEnough = false } = {},
 ): boolean {
   const question = {
+    isPartEnough,
     path,
     capability,
     sudo: false,

@@ -58,6 +58,7 @@ function grantOf(rule: PolicyRule, policies: readonly string[], use: UseNote | u
     wrappedOnly: rule.wrappedOnly === true,
     ...(rule.wrapping === undefined ? undefined : { wrapping: rule.wrapping }),
     ...(rule.controlled === undefined ? undefined : { controlled: rule.controlled }),
+    ...(rule.partial === undefined ? undefined : { partial: rule.partial }),
     ...(use === undefined ? undefined : { uses: [use] }),
   };
 }

@@ -1,5 +1,5 @@
 import type { ParameterLimits } from './parameters.ts';
-import type { Capability, Controlled, UseNote } from './policy-rule.ts';
+import type { Capability, Controlled, PartialRights, UseNote } from './policy-rule.ts';
 
 /** The combined rules of a token's policies for one path. */
 export interface Grant {
@@ -13,6 +13,8 @@ export interface Grant {
   readonly wrapping?: { readonly minMs: number; readonly maxMs: number };
   /** The capabilities that need approval. They aren't among `capabilities`. */
   readonly controlled?: Controlled;
+  /** The capabilities that show only a part of a response. */
+  readonly partial?: PartialRights;
   /** The recorders that note when the rules behind this grant are used. */
   readonly uses?: readonly UseNote[];
 }

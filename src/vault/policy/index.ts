@@ -1,4 +1,4 @@
-export { Acl } from './acl.ts';
+export { Acl, allowsAnything } from './acl.ts';
 export { testPolicy } from './built-in.ts';
 export { couldAllow } from './capabilities-at.ts';
 export { isDefaultPolicy } from './default-policies.ts';
@@ -9,6 +9,7 @@ export { parsePolicy } from './parse-policy.ts';
 export { allowable, everyCapability, folderPath, isOfFolder } from './policy-rule.ts';
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
+export { readableFields } from './response-part.ts';
 export { smallestChange } from './smallest-change.ts';
 export type { PolicyVerdict } from './test-policy.ts';
 export { testsInPolicy } from './tests-in-policy.ts';

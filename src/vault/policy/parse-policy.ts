@@ -20,7 +20,14 @@ import {
   strings,
   suggestion,
 } from './hcl-values.ts';
-import type { Capability, ParameterRules, PolicyRule } from './policy-rule.ts';
+import { partialRightsOf } from './parse-partial.ts';
+import type {
+  Capability,
+  Controlled,
+  ParameterRules,
+  PartialRights,
+  PolicyRule,
+} from './policy-rule.ts';
 
 export const POLICY_BYTES_MAX = 128 * 1024;
 export const POLICY_PATHS_MAX = 1024;
@@ -85,7 +92,8 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
     requiredParameters?: readonly string[];
   } = {};
   let control: HclValue | undefined;
-  for (const [key, value] of onlyOnce(block(body, where), where)) {
+  const settings = onlyOnce(block(body, where), where);
+  for (const [key, value] of settings) {
     switch (key) {
       case 'capabilities':
         for (const capability of capabilitiesOf(value, `${where}: capabilities`))
@@ -112,6 +120,7 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
       case 'control_group':
         control = value;
         break;
+      case 'readable_fields':
       case 'comment':
         break;
       default:
@@ -125,19 +134,29 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
     control === undefined
       ? undefined
       : controlGroupOf(control, `${where}: control_group`, capabilities);
-  // `deny` overrides everything else.
-  const allowed: Capability[] = capabilities.has('deny')
-    ? ['deny']
-    : [...capabilities].filter(
-        (capability) => controlled?.capabilities.includes(capability) !== true,
-      );
   return {
     path,
-    capabilities: allowed.sort(),
-    ...(controlled === undefined || capabilities.has('deny') ? {} : { controlled }),
+    ...rightsOf(capabilities, controlled, partialRightsOf(settings, where, capabilities)),
     ...parameters,
     ...(minMs + maxMs === 0 ? {} : { wrappedOnly: true, wrapping }),
     ...(templated ? { templated } : {}),
+  };
+}
+
+/** Stores each capability in one place: with those that show a part, those that need approval, or the others. */
+function rightsOf(
+  all: ReadonlySet<Capability>,
+  controlled: Controlled | undefined,
+  partial: PartialRights | undefined,
+): Pick<PolicyRule, 'capabilities' | 'controlled' | 'partial'> {
+  // `deny` overrides everything else.
+  if (all.has('deny')) return { capabilities: ['deny'] };
+  const whole = [...all].filter((one) => partial?.capabilities.includes(one) !== true).sort();
+  const waiting = whole.filter((one) => controlled?.capabilities.includes(one));
+  return {
+    capabilities: whole.filter((one) => !waiting.includes(one)),
+    ...(controlled === undefined ? {} : { controlled: { ...controlled, capabilities: waiting } }),
+    ...(partial === undefined ? {} : { partial }),
   };
 }
 
@@ -150,6 +169,7 @@ const KEYS = [
   'min_wrapping_ttl',
   'max_wrapping_ttl',
   'control_group',
+  'readable_fields',
   'comment',
 ];
 

@@ -31,6 +31,7 @@ export interface PolicyRule {
   /** The limits on the wrapping time; 0: no limit. */
   readonly wrapping?: { readonly minMs: number; readonly maxMs: number };
   readonly controlled?: Controlled;
+  readonly partial?: PartialRights;
   /** The path contains a `{{template}}`. The rule applies only to identities for which it can be filled in. */
   readonly templated?: true;
   /** Records that the rule was used. Never stored. */
@@ -51,6 +52,16 @@ export interface Controlled {
   readonly factors: readonly Factor[];
 }
 
+/**
+ * Capabilities that show only a part of a response. They aren't in the rule's `capabilities`, so code that doesn't know
+ * this field, such as a node of an earlier version, refuses them.
+ */
+export interface PartialRights {
+  readonly capabilities: readonly Capability[];
+  /** The fields of a secret that `read` shows. */
+  readonly fields: readonly string[];
+}
+
 /** The people who can approve something, and how many of them must do so. */
 export interface Factor {
   readonly name: string;
@@ -64,15 +75,29 @@ export interface Factor {
   readonly ttlMs?: number;
 }
 
-/** All capabilities of a rule, including those that need approval. Sorted. */
+/** All capabilities of a rule, including those that need approval or show only a part. Sorted. */
 export function everyCapability({
   capabilities,
   controlled,
+  partial,
 }: {
   readonly capabilities: Iterable<Capability>;
   readonly controlled?: Controlled;
+  readonly partial?: PartialRights;
 }): readonly Capability[] {
-  return [...new Set([...capabilities, ...(controlled?.capabilities ?? [])])].sort();
+  const others = [...(controlled?.capabilities ?? []), ...(partial?.capabilities ?? [])];
+  return [...new Set([...capabilities, ...others])].sort();
+}
+
+/** Reported instead of `read` if only some fields may be read, so that no client takes it for the whole right. */
+export const READ_FIELDS = 'read-fields';
+
+/** Like `everyCapability`, as it is reported to clients. */
+export function reportedCapabilities(
+  rule: Parameters<typeof everyCapability>[0],
+): readonly string[] {
+  const isWhole = [...rule.capabilities, ...(rule.controlled?.capabilities ?? [])].includes('read');
+  return everyCapability(rule).map((one) => (one === 'read' && !isWhole ? READ_FIELDS : one));
 }
 
 /** Called for each request that a rule has allowed. */

@@ -2,8 +2,10 @@ import { type Controlled, everyCapability, type Factor, type PolicyRule } from '
 
 /** A rule as HCL that can be pasted into a policy. */
 export function ruleText(rule: PolicyRule): string {
-  const { controlled } = rule;
+  const { controlled, partial } = rule;
   const lines = [`  capabilities = ${literal(everyCapability(rule))}`];
+  if (partial !== undefined && partial.fields.length > 0)
+    lines.push(`  readable_fields = ${literal(partial.fields)}`);
   if (controlled !== undefined) lines.push(...controlText(controlled));
   if (rule.requiredParameters !== undefined && rule.requiredParameters.length > 0) {
     lines.push(`  required_parameters = ${literal(rule.requiredParameters)}`);

@@ -1,4 +1,4 @@
-import type { Capability, PolicyRule, UseNote } from './policy-rule.ts';
+import { type Capability, everyCapability, type PolicyRule, type UseNote } from './policy-rule.ts';
 
 /** Records which capabilities of a rule were used. All tokens with the policy share it. */
 export class RuleUse implements UseNote {
@@ -7,9 +7,9 @@ export class RuleUse implements UseNote {
   readonly #own: number;
   #seen = 0;
 
-  constructor({ path, capabilities, controlled }: PolicyRule) {
-    this.path = path;
-    this.#own = maskOf(capabilities) | maskOf(controlled?.capabilities ?? []);
+  constructor(rule: PolicyRule) {
+    this.path = rule.path;
+    this.#own = maskOf(everyCapability(rule));
   }
 
   /** Records one use. It runs for each allowed request, so it only updates one number. */

@@ -28,8 +28,8 @@ export function warningOf(rule: PolicyRule): string | undefined {
   return emptyBecause(rule);
 }
 
-function emptyBecause({ path, capabilities, controlled }: PolicyRule): string | undefined {
-  if (controlled !== undefined) return undefined;
+function emptyBecause({ path, capabilities, controlled, partial }: PolicyRule): string | undefined {
+  if (controlled !== undefined || partial !== undefined) return undefined;
   if (capabilities.length === 0)
     return 'allows nothing, and hides wider rules that match the same: it has no capabilities';
   if (

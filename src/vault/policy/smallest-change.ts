@@ -1,5 +1,6 @@
+import { isPartial } from './acl.ts';
 import type { Grant } from './grant.ts';
-import type { ParameterRules, PolicyRule } from './policy-rule.ts';
+import type { ParameterRules, PartialRights, PolicyRule } from './policy-rule.ts';
 import { type Capability, pathForm } from './policy-rule.ts';
 import type { RefusedQuestion } from './refused-question.ts';
 import { ruleText } from './rule-text.ts';
@@ -27,8 +28,8 @@ export function smallestChange(refused: RefusedQuestion): SmallestChange | undef
     return undefined;
   // A path with wildcards can't become a rule, because it would allow more than was requested.
   if (pathForm(path) !== 'exact') return undefined;
-  // The rule requires wrapping or approval on purpose, so it shouldn't be changed.
-  if (because === 'wrapping' || because === 'approval') return undefined;
+  // The rule requires wrapping or approval, or shows only a part, on purpose, so it shouldn't be changed.
+  if (because === 'wrapping' || because === 'approval' || because === 'partial') return undefined;
   const decides = grant !== undefined && (grant.path === path || `${grant.path}/` === path);
   const isForbidden = because === 'deny' || isAny(fields);
   const rule: PolicyRule = {
@@ -36,9 +37,15 @@ export function smallestChange(refused: RefusedQuestion): SmallestChange | undef
     capabilities: capabilitiesFor(refused, decides),
     ...(grant?.limits === undefined ? {} : amended(grant.limits, refused.fields)),
     ...(grant?.controlled === undefined ? {} : { controlled: grant.controlled }),
+    ...(grant?.partial === undefined ? {} : { partial: stillPartial(grant, grant.partial) }),
     ...(grant?.wrapping === undefined ? {} : { wrappedOnly: true, wrapping: grant.wrapping }),
   };
   return { rule, text: ruleText(rule), how: decides && isForbidden ? 'replace' : 'add' };
+}
+
+/** Drops the fields if another policy allows the whole secret, because in one rule they would limit it. */
+function stillPartial(grant: Grant, partial: PartialRights): PartialRights {
+  return isPartial(grant, 'read') ? partial : { ...partial, fields: [] };
 }
 
 function isAny({ lacking, refused }: RefusedQuestion['fields']): boolean {

@@ -35,7 +35,7 @@ export function authoriseRequest(
       missing = error;
     }
   }
-  const { dependsOnStored } = authorise({
+  const { dependsOnStored, part } = authorise({
     operation,
     caller,
     namespace,
@@ -78,6 +78,7 @@ export function authoriseRequest(
     caller,
     mount,
     dependsOnStored,
+    part,
   };
 }
 

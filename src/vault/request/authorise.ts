@@ -11,6 +11,7 @@ import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { permissionDenied } from '../tokens/authenticator.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
+import { type ResponsePart, responsePart } from './partial-response.ts';
 import type { AuthorisedRequest } from './resolved-request.ts';
 
 /** Whether the target of a write exists. Only called if the decision depends on it. */
@@ -29,7 +30,8 @@ export function pathForPolicies(
 
 /**
  * Checks the policies. `dependsOnStored` is true if the decision depends on stored data, because the caller may either
- * create or update but not both, or because the target has other names.
+ * create or update but not both, or because the target has other names. `part` is set if the policies allow only a part
+ * of the response.
  * @throws StrongroomError `auth.permission-denied`
  */
 export function authorise(options: {
@@ -49,7 +51,7 @@ export function authorise(options: {
   readonly exists: Existence;
   /** Whether this is a retry of a request that succeeded, and so has created the existing record itself. */
   readonly wasMade?: () => boolean;
-}): { readonly dependsOnStored: boolean } {
+}): { readonly dependsOnStored: boolean; readonly part?: ResponsePart } {
   const { operation, caller, request, approved } = options;
   // The response to an approved request is opened once with a token, so it counts as wrapped.
   const wrapMs = approved === undefined ? options.wrapMs : 'any';
@@ -74,6 +76,8 @@ export function authorise(options: {
   const hasNames = operation.otherPaths?.readsStorage === true;
   const mayUpdate = caller.acl.allows(question(true));
   if (operation.capability !== 'create-or-update' && !operation.isCreatedByEither) {
+    const part = mayUpdate ? undefined : allowedPart(options, question(true));
+    if (part !== undefined) return { dependsOnStored: hasNames, part };
     if (!mayUpdate && !mayRead(options, question(true))) throw refuse(true);
     return { dependsOnStored: hasNames };
   }
@@ -86,6 +90,22 @@ export function authorise(options: {
   const exists = options.exists();
   if (!(exists ? mayUpdate : mayCreate) && options.wasMade?.() !== true) throw refuse(exists);
   return { dependsOnStored: true };
+}
+
+/**
+ * Returns the part of the response that the policies allow, for a request whose whole response they refuse. Only such
+ * requests get here, so others don't pay for it.
+ */
+function allowedPart(
+  options: Parameters<typeof authorise>[0],
+  question: AclQuestion,
+): ResponsePart | undefined {
+  const { caller } = options;
+  const part = caller.acl.judge(question) === 'partial' && responsePart(options, question);
+  if (!part) return undefined;
+  const ofPart = { ...question, isPartEnough: true };
+  if (!caller.acl.allows(ofPart)) throw policyRefusal(caller, ofPart);
+  return part;
 }
 
 /** Whether the caller may read another path that shows the same, and no rule restricts the request itself. */

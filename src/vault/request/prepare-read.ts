@@ -78,7 +78,10 @@ function runHandler(
   const storage = deps.storage.view();
   let isPending = false;
   try {
-    const found = read.handle(new HandlerContext(deps, allowed, storage), allowed.payload);
+    const { part, payload } = allowed;
+    const context = new HandlerContext(deps, allowed, storage);
+    const found =
+      part === undefined ? read.handle(context, payload) : part.read(read, context, payload);
     if (!(found instanceof Promise)) return atRevision(found, storage.revision);
     isPending = true;
     return found

@@ -8,6 +8,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { knownName } from '../tokens/known-name.ts';
+import type { ResponsePart } from './partial-response.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** A request whose operation, namespace and policy path have been looked up. */
@@ -24,6 +25,8 @@ export interface AuthorisedRequest extends ResolvedRequest {
   readonly caller: Caller;
   readonly mount: MountRef | undefined;
   readonly dependsOnStored: boolean;
+  /** Set if the caller may see only a part of the response. */
+  readonly part?: ResponsePart | undefined;
 }
 
 /** A request for an operation that needs no token. */

@@ -34,6 +34,7 @@ export async function runAudited(
       const context: TrafficContext = { ...callContext(deps, allowed), traffic };
       response = withRevision(await run.handle(context, payload), backend.store.revision);
     } else response = await writes.run(allowed);
+    if (allowed.part !== undefined) response = allowed.part.limit(response);
   } catch (error) {
     const proven =
       run.kind === 'write' ? await provenRefusal(error, backend, request.signal) : error;

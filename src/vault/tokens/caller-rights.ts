@@ -1,7 +1,8 @@
 import { relativePath } from '../namespaces/namespace-registry.ts';
-import { type AclQuestion, isWithin } from '../policy/acl.ts';
+import { type AclQuestion, isPartial, isWithin } from '../policy/acl.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
+import { readableFields } from '../policy/response-part.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { permissionDenied } from './authenticator.ts';
@@ -30,6 +31,7 @@ export class CallerRights {
     this.#before = below === '' ? '' : `${below}/`;
   }
 
+  /** Whether the caller has the whole right. One who may read only some fields of a secret may not `read` it. */
   may(path: string, capability: Capability, sudo = false): boolean {
     return this.#caller.acl.allows(this.#question(path, capability, sudo));
   }
@@ -43,17 +45,21 @@ export class CallerRights {
     throw new PolicyRefusal({ ...refused, because });
   }
 
-  /** Whether any of the capabilities could be allowed, such as with other fields, wrapping or approval. */
+  /** Whether any of the capabilities could be allowed, such as with other fields, wrapping or approval, or in part. */
   could(path: string, ...anyOf: readonly Capability[]): boolean {
     return this.#caller.acl.sides.every(({ acl }) => {
       if (acl.isRoot) return true;
       return anyOf.some((capability) => {
         const grant = acl.decidingGrant(this.#before + path, capability);
-        return (
-          grant !== undefined && isWithin(grant, capability) && !grant.capabilities.has('deny')
-        );
+        if (grant === undefined || grant.capabilities.has('deny')) return false;
+        return isWithin(grant, capability) || isPartial(grant, capability);
       });
     });
+  }
+
+  /** Whether a rule limits the caller to some fields of the secret at this path. */
+  isLimitedToFields(path: string): boolean {
+    return readableFields(this.#caller.acl, { path: this.#before + path }) !== undefined;
   }
 
   /** Whether a rule explicitly denies the path, which is stronger than having no rule that allows it. */

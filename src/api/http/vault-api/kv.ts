@@ -13,6 +13,8 @@ const METADATA = '{mount}/metadata/{path}';
 /** Maximum number of secrets in a list with details. */
 const DETAILED_MAX = 1000;
 
+const PARTIAL_SECRET = 'This token may read only some fields. The secret may have more';
+
 const routes: readonly Route[] = [
   route('read', DATA, async (c) => {
     const version = c.query.count('version') ?? 0;
@@ -21,7 +23,8 @@ const routes: readonly Route[] = [
     const metadata = versionOf(response);
     // A deleted version has the status 404 and its time of deletion. Clients read the body anyway.
     if (!(data instanceof Uint8Array)) return { status: 404, data: { data: null, metadata } };
-    return { data: { data: new JsonText(utf8Text(data)), metadata } };
+    const reply = { data: { data: new JsonText(utf8Text(data)), metadata } };
+    return response.partial === true ? { ...reply, warnings: [PARTIAL_SECRET] } : reply;
   }),
   route('read', '{mount}/subkeys/{path}', async (c) => {
     const [version, depth] = [c.query.count('version') ?? 0, c.query.count('depth') ?? 0];
@@ -227,8 +230,9 @@ function versionOf(response: HandlerResponseOf<'kv.get'>): Json {
   const custom = encodeJson(customOf(response.customMetadata));
   const { offlineTtlMs } = response;
   const offline = offlineTtlMs === undefined ? '' : `,"offline_ttl":"${goDuration(offlineTtlMs)}"`;
+  const partial = response.partial === true ? ',"partial":true' : '';
   return new JsonText(
-    `{"created_time":"${created_time}","deletion_time":"${deletion_time}","destroyed":${destroyed},"version":${Number(version.version)},"custom_metadata":${custom}${offline}}`,
+    `{"created_time":"${created_time}","deletion_time":"${deletion_time}","destroyed":${destroyed},"version":${Number(version.version)},"custom_metadata":${custom}${offline}${partial}}`,
   );
 }
 

@@ -27,6 +27,12 @@ export function withFields(target: string, fields: string): string {
   return textOf(found);
 }
 
+/** Keeps only the named top-level fields of a JSON object. */
+export function onlyFields(target: string, names: readonly string[]): string {
+  const kept = new Set(names);
+  return textOf(new Map([...new Reader(target).object()].filter(([name]) => kept.has(name))));
+}
+
 function merged(target: Fields, patch: Fields): Fields {
   for (const [name, value] of patch) {
     if (value === 'null') target.delete(name);

@@ -66,6 +66,14 @@ export const getRequest = {
   ...secretPath,
   version: { type: 'uint32', about: 'The version; 0: the current one' },
 } as const satisfies MessageSpec;
+export const readRequest = {
+  ...getRequest,
+  allFields: {
+    type: 'bool',
+    optional: true,
+    about: 'Refuse the request if the caller may read only some fields',
+  },
+} as const satisfies MessageSpec;
 export const getResponse = {
   revision,
   data: { ...data, optional: true, about: 'Absent when deleted or destroyed' },
@@ -76,6 +84,11 @@ export const getResponse = {
     about: 'The mount that contains the secret, if the request has split the path in another place',
   },
   offlineTtlMs,
+  partial: {
+    type: 'bool',
+    optional: true,
+    about: 'The caller may read only some fields, so the secret may have more',
+  },
 } as const satisfies MessageSpec;
 
 export const listRequest = {

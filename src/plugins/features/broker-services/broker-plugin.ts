@@ -110,8 +110,10 @@ function listUsable(): Operation {
           if (found.length === limit) return { services: found, more: true };
           const paths = credentialPaths(c, service);
           const isReadable = paths.some((path) => rights.could(path, 'read'));
-          if (paths.every((path) => rights.could(path, 'use', 'read')))
-            found.push({ name, ...service, readable: isReadable });
+          const isUsable = (path: string) =>
+            rights.could(path, 'use') ||
+            (rights.could(path, 'read') && !rights.isLimitedToFields(path));
+          if (paths.every(isUsable)) found.push({ name, ...service, readable: isReadable });
         }
         return { services: found, more: false };
       },

@@ -28,6 +28,8 @@ export function remedyOf({ operation, path, question, objection }: StoredRefusal
   switch (question?.because) {
     case 'wrapping':
       return `Request a wrapped response${question.grant === undefined ? '' : boundsOf(question.grant)}: --wrap-ttl on the command line, X-Vault-Wrap-TTL over HTTP, x-strongroom-wrap-ttl-ms over gRPC`;
+    case 'partial':
+      return 'The rule shows only a part on purpose. Use a plain read or list, or remove the limit from the rule';
     case 'approval':
       return operation.endsWith('.get')
         ? `Ask others to approve it: strongroom approval ask ${shellWord(path)} "what it is needed for"`
@@ -68,7 +70,8 @@ function ownReason(
   }
   const from = deciding.map((name) => `"${name}"`).join(' and ');
   const rule = `The rule for "${grant.path}"${from === '' ? '' : ` in ${from}`} decides`;
-  const allowed = [...grant.capabilities].sort().join(', ') || 'nothing';
+  const parts = grant.partial?.capabilities.map((one) => `${one} in part`) ?? [];
+  const allowed = [...grant.capabilities, ...parts].sort().join(', ') || 'nothing';
   switch (because) {
     case 'deny':
       return `${rule}, and denies everything`;
@@ -76,6 +79,8 @@ function ownReason(
       return `${rule}, and allows only wrapped responses${boundsOf(grant)}`;
     case 'approval':
       return `${rule}, and allows it only when others have approved it`;
+    case 'partial':
+      return `${rule}, and allows reading only the fields ${grant.partial?.fields.join(', ')}, but this request needs the whole secret`;
     case 'sudo':
     case 'capability':
       return `${rule}, and allows only ${allowed}${sudo && grant.capabilities.has(capability) ? ', without sudo' : ''}`;

@@ -9,7 +9,13 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import type { OperationPaths } from '../../../vault/mounts/index.ts';
-import { type Acl, allowable, couldAllow, folderPath } from '../../../vault/policy/index.ts';
+import {
+  type Acl,
+  allowable,
+  couldAllow,
+  folderPath,
+  readableFields,
+} from '../../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import { type HolderDeps, rightsHolders, scanHolders, tokenHolders } from './holders.ts';
 
@@ -24,6 +30,11 @@ const holder = message('WhoCanHolder', {
   },
   name: { type: 'string', about: 'The username' },
   policies: { type: { list: 'string' }, about: 'All policies that apply to it' },
+  readableFields: {
+    type: { list: 'string' },
+    sensitive: true,
+    about: 'If it may read only some fields: their names',
+  },
 });
 
 interface Holder {
@@ -31,6 +42,7 @@ interface Holder {
   readonly id: string;
   readonly name: string;
   readonly policies: readonly string[];
+  readonly readableFields?: readonly string[];
 }
 
 export interface WhoCanDeps extends HolderDeps {
@@ -68,9 +80,15 @@ export function whoCan(deps: WhoCanDeps): Operation {
         const uses = deps.paths.at(context, policyPath);
         // `read` includes `use`, because a caller who can read a secret can send it anywhere.
         const enough: readonly Capability[] = wanted === 'use' ? ['use', 'read'] : [wanted];
+        const part = { isPartEnough: wanted !== 'use' };
         const isHolder = ({ sides }: Acl) =>
-          sides.every(({ acl }) => enough.some((one) => couldAllow(acl, policyPath, one, uses)));
-        return { ...(await holdersOf(deps, context, isHolder, after)), path: policyPath };
+          sides.every(({ acl }) =>
+            enough.some((one) => couldAllow(acl, policyPath, one, uses, part)),
+          );
+        const fieldsOf = (acl: Acl) =>
+          wanted === 'read' ? readableFields(acl, { path: policyPath }) : undefined;
+        const found = await holdersOf(deps, context, isHolder, fieldsOf, after);
+        return { ...found, path: policyPath };
       },
     },
   });
@@ -87,12 +105,17 @@ async function holdersOf(
   deps: HolderDeps,
   context: ReadContext,
   isHolder: (acl: Acl) => boolean,
+  fieldsOf: (acl: Acl) => readonly string[] | undefined,
   after: string,
 ) {
   const holders: Holder[] = [];
   const kinds = [...(await rightsHolders(deps, context)), tokenHolders(deps, context, 'all')];
   const next = await scanHolders(context, kinds, after, (kind, { acl, ...of }) => {
-    if (isHolder(acl)) holders.push({ kind, ...of });
+    if (!isHolder(acl)) return true;
+    const fields = fieldsOf(acl);
+    // An agent and its person may have no field in common.
+    if (fields?.length !== 0)
+      holders.push({ kind, ...of, ...(fields && { readableFields: fields }) });
     return true;
   });
   return { holders, next };

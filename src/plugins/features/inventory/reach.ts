@@ -54,7 +54,13 @@ export async function reachOf(
     after = await scanHolders(scope, kinds, after, (_, { acl }) => acls.push(acl) < HOLDERS_MAX);
     for (const acl of acls) {
       const read = sample.paths.filter((path) =>
-        acl.allows({ path, capability: 'read', sudo: false, parameters: () => ({}) }),
+        acl.allows({
+          path,
+          capability: 'read',
+          sudo: false,
+          isPartEnough: true,
+          parameters: () => ({}),
+        }),
       );
       reach.push(Math.round((read.length / sample.paths.length) * sample.count));
       if (!pauses.isOver) continue;

@@ -7,7 +7,14 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
-import { type Acl, folderPath, isOfFolder, Reach } from '../../../vault/policy/index.ts';
+import {
+  type Acl,
+  allowsAnything,
+  everyCapability,
+  folderPath,
+  isOfFolder,
+  Reach,
+} from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { Passing } from './name-index.ts';
 import type { SearchDeps } from './search-deps.ts';
@@ -101,15 +108,14 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
  */
 function namedBelow(acl: Acl, folder: string): readonly string[] {
   const above = folder.split('/').slice(0, -1);
-  return acl.grants.flatMap(({ path, capabilities, controlled }) => {
-    const isAny = capabilities.size > 0 || controlled !== undefined;
-    if (!isAny || capabilities.has('deny')) return [];
-    const segments = path.split('/');
+  return acl.grants.flatMap((grant) => {
+    if (!allowsAnything(grant)) return [];
+    const segments = grant.path.split('/');
     const [name = '', ...deeper] = segments.slice(above.length);
     const isBelow = above.every((one, at) => segments[at] === one || segments[at] === '+');
     if (!isBelow || name === '' || name === '+' || name.endsWith('*')) return [];
     const isFolder =
-      deeper.length > 0 || [...capabilities].every((capability) => isOfFolder(capability));
+      deeper.length > 0 || everyCapability(grant).every((capability) => isOfFolder(capability));
     return [isFolder ? `${name}/` : name];
   });
 }

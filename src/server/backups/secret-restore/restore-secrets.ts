@@ -179,21 +179,22 @@ async function takeOne(
     return { ...response, ...visible, written: version?.version ?? 0 };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
-    if (!hasCode(error, 'auth.permission-denied', 'kv.check-and-set-mismatch')) throw error;
+    if (!hasCode(error, 'auth.permission-denied', 'kv.check-and-set-mismatch', 'kv.hidden-fields'))
+      throw error;
     return { ...resultOf(one), reason: error.message };
   } finally {
     if (!request.show) data.fill(0);
   }
 }
 
-/** Returns the data only if the caller may read the present secret. */
+/** Returns the data only if the caller may read all of the present secret. */
 async function dataIfReadable(
   request: RestoreCall,
   one: Candidate,
   data: Uint8Array,
 ): Promise<Partial<RestoredSecret>> {
   try {
-    await callAsUser(request, 'kv.get', locationOf(request.request, one));
+    await callAsUser(request, 'kv.get', { ...locationOf(request.request, one), allFields: true });
   } catch (error) {
     if (!hasCode(error, 'kv.not-found', 'kv.version-not-found')) throw error;
   }

@@ -7,6 +7,7 @@ import {
 } from '../../../../vault/index.ts';
 import type { PasswordRotator } from '../../../account-rotation/index.ts';
 import * as messages from '../messages.ts';
+import { byFields } from '../readable-fields.ts';
 import { rotationId } from '../rotation/secret-account.ts';
 import { versionFor } from '../rotation/version-for.ts';
 import {
@@ -29,7 +30,8 @@ export function getSecret(rotator: PasswordRotator): Operation {
     pathTemplate: '{mount}/data/{path}',
     capability: 'read',
     engine: 'kv',
-    request: messages.getRequest,
+    byFields,
+    request: messages.readRequest,
     response: messages.getResponse,
     run: {
       kind: 'read',

@@ -1,5 +1,6 @@
 import { defineOperation } from '../../../../vault/index.ts';
 import * as messages from '../messages.ts';
+import { refuseErasingHidden } from '../readable-fields.ts';
 import { checkData, Secret } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
 
@@ -15,6 +16,7 @@ export const put = defineOperation({
   run: {
     kind: 'write',
     handle(context, { path, data, cas }) {
+      refuseErasingHidden(context, path);
       checkData(data);
       const { storage, mount } = context;
       if (!storage.isDiskSlow) return writeVersion(context, path, data, cas);
