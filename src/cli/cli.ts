@@ -69,10 +69,15 @@ export class Cli implements Invocation, AsyncDisposable {
 
   /** Makes calls in a namespace directly inside this one, over the same connection. */
   inside(name: string): Cli {
-    const inner = new Cli(this.io, this.options, this.format, this.#render);
-    inner.#client = this.client();
-    inner.#namespace = [this.namespace, name].filter((segment) => segment !== '').join('/');
-    return inner;
+    return this.at([this.namespace, name].filter((segment) => segment !== '').join('/'));
+  }
+
+  /** Makes calls in the namespace with this path from the root, over the same connection. */
+  at(namespace: string): Cli {
+    const other = new Cli(this.io, this.options, this.format, this.#render);
+    other.#client = this.client();
+    other.#namespace = namespace;
+    return other;
   }
 
   /** The namespace of the command's calls. "" is the root namespace. */

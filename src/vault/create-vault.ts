@@ -288,6 +288,7 @@ export function createVault<Features extends VaultFeatures>(
     backups: options.backups ?? noBackups,
     clock,
     namespaceEnds: features.namespaceEnds,
+    auditNames: features.auditNames,
     signedTokens: verifier,
   };
   const ensureLifetimes = async () => {

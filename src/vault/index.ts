@@ -130,6 +130,7 @@ export {
   StepNotifier,
 } from './system/approvals/step-events.ts';
 export type { AuditControls } from './system/audit/audit-controls.ts';
+export type { AuditNames, HashedFolder } from './system/audit/audit-names.ts';
 export type {
   BackupControls,
   RestoreSecretsRequest,

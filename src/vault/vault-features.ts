@@ -12,6 +12,7 @@ import type { AclSource } from './policy-store/acl-source.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
+import type { AuditNames } from './system/audit/audit-names.ts';
 import type { ClusterControls } from './system/cluster/cluster-controls.ts';
 import type { Refusals } from './system/refusals.ts';
 import type { Authenticator } from './tokens/authenticator.ts';
@@ -47,6 +48,7 @@ export interface VaultFeatures {
   /** Settings for browsers. They are only called while the node is unsealed. */
   readonly browsers: Pick<Vault, 'cors' | 'pageHeaders'>;
   readonly namespaceEnds?: EndOfNamespace;
+  readonly auditNames?: AuditNames;
   /** Starts the background jobs. */
   start(): void;
   /** Clears everything that was decrypted through the barrier, because the node was sealed. */

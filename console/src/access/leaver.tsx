@@ -5,6 +5,7 @@ import { Form } from '../components/form.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { useResponse } from '../components/use-response.ts';
+import { SecretsRead } from './secrets-read.tsx';
 
 type Held = Omit<ResponseFields<'leaver.get'>, 'disabled'>;
 type Ended = ResponseFields<'leaver.end'>;
@@ -21,7 +22,7 @@ export function Leaver(props: {
   const [ended, setEnded] = useState<Ended | undefined>(undefined);
   if (ended !== undefined)
     return (
-      <Dialog title={`${name} was offboarded`} onClose={onClose}>
+      <Dialog title={`${name} was offboarded`} isWide onClose={onClose}>
         <Notice kind="done">
           Access was blocked in{' '}
           {ended.shutOutMs < 1000
@@ -37,6 +38,7 @@ export function Leaver(props: {
           </Notice>
         )}
         <Namesakes held={ended} />
+        <SecretsRead name={name} entityIds={idsOf(ended)} isLockedOut />
         <footer>
           <button type="button" class="strong" onClick={onClose}>
             Close
@@ -45,7 +47,7 @@ export function Leaver(props: {
       </Dialog>
     );
   return (
-    <Dialog title={`Offboard ${name}?`} onClose={onClose}>
+    <Dialog title={`Offboard ${name}?`} isWide onClose={onClose}>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {loaded.kind === 'here' && (
         <Form
@@ -60,10 +62,19 @@ export function Leaver(props: {
           <p>{name} will no longer be able to log in, and these are revoked immediately:</p>
           <What held={loaded.value} />
           <Namesakes held={loaded.value} />
+          <SecretsRead
+            name={name}
+            entityIds={idsOf(loaded.value)}
+            isLockedOut={loaded.value.disabled}
+          />
         </Form>
       )}
     </Dialog>
   );
+}
+
+function idsOf({ entityId, mergedIds }: Held): readonly string[] {
+  return [entityId, ...mergedIds];
 }
 
 const KINDS = [

@@ -10,6 +10,8 @@ export interface CallOptions {
   readonly wrapMs?: number;
   /** Long polling: the vault answers when the result may have changed since this revision. 0: at once. */
   readonly afterRevision?: number;
+  /** The namespace of the call, instead of the one that is open. */
+  readonly namespace?: string;
 }
 
 /** An operation whose answer has a type of its own, which the caller has to name. */
@@ -43,7 +45,7 @@ export async function call(
   const headers = {
     // The vault runs a repeated request with the same id only once.
     'x-strongroom-request-id': crypto.randomUUID().replaceAll('-', ''),
-    ...namespaceHeaders(),
+    ...namespaceHeaders(options.namespace),
     ...(afterRevision === 0 ? {} : { 'x-strongroom-after': `${afterRevision}` }),
     ...(wrapMs === undefined ? {} : { 'x-vault-wrap-ttl': `${Math.ceil(wrapMs / 1000)}` }),
   };

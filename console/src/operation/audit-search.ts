@@ -24,7 +24,7 @@ export const TIMES = [
   ['', 'Any time'],
 ] as const;
 
-/** An audit record from a search. In its path, the names of secrets are hashed. */
+/** An audit record from a search. */
 export type AuditFound = ResponseFields<'audit.search'>['records'][number];
 
 export interface Found {
@@ -33,6 +33,8 @@ export interface Found {
   readonly isPartial: boolean;
   /** Older records were deleted or moved on some node; 0 if the search needed none of those. */
   readonly missingBeforeMs: number;
+  /** Whether all nodes knew the names of all secrets. */
+  readonly knowsNames: boolean;
   readonly mayHaveMore: boolean;
 }
 
@@ -50,8 +52,9 @@ export async function searchAudit(
 ): Promise<Found> {
   const { path, who, only } = filter;
   const last = known.at(-1);
-  const { records, isPartial, missingBeforeMs } = await call('audit.search', {
+  const { records, isPartial, missingBeforeMs, knowsNames } = await call('audit.search', {
     path,
+    below: path !== '',
     who,
     only,
     fromMs: daysIn(filter),
@@ -68,6 +71,7 @@ export async function searchAudit(
     records: fresh,
     isPartial,
     missingBeforeMs,
+    knowsNames,
     mayHaveMore: records.length === LIMIT && fresh.length > 0,
   };
 }
@@ -93,34 +97,33 @@ export async function searchFurther(filter: AuditFilter, found: Found): Promise<
     records: [...found.records, ...next.records],
     isPartial: found.isPartial || next.isPartial,
     missingBeforeMs: Math.max(found.missingBeforeMs, next.missingBeforeMs),
+    knowsNames: found.knowsNames && next.knowsNames,
     mayHaveMore: next.mayHaveMore,
   };
 }
 
 /** Returns the start time of a search; 0 searches all records. */
-export function daysIn({ days }: AuditFilter): number {
+export function daysIn({ days }: Pick<AuditFilter, 'days'>): number {
   return days === '' ? 0 : Date.now() - Number(days) * DAY_MS;
 }
 
 const HASH = /hmac-(?:sha256|sealed):([0-9a-f]{8})[0-9a-f]+/g;
 
-/**
- * Returns the path to show for a record. The log hashes names, but a search for a secret only finds that secret.
- * @param wanted the path that was searched for
- */
-export function displayPath({ namespace, path }: AuditFound, wanted: string): string {
-  if (wanted !== '' && path.includes('hmac-')) return wanted;
+/** Returns the path to show for a record: the secret's name if the user may list it, otherwise the start of its hash. */
+export function displayPath(record: Pick<AuditFound, 'namespace' | 'path' | 'secretPath'>): string {
+  const { namespace, path, secretPath } = record;
+  if (secretPath !== '') return secretPath;
   const above = namespace === '' ? '' : `${namespace}/`;
   return above + path.replace(HASH, '#$1');
 }
 
 /** Formats audit records as CSV. */
-export function asCsv(records: readonly AuditFound[], wanted: string): string {
+export function asCsv(records: readonly AuditFound[]): string {
   const rows = records.map((record) => [
     new Date(record.timeMs).toISOString(),
     record.name || record.displayName,
     actionOf(record.operation),
-    displayPath(record, wanted),
+    displayPath(record),
     record.remoteAddress,
     record.error || 'granted',
   ]);

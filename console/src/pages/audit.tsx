@@ -71,7 +71,7 @@ function Search({ query }: Pick<PageProps, 'query'>) {
           label="Path"
           value={typed.path}
           onValue={(path) => change({ path })}
-          placeholder="secret/team/db"
+          placeholder="secret/team/"
           autocapitalize="none"
         />
         <TextField
@@ -109,7 +109,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return <p class="soft">Searching</p>;
   const found = further ?? loaded.value;
-  const { records, mayHaveMore, isPartial, missingBeforeMs } = found;
+  const { records, mayHaveMore, isPartial, missingBeforeMs, knowsNames } = found;
   const more = () =>
     run(async () => {
       if (count >= records.length) setFurther(await searchFurther(filter, found));
@@ -136,6 +136,12 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
       )}
       <MissingRecords beforeMs={missingBeforeMs} />
       <AuditChart found={found} />
+      {!knowsNames && (
+        <p class="soft">
+          A node has not indexed the names of all secrets, so names and the contents of folders may
+          be missing.
+        </p>
+      )}
       <div class="secret-table">
         <Table
           caption="Audit log"
@@ -144,7 +150,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
           empty={
             filter.path === ''
               ? 'No records found.'
-              : 'No records found. Secret names are hashed in the log, so enter the full path.'
+              : 'No records found. In a folder, only secrets that still exist and that you may list are found.'
           }
           columns={[
             {
@@ -162,7 +168,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
                 </span>
               ),
             },
-            { title: 'Where', show: (record) => displayPath(record, filter.path) },
+            { title: 'Where', show: displayPath },
             { title: 'When', show: ({ timeMs }) => <When ms={timeMs} /> },
             {
               title: 'From',
@@ -185,7 +191,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
             type="button"
             class="quiet"
             aria-disabled={isDoing}
-            onClick={() => save('csv', (all) => asCsv(all, filter.path))}
+            onClick={() => save('csv', asCsv)}
           >
             Export as CSV
           </button>
@@ -213,6 +219,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
           path: 'sys/audit/search',
           query: {
             path: filter.path,
+            below: filter.path === '' ? '' : 'true',
             who: filter.who,
             only: filter.only,
             from: filter.days === '' ? '' : `${Math.floor(daysIn(filter) / 1000)}`,

@@ -1,5 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
-import type { messages, RequestOf } from '../../lib/wire/index.ts';
+import type { messages, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
@@ -17,6 +17,7 @@ export async function searchAudits(cli: Cli, path = ''): Promise<void> {
   const { options } = cli;
   const newest = await findAudits(cli, {
     path,
+    below: path !== '',
     correlationId: options.text('id') ?? '',
     operation: options.text('operation') ?? '',
     remoteAddress: options.text('from') ?? '',
@@ -29,8 +30,8 @@ export async function searchAudits(cli: Cli, path = ''): Promise<void> {
 }
 
 /**
- * Returns the newest records of all members that match, newest first. The flags `--who`, `--since`, `--until` and
- * `--limit` of the command count, too.
+ * Returns the newest records of all members that match, newest first, and warns about what was not searched. The flags
+ * `--who`, `--since`, `--until` and `--limit` of the command count, too.
  * @throws StrongroomError if no node has answered.
  */
 export async function findAudits(
@@ -45,54 +46,76 @@ export async function findAudits(
     untilMs: momentOf(options.text('until')),
   };
   const limit = options.number('limit') ?? 100;
+  const { records, gaps, isSearched } = await searchMembers(cli, request, limit);
+  cli.warn({ warnings: gaps });
+  if (isSearched) return records;
+  throw new StrongroomError('client.unreachable', 'Cannot search: no node responded');
+}
+
+/**
+ * Searches the log of each member.
+ * @param limit 0: all records.
+ * @returns the records, newest first, and a sentence for each part of the log that is missing from them.
+ */
+export async function searchMembers(cli: Cli, request: RequestOf<'audit.search'>, limit: number) {
   const { members } = await cli.call('cluster.status', {}, { members: [{}] });
   const found: FoundRecord[] = [];
+  const gaps = new Set<string>();
   let silent = 0;
   for (const member of members) {
     const node = member.name;
     try {
-      const records = await searchMember(cli, member, request, limit);
-      found.push(...records.map((record) => ({ node, ...record })));
+      for await (const response of pagesOf(cli, member.apiAddress, request, limit)) {
+        found.push(...response.records.map((record) => ({ node, ...record })));
+        for (const gap of gapsIn(response, request)) gaps.add(`node ${node} ${gap}`);
+      }
     } catch (error) {
-      const isSilent = error instanceof StrongroomError && error.traits.retry !== 'never';
-      if (cli.io.signal.aborted || !isSilent) throw error;
+      if (cli.io.signal.aborted || !(error instanceof StrongroomError)) throw error;
+      // Nodes of earlier releases refuse a search for "secrets".
+      const isOlder = request.only === 'secrets' && error.code === 'request.invalid';
+      if (error.traits.retry === 'never' && !isOlder) throw error;
       silent++;
-      cli.io.err(`Warning: node ${node} was not searched: ${error.message}\n`);
+      gaps.add(`node ${node} was not searched: ${error.message}`);
     }
   }
-  if (silent > 0 && silent === members.length) {
-    throw new StrongroomError('client.unreachable', 'Cannot search: no node responded');
-  }
-  return found.sort((a, b) => b.timeMs - a.timeMs).slice(0, limit || undefined);
+  return {
+    records: found.sort((a, b) => b.timeMs - a.timeMs).slice(0, limit || undefined),
+    gaps: [...gaps],
+    isSearched: silent === 0 || silent < members.length,
+  };
 }
 
-async function searchMember(
+async function* pagesOf(
   cli: Cli,
-  { name, apiAddress: address }: { readonly name: string; readonly apiAddress: string },
+  address: string,
   request: RequestOf<'audit.search'>,
   limit: number,
-): Promise<readonly messages.AuditFound[]> {
+): AsyncIterable<ResponseOf<'audit.search'>> {
   const client = await cli.client();
   const options: CallOptions & { readonly address: string } = {
     address,
+    namespace: cli.namespace,
     signal: cli.io.signal,
   };
-  const records: messages.AuditFound[] = [];
-  let before = 0;
+  let [count, before] = [0, 0];
   do {
-    const response = await client.call(
-      'audit.search',
-      { ...request, before, limit: limit === 0 ? 0 : limit - records.length },
-      options,
-    );
-    records.push(...response.records);
+    const page = { ...request, before, limit: limit === 0 ? 0 : limit - count };
+    const response = await client.call('audit.search', page, options);
+    yield response;
+    count += response.records.length;
     before = response.before;
-    if (response.missingBeforeMs > 0)
-      cli.io.err(
-        `Warning: node ${name} lacks records from before ${timeText(response.missingBeforeMs)}: they were deleted or moved\n`,
-      );
-  } while (before !== 0 && (limit === 0 || records.length < limit));
-  return records;
+  } while (before !== 0 && (limit === 0 || count < limit));
+}
+
+function* gapsIn(
+  { missingBeforeMs, knowsNames, records }: ResponseOf<'audit.search'>,
+  { below }: RequestOf<'audit.search'>,
+): Iterable<string> {
+  if (missingBeforeMs > 0)
+    yield `lacks records from before ${timeText(missingBeforeMs)}: they were deleted or moved`;
+  const hasHash = records.some(({ path, secretPath }) => !secretPath && path.includes('hmac-'));
+  if (!knowsNames && (below === true || hasHash))
+    yield 'has not indexed the names of all secrets, so names and the contents of folders may be missing';
 }
 
 function tableOf(records: readonly FoundRecord[]): string {
@@ -104,19 +127,24 @@ function tableOf(records: readonly FoundRecord[]): string {
       String(record.node),
       record.displayName || '-',
       record.operation,
-      [record.namespace, record.path]
-        .map(textOf)
-        .filter((part) => part !== '')
-        .join('/')
-        .replace(HASH, '#$1'),
+      record.secretPath || shortPath(record.namespace, record.path),
       record.remoteAddress,
       record.error || 'granted',
     ]),
   );
 }
 
+/** Joins the parts of a recorded path, and shortens its hashes. */
+export function shortPath(...parts: readonly string[]): string {
+  return parts
+    .map(textOf)
+    .filter((part) => part !== '')
+    .join('/')
+    .replace(HASH, '#$1');
+}
+
 /** Parses the value of `--since` or `--until`. Returns 0 without one. @throws StrongroomError `cli.usage` */
-function momentOf(text: string | undefined): number {
+export function momentOf(text: string | undefined): number {
   if (text === undefined || text === '') return 0;
   if (/^\d{4}-/.test(text)) {
     const ms = Date.parse(text);

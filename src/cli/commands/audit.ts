@@ -90,14 +90,14 @@ export const auditCommands: CommandTable = {
   },
   'audit search': {
     about: 'show who requested what, on all nodes, newest first',
-    args: { '[path]': 'the requested path, such as secret/app/db' },
+    args: { '[path]': 'a secret, a folder or any other path, such as secret/app/db' },
     flags: {
       '--who <name>': 'a user or program, a login name, or a token accessor',
       '--id <id>': 'one request, by its correlation id or the id in a "permission denied" error',
       '--operation <name>': 'such as kv.get',
       '--from <address>': 'the client address of the request',
       '--only <kind>':
-        'only successful reads, successful changes, or denied requests: reads, changes, refused',
+        'reads or changes that succeeded, refused requests, or secrets (the last read of each value)',
       '--since <time>': 'a date, or a duration before now, such as 7d',
       '--until <time>': 'as --since',
       '--limit <count>': flag.count('maximum number of results', { preset: '100' }),

@@ -1,30 +1,58 @@
 import type { Payload } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
+import { momentOf } from '../audit/search-audits.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
+import { findExposure, rotateExposed } from '../offboarding/exposure.ts';
+import { exposureText } from '../offboarding/exposure-text.ts';
 import { renderKeyValues, safeForTerminal } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 
 export const leaverCommand: CommandTable = {
   leaver: {
     about:
-      'offboard a user: revoke all their access and lock them out; without --yes, only show what would be revoked',
+      'offboard a user: lock them out, revoke all their access, and list the secrets that they read; without --yes, change nothing',
     args: { '<name>': "the entity's name or id, or the user's login name" },
-    flags: { '--yes': 'confirm the offboarding' },
+    flags: {
+      '--yes': 'confirm the offboarding',
+      '--since <time>':
+        'only list secrets read since a date, or a duration before now, such as 90d',
+      '--rotate':
+        'rotate the listed secrets that have a rotation (exit status 3: some are left to change by hand)',
+    },
     run: leaver,
   },
 };
 
 type Held = ResponseOf<'leaver.get'> | ResponseOf<'leaver.end'>;
 
-async function leaver(cli: Cli, name: string): Promise<void> {
-  const response = await cli.call(cli.options.flag('yes') ? 'leaver.end' : 'leaver.get', { name });
+async function leaver(cli: Cli, name: string): Promise<number> {
+  const { options } = cli;
+  const sinceMs = momentOf(options.text('since'));
+  const operation = options.flag('yes') ? 'leaver.end' : 'leaver.get';
+  const response = await cli.call(operation, { name }, { disabled: true });
   const who = safeForTerminal(response.entityName);
+  const isRotating = options.flag('rotate');
+  if (isRotating && 'disabled' in response && !response.disabled)
+    throw usageError(
+      `Cannot rotate the secrets yet, because ${who} could read the new values: add --yes to offboard them first`,
+    );
+  // This part is printed first, because searching a large log takes a while.
+  if (cli.format === 'table')
+    cli.io.out(
+      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}\n`,
+    );
+  const found = await findExposure(cli, [response.entityId, ...response.mergedIds], sinceMs);
+  const exposure = isRotating ? await rotateExposed(cli, found) : found;
   cli.print({
-    document: response,
-    table: () =>
-      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}`,
+    document: { ...response, ...exposure },
+    table: () => exposureText(exposure, { who, sinceMs, isRotating }),
   });
+  const isDone =
+    exposure.gaps.length === 0 && exposure.secretsRead.every(({ state }) => state === 'rotated');
+  return isRotating && !isDone ? exitStatus.failedCheck : exitStatus.ok;
 }
 
 function heldIn({ tokens, leases, requests, secretIds, factors }: Held): Payload {

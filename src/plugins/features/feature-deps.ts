@@ -7,6 +7,7 @@ import { Inventory } from './inventory/look-ahead.ts';
 import { KnownValues } from './leaks/known-values.ts';
 import { LeakRegistry } from './leaks/leak-registry.ts';
 import { pageHeadersInForce } from './page-headers/page-headers.ts';
+import { auditNames } from './search/audit-names.ts';
 import { SearchPace } from './search/search-pace.ts';
 import { handOverSyncs } from './secret-sync/hand-over.ts';
 import { Syncer } from './secret-sync/syncer.ts';
@@ -47,6 +48,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       pageHeaders: () => pageHeadersInForce(records),
     },
     namespaceEnds: handOverSyncs,
+    auditNames: auditNames({ ...core, pace }),
     start() {
       pace.start();
       values.start();

@@ -1,6 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import { type FoundRecord, searchAudit } from '../../plugins/audit/index.ts';
-import type { AuditControls } from '../../vault/index.ts';
+import type { AuditControls, HashedFolder } from '../../vault/index.ts';
+import { secretsReadIn } from './secrets-read.ts';
 
 /** Time limit of one search call. The next call continues. */
 const SEARCH_MS_MAX = 2_000;
@@ -21,11 +22,13 @@ export async function findRecords(
   isWanted: (operation: string) => boolean = () => true,
 ): Promise<Answer> {
   const startedMs = performance.now();
-  const path = request.path === '' ? undefined : namesOf(request.path, hash);
+  const exact = request.path === '' ? undefined : namesOf(request.path, hash);
+  const path = exact && request.below ? withBelow(exact, request.path, request.folder) : exact;
   const who = whoOf(request, hash);
   const { correlationId, operation, remoteAddress, only } = request;
   const isAs = (record: FoundRecord, field: string, wanted: string) =>
     wanted === '' || record[field] === wanted;
+  const seen = new Set<string>();
   const { records, ...progress } = await searchAudit(file, {
     fromMs: request.fromMs,
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
@@ -41,10 +44,24 @@ export async function findRecords(
       isWanted(String(record['operation'])) &&
       (remoteAddress === '' || isFrom(String(record['remoteAddress']), remoteAddress)) &&
       (path === undefined || path.fits(pathFromRoot(record))) &&
-      (who === undefined || isOf(record, who)),
+      (who === undefined || isOf(record, who)) &&
+      (only !== 'secrets' || readsAnother(record, seen)),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
   });
-  return { ...progress, records: records.map(describeRecord) };
+  const described = records.map((record) => {
+    const recorded = pathFromRoot(record);
+    // Somebody who typed a name knows it, even if they may not list it or the secret is gone.
+    const isTyped = recorded.includes('hmac-') && exact?.fits(recorded) === true;
+    return { ...describeRecord(record), secretPath: isTyped ? request.path : '' };
+  });
+  return { ...progress, records: described };
+}
+
+/** Whether a record is about the value of a secret that isn't in `seen` yet, and adds it. */
+function readsAnother(record: FoundRecord, seen: Set<string>): boolean {
+  const before = seen.size;
+  for (const secret of secretsReadIn(record)) seen.add(JSON.stringify(secret));
+  return seen.size > before;
 }
 
 /** All values by which a record can name the wanted person; undefined if any person will do. */
@@ -91,6 +108,25 @@ function namesOf(typed: string, hash: Hash): Names {
       const mount = hashes.get(line.slice(line.lastIndexOf('/') + 1));
       return mount !== undefined && line.startsWith(mount);
     },
+  };
+}
+
+/** Extends a path to everything below it: recorded paths that begin with it, and the hashes of a folder's contents. */
+function withBelow(exact: Names, typed: string, folder: HashedFolder | undefined): Names {
+  const segments = typed.split('/').filter((segment) => segment !== '');
+  const top = segments.map((segment) => `${segment}/`).join('');
+  const mount = [folder?.namespace, folder?.mount].filter(Boolean).join('/');
+  // Any number of the first segments may be the namespace, which is recorded separately.
+  const starts = segments.map((_, at) => segments.slice(at).join('/'));
+  if (folder !== undefined && folder.hashes.size > 0) starts.push(folder.mount);
+  const texts = starts.map((start) => JSON.stringify(`${start}/`).slice(0, -1));
+  return {
+    texts: top === '' ? [] : [...exact.texts, ...texts],
+    fits: (line) =>
+      exact.fits(line) ||
+      line.startsWith(top) ||
+      (line.startsWith(`${mount}/`) &&
+        folder?.hashes.has(line.slice(line.lastIndexOf('/') + 1)) === true),
   };
 }
 
@@ -150,5 +186,6 @@ function describeRecord(record: FoundRecord): NonNullable<Answer['records']>[num
     correlationId: text(record['correlationId']),
     error: text(record['error']),
     record: JSON.stringify(record),
+    secretsRead: secretsReadIn(record),
   };
 }

@@ -19,6 +19,7 @@ import type { ApprovalDeps } from './approvals/approval-deps.ts';
 import { approvalPlugin } from './approvals/approval-operations.ts';
 import { nobodyListens } from './approvals/step-events.ts';
 import type { AuditControls } from './audit/audit-controls.ts';
+import { type AuditNames, noAuditNames } from './audit/audit-names.ts';
 import { auditPlugin } from './audit/audit-operations.ts';
 import type { BackupControls } from './cluster/backup-operations.ts';
 import type { ClusterControls } from './cluster/cluster-controls.ts';
@@ -45,6 +46,7 @@ export interface OwnParts {
   readonly seal: SealControls;
   readonly cluster: ClusterControls;
   readonly audit: AuditControls;
+  readonly auditNames?: AuditNames | undefined;
   readonly recovery: RecoveryControls;
   readonly backups: BackupControls;
   readonly clock: Pick<Clock, 'wallMs' | 'jump'>;
@@ -81,9 +83,13 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       clock: parts.clock,
     }),
     clusterPlugin(parts.cluster, parts.backups),
-    auditPlugin(parts.audit, parts.leases.storage, parts.cluster, () =>
-      parts.approvals.operations(),
-    ),
+    auditPlugin({
+      audit: parts.audit,
+      names: parts.auditNames ?? noAuditNames,
+      storage: parts.leases.storage,
+      cluster: parts.cluster,
+      operations: () => parts.approvals.operations(),
+    }),
     recoveryPlugin(parts.recovery),
     wrappingPlugin(parts.wrapping, parts.approvals),
     approvalPlugin(parts.approvals),

@@ -24,6 +24,7 @@ const all = {
   untilMs: 0,
   before: 0,
   limit: 0,
+  below: false,
 };
 
 let v: VaultFixture;

@@ -23,6 +23,7 @@ export interface AuditQuery {
   readonly limit: number;
   /** Only lines with one of these texts are parsed. If empty, all lines are. */
   readonly texts: readonly string[];
+  /** Called for the newest record first. */
   matches(record: FoundRecord): boolean;
   /** Whether to interrupt the search, which can be continued later. */
   isOver(): boolean;
@@ -110,12 +111,12 @@ async function* chunksFromEnd(
 /** The matching records among these lines, newest first. */
 function foundIn(lines: Buffer, query: AuditQuery): FoundRecord[] {
   return startsOf(lines, query.texts)
+    .reverse()
     .flatMap((start) => parsed(lines, start) ?? [])
     .filter((record) => {
       const ms = Date.parse(record.time);
       return ms >= query.fromMs && ms < query.untilMs && query.matches(record);
-    })
-    .reverse();
+    });
 }
 
 /** The starts of the lines that contain one of the texts, in order. */

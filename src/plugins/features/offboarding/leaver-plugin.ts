@@ -41,6 +41,10 @@ const request = {
 
 const found = {
   entityId: { type: 'string', about: 'Id of the entity' },
+  mergedIds: {
+    type: { list: 'string' },
+    about: 'Ids of the entities that were merged into it, which older audit records have',
+  },
   entityName: { type: 'string', about: 'The name of the entity' },
   tokens: { type: 'uint32', about: 'Tokens, including those that were created with them' },
   leases: { type: 'uint32', about: 'Leases of these tokens, such as database credentials' },
@@ -141,9 +145,10 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
   };
 }
 
-function describeAccess({ id, name }: EntityRecord, held: PersonalAccess) {
+function describeAccess({ id, name, mergedIds }: EntityRecord, held: PersonalAccess) {
   return {
     entityId: id,
+    mergedIds,
     entityName: name,
     tokens: held.allTokens.length,
     leases: held.leases.length,

@@ -1,6 +1,7 @@
 import type { CallContext } from '../../plugin/contexts.ts';
 import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
 import type * as messages from './audit-messages.ts';
+import type { HashedFolder } from './audit-names.ts';
 
 /** Adds and removes audit files for clients. */
 export interface AuditDevices {
@@ -24,7 +25,9 @@ export interface AuditControls {
   /** Searches this node's audit files. @param isWanted whether to include requests for this operation. */
   search(
     context: CallContext,
-    request: MessageOf<typeof messages.auditSearchRequest>,
+    request: MessageOf<typeof messages.auditSearchRequest> & {
+      readonly folder?: HashedFolder | undefined;
+    },
     isWanted: (operation: string) => boolean,
   ): ReplyOf<typeof messages.auditSearchResponse>;
   heads(

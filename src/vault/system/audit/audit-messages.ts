@@ -72,7 +72,8 @@ export const auditSearchRequest = {
   only: {
     type: 'string',
     max: 16,
-    about: 'Only "reads" or "changes" that succeeded, or only requests that were "refused"',
+    about:
+      'Only "reads" or "changes" that succeeded, or requests that were "refused"; or "secrets": the newest read of each secret\'s value',
   },
   fromMs: { type: 'uint64', about: 'Only requests from this time on' },
   untilMs: { type: 'uint64', about: 'Only requests before this time; 0: now' },
@@ -82,7 +83,23 @@ export const auditSearchRequest = {
     type: 'bool',
     about: 'The newest records of all nodes; to continue, query each node without this',
   },
+  below: {
+    type: 'bool',
+    about:
+      'Also everything below `path`. Inside a KV mount, that is the secrets that exist and that the caller may list',
+  },
 } as const satisfies MessageSpec;
+
+const secretRead = message('AuditSecretRead', {
+  engine: { type: 'string', about: 'The type of its engine, such as "kv"' },
+  namespace: { type: 'string', about: 'Its namespace' },
+  mount: { type: 'string', about: 'Its mount' },
+  path: { type: 'string', sensitive: true, about: 'Its path below the mount, or the hash of that' },
+  isHashed: {
+    type: 'bool',
+    about: 'Whether `path` is a hash, because the secret is gone or the caller may not list it',
+  },
+});
 
 const found = message('AuditFound', {
   sequence: { type: 'uint64', about: 'Number of the record in its file' },
@@ -96,6 +113,16 @@ const found = message('AuditFound', {
   correlationId: { type: 'string', about: 'Correlation id of the request' },
   error: { type: 'string', about: 'The error code; empty: it succeeded' },
   record: { type: 'string', sensitive: true, about: 'The whole record, as JSON' },
+  secretPath: {
+    type: 'string',
+    sensitive: true,
+    about:
+      'The secret or folder behind the hash in `path`, with its namespace, such as secret/app/db; empty if it is gone or the caller may not list it',
+  },
+  secretsRead: {
+    type: { list: { message: secretRead } },
+    about: 'The stored secrets whose values the request handed out',
+  },
 });
 
 export const auditSearchResponse = {
@@ -110,6 +137,11 @@ export const auditSearchResponse = {
     type: 'uint64',
     about:
       'Records before this time were not searched, because they were deleted or moved; 0: none are missing',
+  },
+  knowsNames: {
+    type: 'bool',
+    about:
+      'Whether the names of all secrets were known. If not, as just after a start, names and the contents of folders may be missing',
   },
 } as const satisfies MessageSpec;
 

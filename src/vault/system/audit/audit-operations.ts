@@ -1,4 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
+import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf, ResponseFields } from '../../plugin/message.ts';
 import type { OperationFace } from '../../plugin/operation.ts';
@@ -8,6 +9,7 @@ import type { StorageAccess } from '../../storage/storage-access.ts';
 import { forOthers, type OtherNodes } from '../other-nodes.ts';
 import type { AuditControls, AuditDevices } from './audit-controls.ts';
 import * as messages from './audit-messages.ts';
+import type { AuditNames } from './audit-names.ts';
 import { headerOperations } from './header-operations.ts';
 import { entitiesCalled, nameInRecord } from './people.ts';
 
@@ -15,21 +17,20 @@ const FOUND_MAX = 500;
 /** Timeout for other nodes, each of which searches its files for up to two seconds. */
 const SEARCHED_MS = 5_000;
 
-export function auditPlugin(
-  audit: AuditControls,
-  storage: Pick<StorageAccess, 'view'>,
-  cluster: { readonly otherNodes: OtherNodes },
-  operations: () => ReadonlyMap<string, OperationFace>,
-): Plugin {
+interface AuditDeps {
+  readonly audit: AuditControls;
+  readonly names: AuditNames;
+  readonly storage: Pick<StorageAccess, 'view'>;
+  readonly cluster: { readonly otherNodes: OtherNodes };
+  readonly operations: () => ReadonlyMap<string, OperationFace>;
+}
+
+export function auditPlugin(deps: AuditDeps): Plugin {
   return {
     kind: 'system',
     type: 'audit',
     about: 'The audit log: its files, targets and contents.',
-    operations: [
-      ...auditOperations(audit),
-      searchOperation(audit, storage, cluster, operations),
-      ...headerOperations(),
-    ],
+    operations: [...auditOperations(deps.audit), searchOperation(deps), ...headerOperations()],
   };
 }
 
@@ -118,12 +119,8 @@ function devicesOf({ devices }: AuditControls): AuditDevices {
   );
 }
 
-function searchOperation(
-  audit: AuditControls,
-  storage: Pick<StorageAccess, 'view'>,
-  cluster: { readonly otherNodes: OtherNodes },
-  operations: () => ReadonlyMap<string, OperationFace>,
-): Operation {
+function searchOperation(deps: AuditDeps): Operation {
+  const { storage, cluster, operations } = deps;
   return defineOperation({
     name: 'audit.search',
     summary: 'Searches the audit log of the responding node, or of all nodes',
@@ -138,14 +135,12 @@ function searchOperation(
       at: 'here',
       async handle(context, request) {
         const isWanted = wantedBy(request.only, operations());
-        const own = audit.search(context, await withEntities(request, storage), isWanted);
+        const own = searchHere(deps, context, request, isWanted);
         if (!request.everywhere) return withNames(await own, storage);
         const forwarded = forOthers(context, 'audit.search', { ...request, everywhere: false });
         const others = cluster.otherNodes.query(forwarded, SEARCHED_MS);
-        const responses = [
-          await own,
-          ...[...(await others).values()].map((response) => response?.payload),
-        ];
+        const [here, remote] = await Promise.all([own, others]);
+        const responses = [here, ...[...remote.values()].map((response) => response?.payload)];
         const found = responses as readonly (Found | undefined)[];
         return withNames(newestOf(found, request.limit || FOUND_MAX), storage);
       },
@@ -161,8 +156,9 @@ function searchOperation(
 function wantedBy(only: string, operations: ReadonlyMap<string, OperationFace>) {
   const isRead = (name: string) => operations.get(name)?.capability === 'read';
   if (only === 'reads') return isRead;
-  if (only === '' || only === 'refused') return () => true;
-  if (only !== 'changes') throw invalidRequest('Search for "reads", "changes" or "refused"');
+  if (only === '' || only === 'refused' || only === 'secrets') return () => true;
+  if (only !== 'changes')
+    throw invalidRequest('Search for "reads", "changes", "refused" or "secrets"');
   return (name: string) => {
     const { effect, capability } = operations.get(name) ?? {};
     return effect === 'write' && capability !== 'none' && !isRead(name);
@@ -171,6 +167,40 @@ function wantedBy(only: string, operations: ReadonlyMap<string, OperationFace>) 
 
 type SearchRequest = MessageOf<typeof messages.auditSearchRequest>;
 type Found = ResponseFields<typeof messages.auditSearchResponse>;
+
+/** Searches this node's records, and adds the names of the secrets that the caller may list. */
+async function searchHere(
+  { audit, names, storage }: AuditDeps,
+  context: CallContext,
+  request: SearchRequest,
+  isWanted: (operation: string) => boolean,
+): Promise<Found> {
+  const folder = request.below ? await names.below(context, request.path) : undefined;
+  // The index may become complete during the search, after the folder was looked up.
+  const knewFolder = folder === undefined || names.isComplete();
+  const wanted = { ...(await withEntities(request, storage)), folder };
+  const { records = [], ...progress } = await audit.search(context, wanted, isWanted);
+  const revealed = await names.reveal(
+    context,
+    records.flatMap((record) => [record, ...(record.secretsRead ?? [])].map(wholePath)),
+  );
+  const named = records.map((record) => ({
+    ...record,
+    secretPath: revealed.get(wholePath(record)) ?? record.secretPath,
+    secretsRead: record.secretsRead?.map((secret) => {
+      const name = revealed.get(wholePath(secret));
+      const top = wholePath({ ...secret, path: '' });
+      return name === undefined
+        ? { ...secret, isHashed: secret.path?.includes('hmac-sha256:') }
+        : { ...secret, path: name.slice(top.length + 1) };
+    }),
+  }));
+  return { ...progress, records: named, knowsNames: knewFolder && names.isComplete() };
+}
+
+function wholePath(parts: Partial<Record<'namespace' | 'mount' | 'path', string | undefined>>) {
+  return [parts.namespace, parts.mount, parts.path].filter(Boolean).join('/');
+}
 
 /** Adds the ids of the people with this name, because they may log in in several ways. */
 async function withEntities(
@@ -203,5 +233,6 @@ function newestOf(responses: readonly (Found | undefined)[], limit: number): Fou
       ((response.before ?? 0) !== 0 && (response.records?.length ?? 0) < limit),
   );
   const missingBeforeMs = Math.max(...responses.map((response) => response?.missingBeforeMs ?? 0));
-  return { records: records.slice(0, limit), isPartial, missingBeforeMs };
+  const knowsNames = responses.every((response) => response === undefined || response.knowsNames);
+  return { records: records.slice(0, limit), isPartial, missingBeforeMs, knowsNames };
 }
