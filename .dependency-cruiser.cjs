@@ -129,7 +129,8 @@ const mayImport = {
   'plugins/audit': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
   api: ['vault', 'lib/wire', 'lib', 'lib/telemetry'],
   client: ['client/own-identity', 'lib', 'lib/wire'],
-  // These two also run in browsers, so they use nothing of Node.
+  // These also run in browsers, so they use nothing of Node.
+  'formats/secret-files': [],
   'formats/database-setup': [],
   'formats/qr-code': [],
   // A door of its own: `strongroom run` starts without the agent.
@@ -144,6 +145,7 @@ const mayImport = {
     'formats/go-template',
     'outbound/google',
     'formats/hcl',
+    'formats/secret-files',
     'client/local-proxy',
     'client/vault-http',
     'lib',
@@ -178,6 +180,7 @@ const mayImport = {
     'client/vault-http',
     'formats/hcl',
     'formats/leak-scanner',
+    'formats/secret-files',
     'seal/ceremony',
     'cli/local-cluster',
     'server/config',
@@ -296,6 +299,7 @@ const consoleMayImport = [
   'formats/broker-rules',
   'formats/database-setup',
   'formats/qr-code',
+  'formats/secret-files',
   'lib',
   'lib/wire',
 ];

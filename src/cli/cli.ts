@@ -46,7 +46,10 @@ export class Cli implements Invocation, AsyncDisposable {
   }
 
   /** @throws StrongroomError `cli.usage` if the environment names an unknown format. */
-  static async open({ io, options }: Invocation, hasCsv: boolean): Promise<Cli> {
+  static async open(
+    { io, options }: Invocation,
+    also: { readonly csv?: true; readonly variables?: true },
+  ): Promise<Cli> {
     const requested = io.env['STRONGROOM_FORMAT'] ?? '';
     if (requested !== '' && !formats.some((candidate) => candidate === requested)) {
       throw usageError(
@@ -54,9 +57,10 @@ export class Cli implements Invocation, AsyncDisposable {
       );
     }
     const format = formatOf(io, options);
-    if (format === 'csv' && !hasCsv)
+    const isSupported = format === 'csv' ? also.csv : also.variables;
+    if (!formats.some((usual) => usual === format) && isSupported !== true)
       throw usageError(
-        `This command does not support the format csv: use one of ${formats.join(', ')}`,
+        `This command does not support the format ${format}: use one of ${formats.join(', ')}`,
       );
     return new Cli(io, options, format, await rendererOf(format));
   }

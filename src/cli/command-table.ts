@@ -35,6 +35,8 @@ interface Usage {
   readonly isDefault?: true;
   /** Whether the command can also print CSV. */
   readonly csv?: true;
+  /** Whether the command can also print variables, in the formats `env` and `shell`. */
+  readonly variables?: true;
   /** Unknown flags are arguments, because they are meant for another parser. */
   readonly passesOn?: true;
   /** The command, or each one in the group, works on this machine and needs no server. */

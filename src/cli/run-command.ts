@@ -15,7 +15,7 @@ export async function runCommand(
 ): Promise<number> {
   let status: number = exitStatus.ok;
   const run = async (invocation: Invocation) => {
-    await using cli = await Cli.open(invocation, row.csv === true);
+    await using cli = await Cli.open(invocation, row);
     if ('run' in row) status = (await row.run(cli, ...args)) ?? exitStatus.ok;
     else await runOperation(row as OperationRow<string>, cli, args);
   };

@@ -1,4 +1,5 @@
 import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
+import { faultInJson, type JsonFault } from '../../../src/formats/secret-files/index.ts';
 import { setUnsaved } from '../components/address.ts';
 import { CheckField } from '../components/field.tsx';
 import { Icon } from '../components/icon.tsx';
@@ -7,7 +8,6 @@ import { changesOf, withoutChange } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
 import { EnvDialog } from './env-dialog.tsx';
 import { JsonField } from './json-field.tsx';
-import { faultInJson, type JsonFault } from './json-text.ts';
 import {
   faultOf,
   isText,

@@ -1,8 +1,8 @@
 import { useMemo, useState } from 'preact/hooks';
+import { readEnv } from '../../../src/formats/secret-files/index.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, SecretTextField } from '../components/field.tsx';
 import { Notice } from '../components/notice.tsx';
-import { readEnv } from './env-text.ts';
 import { type Member, plainValue } from './members.ts';
 
 /** Imports fields from the text of a `.env` file, or a part of one. The effect of each line is shown first. */

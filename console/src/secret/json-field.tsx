@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
-import { hidden, type JsonFault, jsonParts } from './json-text.ts';
+import type { JsonFault } from '../../../src/formats/secret-files/index.ts';
+import { hidden, jsonParts } from './json-text.ts';
 
 /**
  * Edits a secret as JSON. Its values are hidden, except in the line of the cursor. The text that people see lies behind

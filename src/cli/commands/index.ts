@@ -18,6 +18,7 @@ import { importCommands } from './import.ts';
 import { inventoryCommand } from './inventory.ts';
 import { kubernetesCommands } from './kubernetes.ts';
 import { kvCommands } from './kv.ts';
+import { exportCommand } from './kv-files.ts';
 import { lambdaLayerCommands } from './lambda-layer.ts';
 import { leakedCommand } from './leaked.ts';
 import { leaseCommands } from './lease.ts';
@@ -106,6 +107,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     secretsCommands,
     namespaceCommands,
     importCommands,
+    exportCommand,
     setupCommand,
     serverCommand,
     ceremonyCommands,

@@ -13,7 +13,8 @@ import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseVersions } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
-import { type JsonObject, readKeyValues, removalOf } from '../input/key-values.ts';
+import { type JsonObject, removalOf } from '../input/key-values.ts';
+import { readSecretData } from '../input/secret-file.ts';
 import { folderPath, type SecretPath } from '../input/secret-path.ts';
 import { printNames } from '../output/print-items.ts';
 import { printValue } from '../output/print-value.ts';
@@ -34,12 +35,13 @@ import {
   sendVersions,
 } from '../vault-compat/kv.ts';
 import { listAt } from '../vault-compat/paths.ts';
+import { kvFileCommands, printVariables } from './kv-files.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
 import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
 
-const dataHelp = 'key=value, key=@FILE, key=-, @FILE.json or -';
+const dataHelp = 'key=value, key=@FILE, key=-, or a whole .env, JSON or YAML file as @FILE or -';
 const versionsFlag = { about: 'versions, such as 1,2', parse: parseVersions };
 
 const cas = flag.count('only write if this is the current version; 0: only if the secret is new');
@@ -63,7 +65,7 @@ export const kvCommands: CommandTable = {
     operation: 'kv.put',
     request: async (cli, path, ...data) => ({
       ...secretOf(cli, path),
-      ...encoded(await readKeyValues(data, cli.io), cli),
+      ...encoded(await readSecretData(data, cli.io), cli),
     }),
     print: printWritten,
     vault: vaultForm({
@@ -116,9 +118,12 @@ export const kvCommands: CommandTable = {
     operation: 'kv.get',
     request: versionRequest,
     wrapped: pathOfVersion,
+    variables: true,
     print: (cli, response, path) => {
       const field = cli.options.text('field');
-      if (field === undefined) printSecret(cli, secretOf(cli, path), response);
+      if (cli.format === 'env' || cli.format === 'shell')
+        printVariables(cli, cli.format, path, response);
+      else if (field === undefined) printSecret(cli, secretOf(cli, path), response);
       else printField(cli, secretOf(cli, path), response, field);
     },
     vault: vaultForm({
@@ -201,6 +206,7 @@ export const kvCommands: CommandTable = {
     request: (_, mount) => ['PUT', `sys/mounts/${mount}/tune`, { options: { version: '2' } }],
     done: (mount) => `Success! Tuned the secrets engine at: ${mount}/`,
   }),
+  ...kvFileCommands,
   ...kvRestoreCommand,
   ...kvMoveCommands,
   ...kvMetadataCommands,
@@ -215,7 +221,7 @@ function versionRequest(cli: Cli, path: string): RequestOf<'kv.get'> {
 async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   const { io, options } = cli;
   const secret = secretOf(cli, path);
-  const values = { ...(await readKeyValues(data, io)), ...removalOf(options.list('remove-data')) };
+  const values = { ...(await readSecretData(data, io)), ...removalOf(options.list('remove-data')) };
   if (Object.keys(values).length === 0)
     throw usageError('Nothing to change: pass data or --remove-data');
   const response =

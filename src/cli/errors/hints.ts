@@ -16,6 +16,9 @@ export const hints: Readonly<Record<string, string>> = {
   'config.unreadable': "check the file's path, given with -c or in the configuration",
   'kv.already-there':
     'choose another path, or write a new version of that secret with "strongroom kv put"',
+  'kv.changed-since-preview': 'run the command again to see what it would change now',
+  'kv.export-incomplete':
+    'export the rest with --skip-unreadable; --show-policy prints the rules that all of it needs',
   'kv.not-found': 'check the path; "strongroom kv list" shows the secrets in a folder',
   'kv.version-not-found': 'see its versions: "strongroom kv metadata get MOUNT/PATH"',
   'kv.version-deleted': 'restore it first: "strongroom kv undelete -versions=N MOUNT/PATH"',

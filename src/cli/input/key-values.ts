@@ -11,12 +11,14 @@ export type JsonObject = Readonly<Record<string, unknown>>;
  * is a whole JSON object. A repeated key makes a list.
  *
  * @param isTyped the values are passwords and names, so a piped one loses its final line break.
+ * @param parseWhole parses a lone `-` or `@file`.
  * @throws StrongroomError `cli.usage`, naming the key and never the value.
  */
 export async function readKeyValues(
   args: readonly string[],
   io: Pick<CliIo, 'readStdin' | 'askHiddenText' | 'err'>,
   isTyped = false,
+  parseWhole: (text: string, source: string) => JsonObject | Promise<JsonObject> = parseObject,
 ): Promise<JsonObject> {
   const out: Record<string, unknown> = Object.create(null);
   const seen = new Set<string>();
@@ -28,11 +30,11 @@ export async function readKeyValues(
   };
   for (const arg of args) {
     if (arg === '-') {
-      Object.assign(out, parseObject(await stdin(), 'standard input'));
+      Object.assign(out, await parseWhole(await stdin(), 'standard input'));
       continue;
     }
     if (arg.startsWith('@')) {
-      Object.assign(out, parseObject(readTextFile(arg.slice(1)), arg.slice(1)));
+      Object.assign(out, await parseWhole(readTextFile(arg.slice(1)), arg.slice(1)));
       continue;
     }
     const at = arg.indexOf('=');
@@ -88,7 +90,7 @@ export function removalOf(keys: readonly string[]): JsonObject {
   return Object.fromEntries(keys.map((key) => [key, null]));
 }
 
-function parseObject(saved: string, source: string): JsonObject {
+export function parseObject(saved: string, source: string): JsonObject {
   const text = plainLines(saved);
   const fault = jsonFault(text);
   if (fault !== undefined)

@@ -2,8 +2,8 @@ import { stringifyExactly } from '../../lib/index.ts';
 import { csvOf } from './csv.ts';
 
 export const formats = ['table', 'json', 'yaml'] as const;
-/** All output formats, including CSV, which only some lists support. */
-export const everyFormat = [...formats, 'csv'] as const;
+/** All output formats, including CSV, which only some lists support, and those for the fields of secrets. */
+export const everyFormat = [...formats, 'csv', 'env', 'shell'] as const;
 export type Format = (typeof everyFormat)[number];
 
 /** A response in both forms: the document for programs, and the table for people. */
@@ -20,6 +20,9 @@ export type Render = (view: View) => string;
 /** Returns the function that formats responses. The YAML library is loaded only if needed. */
 export async function rendererOf(format: Format): Promise<Render> {
   switch (format) {
+    // Commands write variables themselves. What else they print, such as a policy, is a table.
+    case 'env':
+    case 'shell':
     case 'table':
       return (view) => view.table();
     case 'json':

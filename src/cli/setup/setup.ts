@@ -111,7 +111,7 @@ function reportInitialised(cli: Cli, wasEmpty: boolean): void {
 /** Connects to this machine's node alone, whatever the flags and variables of the command name. */
 function connected(cli: Cli, address: string, caCert: string, token?: string): Promise<Cli> {
   const io = { ...cli.io, env: { STRONGROOM_TOKEN: token }, homeDir: undefined };
-  return Cli.open({ io, options: new Options({ address, caCert }) }, false);
+  return Cli.open({ io, options: new Options({ address, caCert }) }, {});
 }
 
 /** Repeats `attempt` while the service runs. */

@@ -16,7 +16,7 @@ export { findRunFile, readRunFile } from './run-file.ts';
 export { type LoginSettings, type RunSettings, runSettings } from './run-settings.ts';
 export { SealedCache } from './sealed-cache.ts';
 export { ValueWatch } from './value-watch.ts';
-export { variablesOf } from './variables.ts';
+export { isRiskyName, variablesOf } from './variables.ts';
 export {
   isVariableName,
   locationsOf,

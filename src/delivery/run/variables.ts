@@ -113,6 +113,6 @@ function toVariableValue(
 }
 
 /** Whether a variable of this name has to be requested explicitly. */
-function isRiskyName(name: string): boolean {
+export function isRiskyName(name: string): boolean {
   return RISKY_NAMES.has(name) || RISKY_FAMILIES.test(name);
 }

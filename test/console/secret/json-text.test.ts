@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { faultInJson, hidden, jsonParts } from '../../../console/src/secret/json-text.ts';
+import { hidden, jsonParts } from '../../../console/src/secret/json-text.ts';
+import { faultInJson } from '../../../src/formats/secret-files/index.ts';
 
 const object = fc.dictionary(fc.string(), fc.jsonValue());
 

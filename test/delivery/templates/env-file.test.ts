@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readEnv } from '../../../console/src/secret/env-text.ts';
 import {
   ConsulTemplate,
   hasBareLineBreak,
   isEnvFile,
 } from '../../../src/delivery/templates/index.ts';
+import { readEnv } from '../../../src/formats/secret-files/index.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const TWO_LINES = 'first\nADMIN=true';
@@ -32,7 +32,7 @@ test.each([
 ])('toEnvValue keeps %j one value for a shell and for the console', (value) => {
   const { text, isBroken } = render('A={{ .Data.data.password | toEnvValue }}\nLAST=1\n', value);
   expect(isBroken).toBe(false);
-  expect(readEnv(text)).toEqual([
+  expect(readEnv(text)).toMatchObject([
     { kind: 'value', name: 'A', value },
     { kind: 'value', name: 'LAST', value: '1' },
   ]);

@@ -1,4 +1,5 @@
 import { type Functions, GoMap, goFunction, printed } from '../../../formats/go-template/index.ts';
+import { envValue } from '../../../formats/secret-files/index.ts';
 import { jsonOf, parsedJson } from './json.ts';
 import { isBlank, trimmed } from './letters.ts';
 import { tomlOf } from './toml-writer.ts';
@@ -20,14 +21,3 @@ export const formatFunctions: Functions = {
   parseJSON: goFunction(['text'], (text) => (text === '' ? new GoMap() : parsedJson(text))),
   parseYAML: goFunction(['text'], (text) => (text === '' ? new GoMap() : parsedYaml(text))),
 };
-
-/**
- * Quotes a text so that it stays one value of a `.env` file, in the way that most programs read alike: shells, systemd,
- * Compose and the dotenv libraries. Plain texts stay as they are, because `docker run --env-file` knows no quotes.
- */
-function envValue(text: string): string {
-  if (/^[\w@%+=:,./-]*$/.test(text)) return text;
-  // Nothing is special between single quotes, not even a line break, but nothing can end them either.
-  if (!text.includes("'")) return `'${text}'`;
-  return `"${text.replace(/["\\$`]/g, '\\$&')}"`;
-}

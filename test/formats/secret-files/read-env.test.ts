@@ -1,8 +1,13 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { readEnv } from '../../../console/src/secret/env-text.ts';
+import { readEnv } from '../../../src/formats/secret-files/index.ts';
 
-const value = (name: string, text: string) => ({ kind: 'value', name, value: text });
+const value = (name: string, text: string) => ({
+  kind: 'value',
+  line: expect.any(Number),
+  name,
+  value: text,
+});
 
 it('a .env text is read as shells and their libraries read it', () => {
   const text = [

@@ -1,0 +1,64 @@
+import { membersOf, readFormats } from '../../formats/secret-files/index.ts';
+import { utf8Text } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import type { CommandTable, StrongroomRow } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../input/flag.ts';
+import { exportFile, fileText, missing } from '../secret-files/export-file.ts';
+import { importFile } from '../secret-files/import-file.ts';
+import { mountFlag } from './kv-path.ts';
+
+const pathArg = { '<path>': 'MOUNT/PATH, such as secret/shop/dev/app; a folder ends with "/"' };
+
+const exportRow: StrongroomRow = {
+  about: 'write a secret or a folder as a file; --format env, shell, json or yaml',
+  args: pathArg,
+  flags: {
+    ...mountFlag,
+    '--out <file>': 'write it to a new file (mode 0600), whose name can choose the format',
+    '--force': 'replace that file if it exists',
+    '--skip-unreadable': 'leave out the secrets that you may not read, and name them',
+  },
+  variables: true,
+  run: exportFile,
+};
+
+/** Secrets as `.env`, JSON and YAML files. */
+export const kvFileCommands: CommandTable = {
+  'kv import': {
+    about: 'merge a .env, JSON or YAML file into a secret or a folder, with a preview',
+    args: { ...pathArg, '<file>': 'the file, or "-" for standard input' },
+    flags: {
+      ...mountFlag,
+      '--dry-run': 'only show which fields would change',
+      '--replace': "also remove the fields that the file doesn't have",
+      '--cas <version>': flag.count(
+        'only import if this is the current version, as --dry-run showed',
+      ),
+      '--file-format <format>': flag.text("if the file's name and first line don't show it", {
+        choices: readFormats,
+      }),
+      '--yes': "don't ask before values are replaced or removed",
+    },
+    run: importFile,
+  },
+  'kv export': exportRow,
+};
+
+export const exportCommand: CommandTable = {
+  export: { ...exportRow, about: 'the same as "kv export"' },
+};
+
+/** Prints the response of `kv get` as variables. */
+export function printVariables(
+  cli: Cli,
+  format: 'env' | 'shell',
+  path: string,
+  { data, version }: ResponseOf<'kv.get'>,
+): void {
+  if (cli.options.has('field')) throw usageError(`Choose one of --field and --format ${format}`);
+  const fields =
+    data === undefined ? missing(path, version?.version ?? 0) : membersOf(utf8Text(data));
+  cli.io.out(fileText(path, [{ path: '', fields }], format));
+}

@@ -1,0 +1,132 @@
+import {
+  collectFolder,
+  type FileSecret,
+  formatOfName,
+  SecretFileError,
+  secretFileText,
+  type WriteFormat,
+} from '../../formats/secret-files/index.ts';
+import { hasCode, StrongroomError, shellWord, utf8Bytes } from '../../lib/index.ts';
+import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
+import { destinationOf } from '../output/destination.ts';
+import { safeForTerminal } from '../output/table.ts';
+import { newDestination, writeNewSecret, writeTo } from '../output/write-file.ts';
+import { StoredSecrets } from './stored-secrets.ts';
+
+const NAMED_MAX = 10;
+
+/** Writes a secret or a folder as a file. Nothing is written unless all of it can be. */
+export async function exportFile(cli: Cli, typed: string): Promise<void> {
+  const { io, options } = cli;
+  const out = options.text('out') ?? '-';
+  if (options.text('format') === 'table')
+    throw usageError('An export has no format table: use env, shell, json or yaml');
+  // Checked first, so that no secret is read in vain.
+  const to = options.flag('force') ? destinationOf(out) : newDestination(out);
+  const source = await StoredSecrets.open(cli, typed);
+  const name = source.nameOf('');
+  const format = formatOf(cli, formatOfName(out), source.isFolder);
+  const secrets = await (source.isFolder ? readFolder(cli, source) : readOne(source)).catch(
+    (error: unknown) => {
+      throw explained(name, error);
+    },
+  );
+  if (options.flag('show-policy')) return;
+  const text = fileText(name, secrets, format);
+  if (format === 'env' || format === 'shell') await warnOfRiskyNames(cli, secrets);
+  if (to.kind === 'standard-output') return io.out(text);
+  // A replaced file does not pass on its permissions, because others may have been able to read it.
+  if (to.kind === 'file' && options.flag('force'))
+    await writeTo(io, { ...to, before: undefined }, [utf8Bytes(text)]);
+  else await writeNewSecret(io, out, text);
+  const what = source.isFolder ? `${secrets.length} of the secrets in ${name}` : name;
+  io.out(`${safeForTerminal(`Exported ${what} to ${out}`)}\n`);
+}
+
+/** @throws StrongroomError `cli.cannot-export` */
+export function fileText(
+  name: string,
+  secrets: readonly FileSecret[],
+  format: WriteFormat,
+): string {
+  try {
+    return secretFileText(secrets, format);
+  } catch (error) {
+    throw explained(name, error);
+  }
+}
+
+function explained(name: string, cause: unknown): unknown {
+  if (!(cause instanceof SecretFileError)) return cause;
+  return new StrongroomError('cli.cannot-export', `Cannot export ${name}: ${cause.message}`, {
+    cause,
+  });
+}
+
+/** The flag decides, then the file's name, then STRONGROOM_FORMAT. */
+function formatOf(
+  { format, options }: Cli,
+  named: WriteFormat | undefined,
+  isFolder: boolean,
+): WriteFormat {
+  if (named !== undefined && !options.has('format')) return named;
+  if (format !== 'table' && format !== 'csv') return format;
+  return isFolder ? 'json' : 'env';
+}
+
+async function readOne(source: StoredSecrets): Promise<readonly FileSecret[]> {
+  const { fields, version } = await source.read('');
+  return [{ path: '', fields: fields ?? missing(source.nameOf(''), version) }];
+}
+
+/** @param version the deleted version; 0 if there is no secret. @throws StrongroomError always */
+export function missing(name: string, version: number): never {
+  const details = { typedPath: name };
+  if (version !== 0)
+    throw new StrongroomError(
+      'kv.version-deleted',
+      `Cannot export ${name}: version ${version} is deleted`,
+      { details },
+    );
+  const why = name.endsWith('/')
+    ? 'it has no secrets'
+    : `there is no secret at this path; a folder ends with "/", as in ${shellWord(`${name}/`)}`;
+  throw new StrongroomError('kv.not-found', `Cannot export ${name}: ${why}`, { details });
+}
+
+async function readFolder(
+  { io, options }: Cli,
+  source: StoredSecrets,
+): Promise<readonly FileSecret[]> {
+  const { secrets, refused, deleted } = await collectFolder({
+    list: (path, after) => source.list(path, after),
+    read: async (path) => (await source.read(path)).fields,
+    isRefusal: (error) => hasCode(error, 'auth.permission-denied', 'auth.approval-needed'),
+  });
+  if (refused.length > 0 && (!options.flag('skip-unreadable') || secrets.length === 0)) {
+    const more = refused.length > NAMED_MAX ? ` and ${refused.length - NAMED_MAX} more` : '';
+    const names = refused.slice(0, NAMED_MAX).map((path) => source.nameOf(path));
+    throw new StrongroomError(
+      'kv.export-incomplete',
+      `Cannot export all of ${source.nameOf('')}: this token may not read ${names.join(', ')}${more}`,
+    );
+  }
+  for (const path of refused)
+    io.err(
+      `Warning: left out ${safeForTerminal(source.nameOf(path))}, which this token may not read\n`,
+    );
+  for (const path of deleted)
+    io.err(`Note: left out ${safeForTerminal(source.nameOf(path))}, which is deleted\n`);
+  return secrets.length > 0 ? secrets : missing(source.nameOf(''), 0);
+}
+
+/** Whoever can write a secret could otherwise run code unnoticed in the shell that loads it. */
+async function warnOfRiskyNames({ io }: Cli, secrets: readonly FileSecret[]): Promise<void> {
+  const { isRiskyName } = await import('../../delivery/run/index.ts');
+  const names = new Set(
+    secrets.flatMap(({ fields }) => fields.map(({ name }) => name)).filter(isRiskyName),
+  );
+  if (names.size > 0)
+    io.err(`Warning: these variables change how programs run: ${[...names].join(', ')}\n`);
+}

@@ -1,0 +1,110 @@
+/**
+ * A field of a secret (a JSON member), with the exact JSON text of its value. Unchanged values keep the same
+ * characters: a number of 19 digits, 1.10, the order of nested names.
+ */
+export interface Member {
+  readonly name: string;
+  readonly raw: string;
+}
+
+/**
+ * The members of a JSON object.
+ * @throws SyntaxError if it isn't one
+ */
+export function membersOf(json: string): readonly Member[] {
+  const whole: unknown = JSON.parse(json);
+  if (typeof whole !== 'object' || whole === null || Array.isArray(whole))
+    throw new SyntaxError('A secret must be a JSON object, such as {"name": "value"}');
+  const members: Member[] = [];
+  const at = new Cursor(json);
+  at.take('{');
+  while (at.peek() === '"') {
+    const name = JSON.parse(at.value()) as string;
+    at.take(':');
+    members.push({ name, raw: at.value() });
+    if (at.peek() === ',') at.take(',');
+  }
+  return members;
+}
+
+/** Reads well-formed JSON from left to right. */
+class Cursor {
+  readonly #text: string;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  peek(): string {
+    while (/\s/.test(this.#text[this.#at] ?? '')) this.#at++;
+    return this.#text[this.#at] ?? '';
+  }
+
+  take(mark: string): void {
+    if (this.peek() !== mark) throw new SyntaxError(`Expected ${mark}`);
+    this.#at++;
+  }
+
+  /** The exact text of the next value. */
+  value(): string {
+    const first = this.peek();
+    const start = this.#at;
+    if (first === '"') this.#skipText();
+    else if (first === '{' || first === '[') this.#skipNested();
+    else while (/[^\s,\]}]/.test(this.#text[this.#at] ?? ' ')) this.#at++;
+    return this.#text.slice(start, this.#at);
+  }
+
+  #skipText(): void {
+    for (this.#at++; this.#text[this.#at] !== '"'; this.#at++)
+      if (this.#text[this.#at] === '\\') this.#at++;
+    this.#at++;
+  }
+
+  #skipNested(): void {
+    let depth = 0;
+    do {
+      const mark = this.#text[this.#at];
+      if (mark === '"') {
+        this.#skipText();
+        continue;
+      }
+      if (mark === '{' || mark === '[') depth++;
+      if (mark === '}' || mark === ']') depth--;
+      this.#at++;
+    } while (depth > 0);
+  }
+}
+
+export function jsonOf(members: readonly Member[]): string {
+  return `{${members.map(({ name, raw }) => `${JSON.stringify(name)}:${raw}`).join(',')}}`;
+}
+
+export function isText({ raw }: Member): boolean {
+  return raw.startsWith('"');
+}
+
+/** The text that users see and copy: a string itself, and any other value as JSON. */
+export function plainValue(member: Member): string {
+  return isText(member) ? (JSON.parse(member.raw) as string) : member.raw;
+}
+
+/** A string, or a number or word, in valid JSON. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[^\s"{}[\]:,]+|[:,]|\s+/g;
+
+/** Rewrites each string, number, word, ":" and "," of valid JSON, and removes the blanks between them. */
+export function withTokens(raw: string, rewrite: (token: string) => string): string {
+  // Strings can be escaped in several ways, so they are first brought into one form.
+  const normal = (text: string) => JSON.stringify(JSON.parse(text));
+  if (raw.startsWith('"')) return rewrite(normal(raw));
+  return raw.replace(TOKEN, (token) => {
+    if (token.trim() === '') return '';
+    return rewrite(token.startsWith('"') ? normal(token) : token);
+  });
+}
+
+/** The JSON text of a value without its layout. Numbers keep their digits. */
+export function compactJson(raw: string): string {
+  return withTokens(raw, (token) => token);
+}
