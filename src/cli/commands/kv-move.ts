@@ -1,3 +1,4 @@
+import { shellWord } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable, StrongroomRow } from '../command-table.ts';
@@ -29,6 +30,10 @@ function carrying(how: 'move' | 'copy', done: string, about: string): Strongroom
         cli.io.err(
           `Not ${done.toLowerCase()}: ${safeForTerminal(path)} (${safeForTerminal(code)})\n`,
         );
+      }
+      if (total.passedOver.some(({ code }) => code === 'kv.already-there')) {
+        const command = `strongroom kv promote ${shellWord(from)} ${shellWord(to)}`;
+        cli.io.err(`Next: update the secrets that exist, as new versions: ${command}\n`);
       }
       return exitStatus.server;
     },

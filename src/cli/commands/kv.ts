@@ -35,10 +35,12 @@ import {
   sendVersions,
 } from '../vault-compat/kv.ts';
 import { listAt } from '../vault-compat/paths.ts';
+import { kvDiffCommand } from './kv-diff.ts';
 import { kvFileCommands, printVariables } from './kv-files.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
 import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
+import { kvPromoteCommand } from './kv-promote.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
 
 const dataHelp = 'key=value, key=@FILE, key=-, or a whole .env, JSON or YAML file as @FILE or -';
@@ -189,7 +191,9 @@ export const kvCommands: CommandTable = {
     args: secretArg,
     flags: {
       ...mountFlag,
-      '--version <number>': flag.count('the version to restore', { isRequired: true }),
+      '--version <number>': flag.count('the version to restore; default: the previous one', {
+        range: [1, 2 ** 32 - 1],
+      }),
     },
     operation: 'kv.rollback',
     request: versionRequest,
@@ -209,6 +213,8 @@ export const kvCommands: CommandTable = {
   ...kvFileCommands,
   ...kvRestoreCommand,
   ...kvMoveCommands,
+  ...kvDiffCommand,
+  ...kvPromoteCommand,
   ...kvMetadataCommands,
 };
 

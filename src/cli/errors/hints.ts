@@ -15,10 +15,12 @@ export const hints: Readonly<Record<string, string>> = {
   'config.invalid': 'fix the file; docs/configuration.md lists every field',
   'config.unreadable': "check the file's path, given with -c or in the configuration",
   'kv.already-there':
-    'choose another path, or write a new version of that secret with "strongroom kv put"',
+    'choose another path, or bring the changes there as a new version: "strongroom kv promote FROM TO"',
   'kv.changed-since-preview': 'run the command again to see what it would change now',
   'kv.export-incomplete':
     'export the rest with --skip-unreadable; --show-policy prints the rules that all of it needs',
+  'kv.preview-outdated': 'run "strongroom kv promote" again, to see what would change now',
+  'kv.promotion-blocked': 'resolve what is listed above, or promote the other secrets one by one',
   'kv.not-found': 'check the path; "strongroom kv list" shows the secrets in a folder',
   'kv.version-not-found': 'see its versions: "strongroom kv metadata get MOUNT/PATH"',
   'kv.version-deleted': 'restore it first: "strongroom kv undelete -versions=N MOUNT/PATH"',
@@ -75,9 +77,12 @@ export function hintFor(error: StrongroomError): string | undefined {
     return `an administrator can see what would allow it: "strongroom why ${refusal}"`;
   if (error.code === 'auth.permission-denied' && denial !== undefined) return denial;
   const nextStep = error.details['next'];
-  const isSelfExplaining = ['cli.usage', 'config.invalid', 'sandbox.unavailable'].includes(
-    error.code,
-  );
+  const isSelfExplaining = [
+    'auth.approval-needed',
+    'cli.usage',
+    'config.invalid',
+    'sandbox.unavailable',
+  ].includes(error.code);
   if (isSelfExplaining && typeof nextStep === 'string') return nextStep;
   const own = hints[error.code];
   if (own !== undefined) return withTypedPath(own, error);
@@ -93,8 +98,10 @@ export function hintFor(error: StrongroomError): string | undefined {
 
 /** Puts the user's path into a hint, if the command has set `details.typedPath`. */
 function withTypedPath(hint: string, { code, details }: StrongroomError): string {
-  const { typedPath, mayBeFolder } = details;
+  const { typedPath, typedTo, mayBeFolder } = details;
   if (typeof typedPath !== 'string') return hint;
+  if (typeof typedTo === 'string')
+    return hint.replace('FROM TO', () => `${shellWord(typedPath)} ${shellWord(typedTo)}`);
   if (code !== 'kv.not-found') return hint.replace('MOUNT/PATH', () => shellWord(typedPath));
   if (mayBeFolder === true)
     return `check the path; if it is a folder, list it: "strongroom kv list ${shellWord(typedPath)}"`;

@@ -11,7 +11,7 @@ const ALSO: ReadonlySet<string> = new Set(['get', 'put', 'list', 'delete', 'move
  */
 function explained(
   operation: string,
-  { mount, path = '' }: SecretFields,
+  { mount, path = '', to }: SecretFields,
   refusal: unknown,
 ): unknown {
   const [, doing = ''] = operation.split('.');
@@ -24,6 +24,7 @@ function explained(
       traits: refusal.traits,
       cause: refusal,
     });
+  if (refusal.code === 'kv.already-there') return failure(refusal.message, whole, { typedTo: to });
   if (refusal.code !== 'kv.not-found') return failure(refusal.message);
   const inside = /^(?:meta)?data\/(.+)$/s.exec(path)?.[1];
   if (inside !== undefined) {

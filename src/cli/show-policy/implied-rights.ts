@@ -13,10 +13,15 @@ export interface Needed extends RehearsedRequest {
 export function withImpliedRights(request: RehearsedRequest): readonly Needed[] {
   const { operation, payload } = request;
   if (operation === 'inventory.list') return ofSecretsBelow(payload.below ?? '');
+  if (operation === 'kv.diff') return (payload.paths ?? []).flatMap(toCompare);
+  if (operation === 'kv.previewPromotion') {
+    const target = everySecretAt(payload.to ?? '');
+    const writes = ['kv.get', 'kv.put'].map((name) => ({ operation: name, payload: target }));
+    return [...toCompare(payload.from ?? ''), ...writes];
+  }
   if (operation !== 'kv.move' && operation !== 'kv.copy') return [request];
   const from = { ...payload, path: allIn(payload.path ?? '') };
-  const to = folderPath(payload.to ?? '', undefined);
-  const there = { ...to, path: allIn(to.path) };
+  const there = everySecretAt(payload.to ?? '');
   return [
     { operation, payload: from },
     { operation: 'kv.get', payload: from },
@@ -34,6 +39,18 @@ function ofSecretsBelow(below: string): readonly Needed[] {
     { operation: 'kv.list', payload },
     { operation: 'kv.getMetadata', payload },
   ];
+}
+
+/** Returns the requests whose rights are needed to compare a secret or a folder. */
+function toCompare(whole: string): readonly Needed[] {
+  const payload = everySecretAt(whole);
+  const operations = payload.path.endsWith('*') ? ['kv.list', 'kv.get'] : ['kv.get'];
+  return operations.map((operation) => ({ operation, payload }));
+}
+
+function everySecretAt(whole: string) {
+  const { mount, path } = folderPath(whole, undefined);
+  return { mount, path: allIn(path) };
 }
 
 /** Adds "*" to a folder's path, so that a policy rule covers everything below it. */

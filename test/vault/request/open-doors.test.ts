@@ -36,7 +36,7 @@ const LOGINS = `
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
   approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
-  drift.report inventory.list inventory.listEnding namespace.findMount
+  drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
   namespace.listReachable namespace.reachableMounts search.browse search.find search.findFields`;
 
 it('a caller without a token may log in and use the operations listed here, and nothing else', () => {

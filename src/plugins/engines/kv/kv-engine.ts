@@ -3,6 +3,9 @@ import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
 import { carryOperations } from './carry/carry-operations.ts';
 import { looseKind } from './carry/staging.ts';
+import { diff } from './environments/diff.ts';
+import { previewPromotion } from './environments/preview-promotion.ts';
+import { promote } from './environments/promote.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
@@ -89,6 +92,9 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       getConfig,
       putConfig,
       ...carryOperations(order),
+      diff,
+      previewPromotion,
+      promote,
       importOperation,
       ...rotationOperations(rotating),
     ],

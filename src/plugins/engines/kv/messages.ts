@@ -124,7 +124,10 @@ export const versionsRequest = message('KvVersionsRequest', {
 });
 export const rollbackRequest = {
   ...secretPath,
-  version: { type: 'uint32', about: 'The version whose data is written again' },
+  version: {
+    type: 'uint32',
+    about: 'The version whose data is written again; 0: the previous one',
+  },
 } as const satisfies MessageSpec;
 export const changeResponse = message('KvChangeResponse', {
   revision,

@@ -29,13 +29,14 @@ const PUT_DROPS_MAX = 64;
  * Adds a version, which changes two records: the data and the secret's metadata. If there are too many versions, the
  * oldest are deleted, and the new one takes the place of the first of them.
  *
- * @param context without a caller if the vault itself writes the version, as in a rotation.
+ * @param context without a caller if the vault itself writes the version, as in a rotation. With `retainsAll`, no
+ * version is deleted.
  * @param isChanging whether a rotation still decides who gets the new version.
  * @returns the fields of the response.
  */
 export function writeVersion(
   context: Pick<WriteContext, 'storage' | 'nowMs' | 'mount'> &
-    Partial<Pick<WriteContext, 'caller'>>,
+    Partial<Pick<WriteContext, 'caller'>> & { readonly retainsAll?: boolean },
   path: string,
   data: Uint8Array,
   cas: number | undefined,
@@ -50,7 +51,8 @@ export function writeVersion(
   const version = base.currentVersion + 1;
   const settings = settingsInForce(base, config);
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
-  const dropped = base.versions.slice(0, Math.min(overMax, PUT_DROPS_MAX));
+  const dropsMax = context.retainsAll === true ? 0 : PUT_DROPS_MAX;
+  const dropped = base.versions.slice(0, Math.min(overMax, dropsMax));
   const [replaced, ...others] = dropped;
   const added = {
     version,

@@ -186,6 +186,6 @@ function sealedBytes(path: readonly string[]): number {
 export function alreadyThere(): StrongroomError {
   return new StrongroomError(
     'kv.already-there',
-    'Cannot write to the target: a secret already exists there; delete its metadata first, or choose another name',
+    'Cannot write to the target: a secret already exists there; choose another name, or promote to it',
   );
 }

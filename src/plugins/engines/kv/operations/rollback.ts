@@ -19,7 +19,13 @@ export const rollback = defineOperation({
       const { storage, mount, nowMs } = context;
       const secret = new Secret(storage, mount, request.path);
       const record = secret.requireRecord();
-      const version = versionOf(record, request.version);
+      if (request.version === 0 && record.currentVersion < 2) {
+        throw new StrongroomError(
+          'kv.version-not-found',
+          'Cannot roll back: the secret has no previous version',
+        );
+      }
+      const version = versionOf(record, request.version || record.currentVersion - 1);
       if (version === undefined) throw versionNotFound();
       const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
       if (data === undefined) {

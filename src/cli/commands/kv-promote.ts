@@ -1,0 +1,138 @@
+import { hasCode, StrongroomError } from '../../lib/index.ts';
+import type { messages, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import type { CommandTable } from '../command-table.ts';
+import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../input/flag.ts';
+import { folderPath } from '../input/secret-path.ts';
+import { renderKeyValues, renderTable, safeForTerminal } from '../output/table.ts';
+
+type Planned = messages.KvPromotedSecret;
+
+export const kvPromoteCommand: CommandTable = {
+  'kv promote': {
+    about: 'copy changed fields to another environment, as new versions, after a preview',
+    args: {
+      '<from>': 'MOUNT/PATH, such as secret/shop/staging/; a folder ends with "/"',
+      '<to>': 'MOUNT/PATH, such as secret/shop/prod/',
+    },
+    flags: {
+      '--field <name>': flag.list('only this field; can be repeated, or separated by commas'),
+      '--prune': 'also remove the fields that only the target has',
+      '--dry-run': 'only show what would change',
+      '--yes': "don't ask for confirmation",
+      '--reason <text>': 'request approval with this reason, if a policy requires it',
+    },
+    run: promote,
+  },
+};
+
+const ACTIONS: Readonly<Record<string, string>> = {
+  overwrite: 'overwrite (you may not read the target)',
+  keep: 'keep (belongs to one environment)',
+  omit: 'leave missing (belongs to one environment)',
+};
+
+async function promote(cli: Cli, from: string, to: string): Promise<number> {
+  const { io, options } = cli;
+  const prune = options.flag('prune');
+  const preview = await cli.call('kv.previewPromotion', { from, to, prune }, {});
+  requireWhole(cli, from, preview);
+  const chosen = onlyFields(preview.secrets, options.list('field'));
+  const secrets = withFields(chosen, ({ action }) => action !== 'keep' && action !== 'omit');
+  const table = chosen.length === 0 ? '' : `${tableOf(to, chosen)}\n`;
+  // The digest stays out of the output, because guesses at the values could be tested against it.
+  const planned = chosen.map(({ check: _, ...secret }) => secret);
+  const finish = (text: string, more = {}) =>
+    cli.print({ document: { secrets: planned, promoted: [], ...more }, table: () => text });
+  if (secrets.length === 0 || options.flag('dry-run')) {
+    finish(table + (secrets.length === 0 ? 'Nothing to promote\n' : 'Nothing was changed\n'));
+    return exitStatus.ok;
+  }
+  const isAsked = !options.flag('yes');
+  if (isAsked) {
+    const answer = io.isTerminal ? await io.ask(`${table}Promote? (yes/no) `) : undefined;
+    if (!/^\s*y(?:es)?\s*$/i.test(answer ?? '')) {
+      if (answer === undefined) finish(table);
+      io.err(`Nothing was changed${answer === undefined ? ': add --yes to promote' : ''}\n`);
+      return exitStatus.local;
+    }
+  }
+  const outcome = await send(cli, { ...folderPath(to, undefined), from, secrets });
+  finish((isAsked ? '' : table) + outcomeText(outcome), outcome);
+  return 'approval' in outcome ? exitStatus.failedCheck : exitStatus.ok;
+}
+
+/** Refuses to promote a part of a folder, because the target would look up to date although it isn't. */
+function requireWhole(
+  { io }: Cli,
+  from: string,
+  { blocked, unlisted }: ResponseOf<'kv.previewPromotion'>,
+): void {
+  const obstacles = [
+    ...unlisted.map((folder) => `${folder}: you may not list it`),
+    ...blocked.map(({ name, why }) => `${from}${name}: ${why}`),
+  ];
+  if (obstacles.length === 0) return;
+  for (const obstacle of obstacles) io.err(`Cannot promote ${safeForTerminal(obstacle)}\n`);
+  throw new StrongroomError('kv.promotion-blocked', 'Nothing was promoted');
+}
+
+function onlyFields(secrets: readonly Planned[], names: readonly string[]): readonly Planned[] {
+  if (names.length === 0) return secrets;
+  const chosen = withFields(secrets, ({ name }) => names.includes(name));
+  const found = new Set(chosen.flatMap(({ fields }) => fields.map(({ name }) => name)));
+  return names.every((name) => found.has(name)) ? chosen : unknownField(names, found);
+}
+
+function unknownField(names: readonly string[], found: ReadonlySet<string>): never {
+  const name = JSON.stringify(names.find((candidate) => !found.has(candidate)));
+  throw usageError(`Nothing was promoted: no field ${name} differs between source and target`);
+}
+
+/** Retains the wanted fields, and the secrets that have any. */
+function withFields(
+  secrets: readonly Planned[],
+  isWanted: (field: messages.KvPromotedField) => boolean,
+): Planned[] {
+  return secrets
+    .map((secret) => ({ ...secret, fields: secret.fields.filter(isWanted) }))
+    .filter(({ fields }) => fields.length > 0);
+}
+
+function tableOf(to: string, secrets: readonly Planned[]): string {
+  return renderTable(
+    ['Secret', 'Field', 'Action'],
+    secrets.flatMap(({ name, fields }) =>
+      fields.map((field) => [to + name, field.name, ACTIONS[field.action] ?? field.action]),
+    ),
+  );
+}
+
+/** Promotes, or submits the same request for approval. */
+async function send(cli: Cli, request: RequestOf<'kv.promote'>) {
+  try {
+    return { promoted: (await cli.call('kv.promote', request)).promoted };
+  } catch (error) {
+    if (!hasCode(error, 'auth.approval-needed')) throw error;
+    const reason = cli.options.text('reason');
+    if (reason === undefined) {
+      throw new StrongroomError(error.code, 'Nothing was promoted: others must approve it first', {
+        details: { next: 'request approval: run the same command with --reason "..."' },
+        cause: error,
+      });
+    }
+    const submitted = { operation: 'kv.promote', request: JSON.stringify(request), reason };
+    const { token, accessor, ttlMs } = await cli.call('approval.ask', submitted);
+    return { approval: { token, accessor, ttl: Math.round(ttlMs / 1000) } };
+  }
+}
+
+function outcomeText(outcome: Awaited<ReturnType<typeof send>>): string {
+  if (outcome.approval !== undefined)
+    return `${renderKeyValues(outcome.approval)}\nWaiting for approval. Then promote with the token: strongroom approval open\n`;
+  return outcome.promoted
+    .map(({ path, version }) => `Promoted: ${safeForTerminal(path)} is now version ${version}\n`)
+    .join('');
+}

@@ -1,0 +1,84 @@
+import type { ReadContext } from '../../../../vault/index.ts';
+import { byText, type Environment } from './environment.ts';
+import { accessTo, comparableText, readFields, type SecretFields } from './read-fields.ts';
+
+/** The results of a comparison, most serious first. A secret has the first one that any of its fields has. */
+const RESULTS = ['missing', 'different', 'unknown', 'same', 'present', 'own'] as const;
+type Result = (typeof RESULTS)[number];
+
+/** A secret in one environment; undefined if the caller may not see it. */
+type Seen = (SecretFields & { readonly isCompared: boolean }) | undefined;
+
+/**
+ * Compares one secret across environments. Only values that the caller may read affect the result, so nobody can test a
+ * guess by writing it to a secret of their own.
+ *
+ * @returns undefined if the secret is in none of the environments.
+ */
+export async function compareSecret(
+  c: ReadContext,
+  environments: readonly Environment[],
+  name: string,
+  namesOnly: boolean,
+) {
+  const seen: Seen[] = [];
+  for (const environment of environments) {
+    const access = accessTo(c, environment, name);
+    const isCompared = access === 'values' && !namesOnly;
+    seen.push(
+      access === 'none' ? undefined : { ...(await readFields(c, environment, name)), isCompared },
+    );
+  }
+  const states = seen.map((secret) => secret?.state ?? 'denied');
+  if (!states.includes('present') && !states.includes('denied')) return undefined;
+  const names = new Set(seen.flatMap((secret) => [...(secret?.fields.keys() ?? [])]));
+  const fields = [...names].sort(byText).map((field) => compareField(seen, field, namesOnly));
+  const results = new Set(fields.map(({ result }) => result));
+  if (states.includes('denied')) results.add('unknown');
+  const isAbsent = states.includes('missing') || states.includes('deleted');
+  if (fields.length === 0 && isAbsent && states.includes('present')) results.add('missing');
+  return {
+    name,
+    result: RESULTS.find((result) => results.has(result)) ?? (namesOnly ? 'present' : 'same'),
+    states,
+    versions: seen.map((secret) => secret?.record?.currentVersion ?? 0),
+    fields,
+    isComplete: seen.every(
+      (secret) =>
+        secret !== undefined &&
+        [...secret.fields.keys()].every(
+          (field) => namesOnly || secret.isCompared || isOwn(seen, field),
+        ),
+    ),
+  };
+}
+
+function compareField(seen: readonly Seen[], name: string, namesOnly: boolean) {
+  const values: string[] = [];
+  const cells = seen.map((secret) => {
+    if (secret === undefined) return 'denied';
+    if (!secret.fields.has(name)) return 'missing';
+    if (!secret.isCompared) return 'present';
+    const text = comparableText(secret.fields.get(name));
+    if (!values.includes(text)) values.push(text);
+    return String.fromCharCode('A'.charCodeAt(0) + values.indexOf(text));
+  });
+  const result = (): Result => {
+    const lacking = seen.filter((_, at) => cells[at] === 'missing');
+    if (isOwn(seen, name)) {
+      // An environment that marks a field says that it has a value of its own.
+      if (isOwn(lacking, name)) return 'missing';
+      return cells.includes('denied') ? 'unknown' : 'own';
+    }
+    if (lacking.length > 0) return 'missing';
+    if (values.length > 1) return 'different';
+    if (cells.includes('denied')) return 'unknown';
+    if (namesOnly) return 'present';
+    return cells.includes('present') ? 'unknown' : 'same';
+  };
+  return { name, result: result(), cells };
+}
+
+function isOwn(seen: readonly Seen[], field: string): boolean {
+  return seen.some((secret) => secret?.owns(field) === true);
+}

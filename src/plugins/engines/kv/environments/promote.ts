@@ -1,0 +1,130 @@
+import {
+  inTurns,
+  invalidRequest,
+  StrongroomError,
+  stringifyExactly,
+  utf8Bytes,
+} from '../../../../lib/index.ts';
+import { defineOperation, type MessageOf, type WriteContext } from '../../../../vault/index.ts';
+import { DATA_BYTES_MAX } from '../messages.ts';
+import { Secret } from '../secret.ts';
+import { writeVersion } from '../write-version.ts';
+import {
+  type Environment,
+  environmentAt,
+  isFolder,
+  requireComparable,
+  SECRETS_A_TURN,
+} from './environment.ts';
+import { promoteRequest, promoteResponse } from './messages.ts';
+import { isWrite, type Plan, planPromotion } from './plan-promotion.ts';
+
+type Request = MessageOf<typeof promoteRequest>;
+type Previewed = Request['secrets'][number];
+
+/**
+ * Writes what a preview has shown, in one transaction. For policies it is a write to the target, so their rules for
+ * approval apply, and the request shows approvers each field that changes.
+ */
+export const promote = defineOperation({
+  name: 'kv.promote',
+  summary: 'Copies the fields of a preview to another environment, as new versions',
+  pathTemplate: '{mount}/data/{path}',
+  http: { alsoAt: ['{mount}/promote/{path}'] },
+  policyPath: (request) => `${request.mount}/data/${targetOf(request)}`,
+  alsoAt: (request) =>
+    ['', ...request.secrets.map(({ name }) => name)].flatMap((name) =>
+      ['data', 'promote'].map((kind) => `${request.mount}/${kind}/${targetOf(request)}${name}`),
+    ),
+  capability: 'create-or-update',
+  engine: 'kv',
+  exists: (storage, mount, request) =>
+    request.from.endsWith('/') || new Secret(storage, mount, request.path).isThere(),
+  alsoNeeds: (request, { storage, mount }) => ({
+    access: request.secrets.flatMap(({ name, toVersion }) => {
+      const inside = targetOf(request) + name;
+      const path = `${request.mount}/data/${inside}`;
+      if (toVersion > 0)
+        return [
+          { path, anyOf: ['update'] as const },
+          { path, anyOf: ['read', 'patch'] as const },
+        ];
+      const isThere = mount !== undefined && new Secret(storage, mount, inside).isThere();
+      return [{ path, anyOf: [isThere ? 'update' : 'create'] as const }];
+    }),
+  }),
+  request: promoteRequest,
+  response: promoteResponse,
+  run: {
+    kind: 'write',
+    async handle(c, request) {
+      const { mount } = c;
+      const path = targetOf(request);
+      const from = environmentAt(c, request.from);
+      const to = { whole: `${mount.path}/${path}`, mount, path };
+      requireComparable([from, to]);
+      if (request.secrets.length === 0)
+        throw invalidRequest('Nothing to promote: send the secrets of a preview');
+      const promoted = [];
+      for await (const some of inTurns(request.secrets, SECRETS_A_TURN))
+        for (const secret of some) promoted.push(await promoteSecret(c, { from, to }, secret));
+      return { promoted };
+    },
+  },
+});
+
+/** The target inside its mount. The source says whether it is a folder, because URLs may lose a final "/". */
+function targetOf({ from, path }: Request): string {
+  return from.endsWith('/') && path !== '' && !path.endsWith('/') ? `${path}/` : path;
+}
+
+async function promoteSecret(
+  c: WriteContext,
+  between: { readonly from: Environment; readonly to: Environment },
+  previewed: Previewed,
+) {
+  const { name, fields, toVersion } = previewed;
+  if (isFolder(between.to) === (name === ''))
+    throw invalidRequest(
+      'Cannot promote: secrets have a name if, and only if, a folder is promoted',
+    );
+  if (fields.length === 0 || !fields.every(isWrite))
+    throw invalidRequest('Cannot promote: send only fields to add, change, overwrite or remove');
+  const prune = fields.some(({ action }) => action === 'remove');
+  const plan = await planPromotion(c, between, name, prune);
+  if (plan.kind === 'blocked') throw new StrongroomError(plan.code, `Cannot promote: ${plan.why}`);
+  if (plan.kind === 'no-source' || !isAsPreviewed(plan, previewed)) {
+    throw new StrongroomError(
+      'kv.preview-outdated',
+      'Nothing was promoted: the source or the target has changed since the preview',
+    );
+  }
+  const { storage, nowMs, mount, caller } = c;
+  const context = { storage, nowMs, mount, caller, retainsAll: true };
+  const written = writeVersion(context, between.to.path + name, dataOf(plan, previewed), toVersion);
+  return { path: between.to.whole + name, version: written.version.version };
+}
+
+function isAsPreviewed({ source, target, fields, check }: Plan, previewed: Previewed): boolean {
+  const actions = new Map(fields.map(({ name, action }) => [name, action]));
+  return (
+    check === previewed.check &&
+    // Approvers see the numbers and actions, and the rights were checked by them, so they must be true as well.
+    source.record?.currentVersion === previewed.fromVersion &&
+    (target.record?.currentVersion ?? 0) === previewed.toVersion &&
+    previewed.fields.every(({ name, action }) => actions.get(name) === action)
+  );
+}
+
+function dataOf({ source, target }: Plan, { fields }: Previewed): Uint8Array {
+  const merged = new Map(target.fields);
+  for (const { name, action } of fields)
+    if (action === 'remove') merged.delete(name);
+    else merged.set(name, source.fields.get(name));
+  const data = utf8Bytes(stringifyExactly(Object.fromEntries(merged)));
+  if (data.length <= DATA_BYTES_MAX) return data;
+  throw new StrongroomError(
+    'request.too-large',
+    `Cannot promote: a secret would exceed ${DATA_BYTES_MAX} bytes`,
+  );
+}

@@ -1,0 +1,72 @@
+import { parseExactly, stringifyExactly, utf8Text } from '../../../../lib/index.ts';
+import { CallerRights, type ReadContext } from '../../../../vault/index.ts';
+import { rotations } from '../rotation/rotation-records.ts';
+import { isDeleted, Secret, versionOf } from '../secret.ts';
+import type { SecretRecord } from '../secret-record.ts';
+import { byText, type Environment } from './environment.ts';
+
+/** The key of the custom metadata that names the fields of one environment, separated by commas. */
+const ENVIRONMENT_FIELDS = 'environment_fields';
+
+/** The current version of a secret. */
+export interface SecretFields {
+  readonly state: 'present' | 'missing' | 'deleted';
+  readonly record: SecretRecord | undefined;
+  /** The parsed values by field name; empty unless the secret is present. */
+  readonly fields: ReadonlyMap<string, unknown>;
+  /** Whether this secret marks a field as belonging to its environment. */
+  readonly owns: (field: string) => boolean;
+}
+
+/** What the caller may see of a secret. */
+export function accessTo(
+  c: ReadContext,
+  { mount, path }: Environment,
+  name: string,
+): 'values' | 'names' | 'none' {
+  if (mount === undefined) return 'none';
+  const rights = new CallerRights(c);
+  if (rights.may(`${mount.path}/data/${path}${name}`, 'read')) return 'values';
+  return rights.may(`${mount.path}/subkeys/${path}${name}`, 'read') ? 'names' : 'none';
+}
+
+/** Reads a secret for a comparison or a promotion. It checks no rights, so ask `accessTo` first. */
+export async function readFields(
+  { storage, nowMs }: ReadContext,
+  { mount, path }: Environment,
+  name: string,
+): Promise<SecretFields> {
+  const nothing = { record: undefined, fields: new Map<string, unknown>(), owns: () => false };
+  if (mount === undefined) return { ...nothing, state: 'missing' };
+  const secret = new Secret(storage, mount, path + name);
+  if (storage.isDiskSlow) await secret.preloadVersion(0);
+  const record = secret.record();
+  if (record === undefined) return { ...nothing, state: 'missing' };
+  // A rotated password works only in the system where the rotation has set it.
+  const rotation = rotations.read({ storage, mount }, path + name);
+  const owns = ownership(record, rotation ? [...rotation.fields, ...rotation.hookFields] : []);
+  const version = versionOf(record, record.currentVersion);
+  if (version === undefined) return { ...nothing, state: 'missing', record, owns };
+  const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
+  if (data === undefined) return { ...nothing, state: 'deleted', record, owns };
+  const fields = new Map(Object.entries(parseExactly(utf8Text(data)) as object));
+  return { state: 'present', record, fields, owns };
+}
+
+function ownership({ customMetadata }: SecretRecord, rotated: readonly string[]) {
+  const marks = (customMetadata[ENVIRONMENT_FIELDS] ?? '')
+    .split(',')
+    .map((mark) => mark.trim())
+    .filter((mark) => mark !== '');
+  const names = new Set([...marks, ...rotated]);
+  const prefixes = marks.filter((mark) => mark.endsWith('*')).map((mark) => mark.slice(0, -1));
+  return (field: string) => names.has(field) || prefixes.some((start) => field.startsWith(start));
+}
+
+/** A text that is the same for equal values, whatever their spacing, their escapes and the order of their keys. */
+export function comparableText(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return stringifyExactly(value);
+  if (Array.isArray(value)) return `[${value.map(comparableText).join()}]`;
+  const members = Object.entries(value).sort(([a], [b]) => byText(a, b));
+  return `{${members.map(([name, inner]) => `${JSON.stringify(name)}:${comparableText(inner)}`).join()}}`;
+}
