@@ -60,6 +60,7 @@ const anything: SecretQuery = {
   after: '',
   limit: 100,
   order: 'problems',
+  onlyFolders: false,
   direct: false,
   deleted: false,
   unowned: false,

@@ -8,7 +8,15 @@ import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { merged } from '../secret/changes.ts';
 import { Editor } from '../secret/editor.tsx';
-import { type Content, isGone, openSecret, readSecret, writeSecret } from '../secret/kv.ts';
+import {
+  type Content,
+  isGone,
+  type Link,
+  openSecret,
+  readSecret,
+  writeSecret,
+} from '../secret/kv.ts';
+import { LinkNotices } from '../secret/links.tsx';
 import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { jsonOf, type Member } from '../secret/members.ts';
 import { useChanges } from '../secret/use-changes.ts';
@@ -23,6 +31,8 @@ interface Work {
   /** Fields that both users have changed. */
   readonly both?: readonly string[];
   readonly isBlind: boolean;
+  readonly links?: readonly Link[];
+  readonly brokenLinks?: Content['brokenLinks'];
   /** The revision at which the secret was read. */
   readonly revision: number;
 }
@@ -41,7 +51,7 @@ export function EditPage({ path }: PageProps) {
 }
 
 async function begin(path: string): Promise<Work> {
-  const { location, rights, metadata } = await openSecret(path, 0);
+  const { location, rights, metadata, links } = await openSecret(path, 0);
   if (rights.someFields)
     throw new CallError({
       code: 'kv.hidden-fields',
@@ -52,8 +62,8 @@ async function begin(path: string): Promise<Work> {
   const newest = metadata?.versions.find(({ version }) => version === metadata.currentVersion);
   const isEmpty = newest !== undefined && isGone(newest);
   if (rights.read && !isEmpty) {
-    const { members, version, revision } = await readSecret(location, 0);
-    return { location, base: members, version, isBlind: false, revision };
+    const { members, brokenLinks, version, revision } = await readSecret(location, 0);
+    return { location, base: members, version, isBlind: false, links, brokenLinks, revision };
   }
   const version = metadata?.currentVersion;
   return { location, base: [], version, isBlind: !isEmpty, revision: metadata?.revision ?? 0 };
@@ -77,7 +87,12 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
   const save = (members: readonly Member[]) =>
     run(async () => {
       try {
-        await writeSecret(location, jsonOf(members), isVersioned ? version : undefined);
+        await writeSecret(
+          location,
+          jsonOf(members),
+          isVersioned ? version : undefined,
+          work.brokenLinks,
+        );
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
         if (!isLate || isBlind) throw failure;
@@ -120,6 +135,7 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
           This engine stores only one version. Replaced values cannot be restored.
         </Notice>
       )}
+      <LinkNotices links={work.links ?? []} mount={location.mount.path} />
       <Problem error={error} />
       <Editor
         key={`${version} ${both === undefined}`}
@@ -140,5 +156,12 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
 /** Rebases the user's changes on a version that somebody else has saved in the meantime. */
 function onTopOf(work: Work, mine: readonly Member[], theirs: Content): Work {
   const { members, both } = merged(work.base, mine, theirs.members);
-  return { ...work, base: theirs.members, version: theirs.version, start: members, both };
+  return {
+    ...work,
+    base: theirs.members,
+    version: theirs.version,
+    start: members,
+    both,
+    brokenLinks: theirs.brokenLinks,
+  };
 }

@@ -14,6 +14,7 @@ import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
+import { LinkNotices, LinkPermissions } from '../secret/links.tsx';
 import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
 import { Tags } from '../secret/tags.tsx';
@@ -105,6 +106,7 @@ function Opened(props: {
           This is an older version. <a href={addressOf('secret', path)}>Open version {newest}</a>
         </Notice>
       )}
+      <LinkNotices links={secret.links} mount={location.mount.path} />
       {version !== undefined && isGone(version) ? (
         <Notice kind="warning">
           {version.destroyed
@@ -147,6 +149,11 @@ function Opened(props: {
         {rights.programs && isVersioned && (
           <Section title="Programs that use it">
             {() => <Programs path={path} hasSyncs={!rights.copies} />}
+          </Section>
+        )}
+        {rights.linkPermissions && (
+          <Section title="Secrets that may link to it">
+            {() => <LinkPermissions location={location} />}
           </Section>
         )}
         {rights.copies && (

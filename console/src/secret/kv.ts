@@ -7,6 +7,7 @@ import { type Member, membersOf } from './members.ts';
 
 export type Metadata = ResponseFields<'kv.getMetadata'>;
 export type Version = Metadata['versions'][number];
+export type Link = ResponseFields<'kv.getLinks'>['links'][number];
 
 export interface Rights {
   readonly read: boolean;
@@ -26,6 +27,7 @@ export interface Rights {
   readonly copies: boolean;
   readonly rotation: boolean;
   readonly rotate: boolean;
+  readonly linkPermissions: boolean;
 }
 
 /** A secret as the page shows it, without reading its values. */
@@ -38,6 +40,8 @@ export interface OpenSecret {
   readonly version: Version | undefined;
   readonly metadata: Metadata | undefined;
   readonly customMetadata: Readonly<Record<string, string>>;
+  /** The links of the shown version, if that is the current one. */
+  readonly links: readonly Link[];
   /** The revision of this data; 0 if nothing was requested. */
   readonly revision: number;
 }
@@ -55,6 +59,7 @@ export async function openSecret(path: string, version: number): Promise<OpenSec
       version: undefined,
       metadata: undefined,
       customMetadata: {},
+      links: [],
       revision: 0,
     };
   const about = { mount: mount.path, path: inside };
@@ -65,6 +70,9 @@ export async function openSecret(path: string, version: number): Promise<OpenSec
     rights.metadata ? call('kv.getMetadata', about) : Promise.resolve(undefined),
   ]);
   const wanted = version === 0 ? metadata?.currentVersion : version;
+  const isLinked =
+    Boolean(form?.version?.writtenAs) && (version === 0 || version === metadata?.currentVersion);
+  const linked = isLinked ? await call('kv.getLinks', about).catch(unlessRefused) : undefined;
   return {
     location,
     rights,
@@ -73,6 +81,7 @@ export async function openSecret(path: string, version: number): Promise<OpenSec
     version: form?.version ?? metadata?.versions.find((candidate) => candidate.version === wanted),
     metadata,
     customMetadata: form?.customMetadata ?? metadata?.customMetadata ?? {},
+    links: linked?.links ?? [],
     // The two reads ran concurrently. With the lower revision, changes between them are reported again.
     revision: Math.min(form?.revision ?? metadata?.revision ?? 0, metadata?.revision ?? Infinity),
   };
@@ -104,7 +113,16 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
     'sys/who-can',
     'sys/audit/search',
   ];
-  const kinds = ['subkeys', 'undelete', 'destroy', 'delete', 'metadata', 'rotation', 'rotate'];
+  const kinds = [
+    'subkeys',
+    'undelete',
+    'destroy',
+    'delete',
+    'metadata',
+    'rotation',
+    'rotate',
+    'links',
+  ];
   const rights = await capabilitiesAt([data, ...kinds.map(at), drift, copies, whoCan, audit]);
   const can = (path: string, capability: string) => may(rights, path, capability);
   const isVersioned = mount.type === 'kv';
@@ -127,12 +145,15 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
     copies: isVersioned && can(copies, 'read'),
     rotation: isVersioned && can(at('rotation'), 'read'),
     rotate: isVersioned && can(at('rotate'), 'update'),
+    linkPermissions: isVersioned && can(at('links'), 'read'),
   };
 }
 
 /** The values of a secret. In the audit log, this counts as reading it. */
 export interface Content {
   readonly members: readonly Member[];
+  /** The declarations of links that don't work. Their fields are not among the members. */
+  readonly brokenLinks?: Readonly<Record<string, string>>;
   readonly version: number;
   readonly revision: number;
 }
@@ -147,29 +168,39 @@ export async function readSecret(
     const { data } = await call('kv1.get', about);
     return { members: membersOf(textOf(data)), version: 0, revision: 0 };
   }
-  const { data, revision, ...rest } = await call('kv.get', { ...about, version });
+  const { data, revision, ...rest } = await call('kv.get', {
+    ...about,
+    version,
+    skipBrokenLinks: true,
+  });
   const read = rest.version?.version ?? 0;
   if (data === undefined)
     throw new CallError({
       code: 'kv.version-deleted',
       message: `Version ${read} is deleted and cannot be read`,
     });
-  return { members: membersOf(textOf(data)), version: read, revision };
+  const broken = Object.entries(rest.links).filter(([field]) =>
+    Object.hasOwn(rest.brokenLinks, field),
+  );
+  const brokenLinks = Object.fromEntries(broken);
+  return { members: membersOf(textOf(data)), brokenLinks, version: read, revision };
 }
 
 /**
  * @param cas the version that is replaced; 0: the secret must not exist; undefined: any version.
+ * @param links links to keep although `json` lacks their fields. Others stay if their values are unchanged.
  * @throws CallError `kv.check-and-set-mismatch` if somebody else has changed it in the meantime
  */
 export async function writeSecret(
   location: SecretLocation,
   json: string,
   cas: number | undefined,
+  links: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const { mount, inside } = location;
   const about = { mount: mount.path, path: inside, data: base64Of(json) };
   if (mount.type === 'kv') {
-    await call('kv.put', cas === undefined ? about : { ...about, cas });
+    await call('kv.put', { ...about, links, ...(cas === undefined ? {} : { cas }) });
     return;
   }
   if (cas === 0 && (await isTaken(location)))

@@ -37,6 +37,7 @@ import {
 import { listAt } from '../vault-compat/paths.ts';
 import { kvDiffCommand } from './kv-diff.ts';
 import { kvFileCommands, printVariables } from './kv-files.ts';
+import { kvLinkCommands } from './kv-links.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
 import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
@@ -163,6 +164,7 @@ export const kvCommands: CommandTable = {
         return changeVersions(cli, 'kv.deleteVersions', path, 'Deleted');
       }
       const response = await cli.call('kv.delete', secretOf(cli, path));
+      cli.warn(response);
       cli.printDone('Deleted, if it existed', response);
     },
     vault: vaultForm({
@@ -215,6 +217,7 @@ export const kvCommands: CommandTable = {
   ...kvMoveCommands,
   ...kvDiffCommand,
   ...kvPromoteCommand,
+  ...kvLinkCommands,
   ...kvMetadataCommands,
 };
 
@@ -287,6 +290,7 @@ async function changeVersions(
   const secret = secretOf(cli, path);
   const versions = cli.options.list('versions').map(Number);
   const response = await cli.call(operation, { ...secret, versions });
+  cli.warn(response);
   const { passedOver } = response;
   if (passedOver.length > 0) {
     const changed = versions.filter((version) => !passedOver.includes(version));
@@ -339,7 +343,9 @@ function printSecret(
   const whole = `${secret.mount}/${secret.path}`;
   const mount = response.mount || secret.mount;
   const at = { mount, path: whole.slice(mount.length + 1) };
-  const document = { ...response, ...at, data: data ?? null };
+  const { links, sources, brokenLinks: _, ...plain } = response;
+  const isLinked = Object.keys(links).length > 0;
+  const document = { ...plain, ...at, data: data ?? null, ...(isLinked ? { links, sources } : {}) };
   cli.print({
     document,
     table: () => {
@@ -351,6 +357,7 @@ function printSecret(
       ];
       if (data !== undefined)
         parts.push(renderSection('Data', renderKeyValues(data, exactText, 'kept')));
+      if (isLinked) parts.push(renderSection('Links', renderKeyValues(links, exactText, 'kept')));
       return parts.join('\n');
     },
   });

@@ -15,6 +15,7 @@ import { readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { changeByHand, changePlainSecret } from '../leaked/change-by-hand.ts';
 import { isOurToken, revokeToken } from '../leaked/leaked-token.ts';
+import { followLinks } from '../leaked/linked-secrets.ts';
 import { listLeaks } from '../leaked/list-leaks.ts';
 import type { Remedy } from '../leaked/remedy.ts';
 import { reportLeak } from '../leaked/report-leak.ts';
@@ -84,14 +85,15 @@ async function leaked(cli: Cli, what?: string, ...data: string[]): Promise<numbe
     return exitStatus.ok;
   }
   if (cli.format === 'table') cli.io.err(`${done}.\n`);
-  const seen = await followed(remedy.cli ?? cli, remedy.read, beganMs).catch((error: unknown) => {
+  const paths = [remedy.read, ...(remedy.linking ?? [])];
+  const seen = await followed(remedy.cli ?? cli, paths, beganMs).catch((error: unknown) => {
     // The secret has already been changed. Without the right to follow its consumers, only the check is reported as
     // failed, so that nobody changes the secret again.
     if (hasCode(error, 'auth.permission-denied')) return undefined;
     throw error;
   });
   if (seen === undefined) {
-    const why = `Cannot show which programs have the new value: that requires "read" on sys/drift/${remedy.read}`;
+    const why = `Cannot show which programs have the new value: that requires "read" on ${paths.map((path) => `sys/drift/${path}`).join(', ')}`;
     cli.warn({ warnings: [why] });
     cli.printDone(`${done}.`, { done: remedy.done, tookMs, warnings: [why] });
     return exitStatus.failedCheck;
@@ -148,7 +150,10 @@ export async function remedyOf(
   });
   const mount = found.path.replace(/\/$/, '');
   const secret = { mount, path: path.slice(mount.length + 1) };
-  if (found.type === 'kv') return await changeSecret(cli, secret, data);
+  if (found.type === 'kv') {
+    const linking = await followLinks(cli, secret);
+    return { ...(await changeSecret(cli, secret, data)), linking };
+  }
   if (found.type === 'kv1') return await changePlainSecret(cli, secret, data);
   const { type } = found;
   if (isAccountEngine(type)) return await remedyOfAccounts(cli, type, secret);
@@ -350,12 +355,13 @@ async function accountsOf(cli: Cli, username: string): Promise<readonly Account[
 }
 
 /** Reports each program that has received the new version, until all have it or the time is over. */
-async function followed(cli: Cli, path: string, beganMs: number) {
+async function followed(cli: Cli, paths: readonly string[], beganMs: number) {
   const untilMs = performance.now() + (cli.options.number('wait') ?? 0);
   const reported = new Set<string>();
   for (;;) {
-    const drift = await cli.call('drift.get', { path });
-    const { holdings } = drift;
+    const all = await Promise.all(paths.map((path) => cli.call('drift.get', { path })));
+    const holdings = all.flatMap((one) => one.holdings);
+    const drift = { holdings, others: all.some((one) => one.others) };
     const lagging = holdings
       .filter((holding) => holding.lagging)
       .map((holding) => holding.consumer);

@@ -35,8 +35,19 @@ async function whoCan(cli: Cli, capability: string, path: string): Promise<void>
     table: () =>
       holders.length === 0
         ? `Only root tokens may ${capability} ${safeForTerminal(requestedPath)}\n`
-        : holdersTable(holders),
+        : holdersTable(holders) + linksNote(holders),
   });
+}
+
+/** Names the holders that have access only through links, under the secret that they may read. */
+function linksNote(holders: readonly messages.WhoCanHolder[]): string {
+  const paths = new Set(holders.flatMap(({ through }) => through));
+  return [...paths]
+    .map((path) => {
+      const some = holders.filter(({ through }) => through.includes(path));
+      return `\nOf these, only through links in ${safeForTerminal(path)}:\n${holdersTable(some)}`;
+    })
+    .join('');
 }
 
 function printWhy(cli: Cli, response: ResponseOf<'why.get'>): void {

@@ -21,6 +21,8 @@ export const hints: Readonly<Record<string, string>> = {
     'export the rest with --skip-unreadable; --show-policy prints the rules that all of it needs',
   'kv.preview-outdated': 'run "strongroom kv promote" again, to see what would change now',
   'kv.promotion-blocked': 'resolve what is listed above, or promote the other secrets one by one',
+  'kv.link-not-allowed': 'the owner of the source can allow it with "strongroom kv allow-link"',
+  'kv.link-broken': 'see its links: "strongroom kv links MOUNT/PATH"',
   'kv.not-found': 'check the path; "strongroom kv list" shows the secrets in a folder',
   'kv.version-not-found': 'see its versions: "strongroom kv metadata get MOUNT/PATH"',
   'kv.version-deleted': 'restore it first: "strongroom kv undelete -versions=N MOUNT/PATH"',

@@ -8,6 +8,8 @@ export interface Remedy {
   /** The users of the leaked secret, and their addresses. */
   readonly uses?: string;
   readonly read?: string;
+  /** The secrets that link to that one. */
+  readonly linking?: readonly string[];
   /** The context for calls about the new secret, if that is in another namespace. */
   readonly cli?: Cli;
 }

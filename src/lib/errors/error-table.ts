@@ -157,6 +157,9 @@ export const errorTable = {
   'kv.invalid-data': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'kv.check-and-set-mismatch': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.check-and-set-required': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
+  'kv.link-not-allowed': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
+  'kv.link-broken': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
+  'kv.field-is-linked': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.rotation-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'kv.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
 

@@ -16,6 +16,7 @@ export { type KvOptions, kvEngine } from './kv/kv-engine.ts';
 export { Hooks as RotationHooks } from './kv/rotation/hooks.ts';
 export { isDeleted, kinds as kvKinds, versionOf } from './kv/secret.ts';
 export { decodeSecret, type SecretRecord, type StoredVersion } from './kv/secret-record.ts';
+export { decodeContent } from './kv/version-content.ts';
 export { kv1Engine } from './kv1/kv1-engine.ts';
 export { type OutsideOptions, pkiEngine } from './pki/index.ts';
 export { rabbitmqEngine } from './rabbitmq/rabbitmq-engine.ts';

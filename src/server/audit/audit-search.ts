@@ -8,7 +8,7 @@ const SEARCH_MS_MAX = 2_000;
 const FOUND_MAX = 500;
 
 /** Parts of the HTTP API's paths between a mount and the name of a secret. */
-const BETWEEN = /^(?:data|metadata|delete|undelete|destroy|subkeys)\//;
+const BETWEEN = /^(?:data|metadata|delete|undelete|destroy|subkeys|links)\//;
 
 type Hash = (value: string) => string;
 type SearchRequest = Omit<Parameters<AuditControls['search']>[1], 'everywhere'>;
@@ -43,7 +43,7 @@ export async function findRecords(
       (only === '' || (only === 'refused') === (record['error'] !== undefined)) &&
       isWanted(String(record['operation'])) &&
       (remoteAddress === '' || isFrom(String(record['remoteAddress']), remoteAddress)) &&
-      (path === undefined || path.fits(pathFromRoot(record))) &&
+      (path === undefined || pathsOf(record).some((one) => path.fits(one))) &&
       (who === undefined || isOf(record, who)) &&
       (only !== 'secrets' || readsAnother(record, seen)),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
@@ -83,6 +83,15 @@ function pathFromRoot(record: FoundRecord): string {
   const { namespace } = record;
   const above = typeof namespace === 'string' && namespace !== '' ? `${namespace}/` : '';
   return `${above}${String(record['path'])}`;
+}
+
+/** The path of a record, and those of the secrets that it has read through links. These are in the same mount. */
+function pathsOf(record: FoundRecord): readonly string[] {
+  const own = pathFromRoot(record);
+  const { sources } = membersOf(record['response']);
+  if (record['operation'] !== 'kv.get' || !Array.isArray(sources)) return [own];
+  const folder = own.slice(0, own.lastIndexOf('/') + 1);
+  return [own, ...sources.map((source) => folder + String(source))];
 }
 
 /** Finds how a path that a person types is recorded: the name of the secret after the mount is hashed. */

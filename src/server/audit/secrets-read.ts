@@ -25,14 +25,17 @@ const VALUE_READS: ReadonlySet<string> = new Set([
 export function secretsReadIn(record: Payload): readonly SecretRead[] {
   const operation = String(record['operation']);
   if (record['error'] !== undefined || !VALUE_READS.has(operation)) return [];
-  const { namespace = '', path = '', request = {} } = record as RecordedRead;
+  const { namespace = '', path = '', request = {}, response = {} } = record as RecordedRead;
   const { mount = '' } = request;
   const [engine = ''] = operation.split('.');
-  return [{ engine, namespace, mount, path: request.path ?? path.slice(mount.length + 1) }];
+  // Values also come from the sources of links, which are in the same mount.
+  const paths = [request.path ?? path.slice(mount.length + 1), ...(response.sources ?? [])];
+  return paths.map((one) => ({ engine, namespace, mount, path: one }));
 }
 
 interface RecordedRead {
   readonly namespace?: string;
   readonly path?: string;
   readonly request?: { readonly mount?: string; readonly path?: string };
+  readonly response?: { readonly sources?: readonly string[] };
 }

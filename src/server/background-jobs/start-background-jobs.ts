@@ -1,8 +1,8 @@
 import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
 import { HeadWatch } from '../audit/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
+import { noteFormatsInUse } from '../cluster/formats-in-use.ts';
 import { MembershipKeeper } from '../cluster/membership-keeper.ts';
-import { noteSealWrapped } from '../keys/seal-wrapped-mounts.ts';
 import { takeInventory } from '../monitoring/inventory.ts';
 import { probeServing } from '../monitoring/serving-probe.ts';
 import { openChangeWebhooks } from '../webhooks/change-webhooks.ts';
@@ -85,7 +85,7 @@ export async function startBackgroundJobs(
     markGone(foundation, service),
     recoverFromBreakGlass(foundation, service),
     spreadSealWrap(foundation, service),
-    noteSealWrapped(foundation),
+    noteFormatsInUse(foundation),
     settle(foundation),
     followKind(foundation),
     probeServing(foundation, service),

@@ -27,9 +27,9 @@ import {
   parseJoinToken,
   readKeyedToken,
 } from '../certificates/index.ts';
-import { requireReadsAll } from '../keys/seal-wrapped-mounts.ts';
 import { readAuthority, signerOf, trustedOf } from './authority.ts';
 import { caKey, canSign, signingKey } from './ca-key.ts';
+import { requireReadsAll } from './formats-in-use.ts';
 import {
   grantedHosts,
   grantedHostsRecord,

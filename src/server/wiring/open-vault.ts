@@ -1,6 +1,6 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
-import { handedOut } from '../../plugins/engines/index.ts';
+import { handedOut, type KvOptions } from '../../plugins/engines/index.ts';
 import { Deliveries } from '../../plugins/features/index.ts';
 import {
   createVault,
@@ -26,6 +26,8 @@ export interface ProcessDeps
   > {
   readonly access: ClusterAccess;
   readonly hsms: HsmKeys;
+  /** Only the main process has it, because workers don't write. */
+  readonly prepareLinks?: KvOptions['prepareLinks'];
 }
 
 /**
@@ -35,7 +37,7 @@ export interface ProcessDeps
 export async function openVault(
   node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
   gate: Gate,
-  { access, hsms, ...own }: ProcessDeps,
+  { access, hsms, prepareLinks, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -44,7 +46,10 @@ export async function openVault(
   const outlets = await openApprovalWebhooks(config.emergency.webhooks, metrics);
   const rotation = await secretRotation(config.rotation, metrics);
   const isCompatible = config.profile !== undefined;
-  const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, rotation);
+  const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, {
+    ...rotation,
+    prepareLinks,
+  });
   const vault: FullVault<Features> = createVault({
     ...own,
     backend,

@@ -19,6 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
+import { prepareLinks } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -182,6 +183,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
+    prepareLinks: (signal) => prepareLinks({ records, reports }, signal),
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,

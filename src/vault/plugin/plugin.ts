@@ -164,6 +164,11 @@ export interface Plugin {
   readonly recognised?: Recognised;
   /** The engine's secrets that can be copied to other stores. */
   readonly copied?: Synced;
+  /** Returns the other paths whose readers can get values of the secret at `path`. All are as in policies, below the mount. */
+  alsoReadAt?(
+    c: { readonly storage: StorageView; readonly mount: MountRef },
+    path: string,
+  ): readonly string[];
   readonly watching?: {
     /** The kind of record whose changes are reported. */
     readonly kind: number;

@@ -5,6 +5,7 @@ import { StrongroomError } from '../../../src/lib/index.ts';
 import { openFileSink } from '../../../src/plugins/audit/index.ts';
 import { emergency, userpass } from '../../../src/plugins/auth/index.ts';
 import { findRecords } from '../../../src/server/audit/audit-search.ts';
+import { secretsReadIn } from '../../../src/server/audit/secrets-read.ts';
 import { SignedAgents } from '../../harness/signed-agents.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 import { sinkOptions, temporaryFolder } from '../../plugins/audit/chain-fixture.ts';
@@ -245,4 +246,30 @@ test('an agent is found with what it did for others', async () => {
     const { records = [] } = await findRecords(folder.path('agents.log'), asked, hash);
     expect([entity, records.length]).toEqual([entity, entity === 'robot' ? 0 : 1]);
   }
+});
+
+test('a read through a link counts as a read of its source', async () => {
+  const [source, app] = [
+    { mount: 'secret', path: 'shared/db' },
+    { mount: 'secret', path: 'shop' },
+  ];
+  await v.call('kv.put', { ...source, data: json({ host: 'db1' }) });
+  await v.call('kv.allowLink', { ...source, to: [app.path] });
+  await v.call('kv.put', { ...app, data: json({}), links: { host: 'shared/db#host' } });
+  const token = await v.tokenWith(
+    'path "secret/data/shop" {\ncapabilities = ["read"]\nreadable_fields = ["host"]\n}',
+  );
+  v.audit.splice(0);
+  await v.call('kv.get', app, { token });
+  const file = folder.path('links.log');
+  const sink = await openFileSink(sinkOptions(file));
+  for (const { type, fields } of v.audit)
+    await sink.append({ type, members: [JSON.stringify(fields).slice(1, -1)] });
+  await sink.close();
+  const { records } = await findRecords(file, { ...all, path: 'secret/shared/db' }, hash);
+  expect(records).toMatchObject([{ operation: 'kv.get' }]);
+  const read = v.audit.flatMap(({ type, fields }) =>
+    type === 'response' ? secretsReadIn(fields) : [],
+  );
+  expect(read.map((one) => one.path)).toEqual([hash('shop'), hash('shared/db')]);
 });

@@ -5,6 +5,11 @@ import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import {
+  noteFormatsInUse,
+  prepareLinks,
+  requireReadsAll,
+} from '../../../src/server/cluster/formats-in-use.ts';
+import {
   type Identity,
   readIdentity,
   writeIdentity,
@@ -12,11 +17,7 @@ import {
 import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
 import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
 import type { NodeConfig } from '../../../src/server/config/index.ts';
-import {
-  noteSealWrapped,
-  prepareSealWrap,
-  requireReadsAll,
-} from '../../../src/server/keys/seal-wrapped-mounts.ts';
+import { prepareSealWrap } from '../../../src/server/keys/seal-wrapped-mounts.ts';
 import {
   encodeTransaction,
   openStore,
@@ -107,12 +108,34 @@ it('after the first seal-wrapped mount, no older release starts with the data di
   };
   await writeIdentity(dataDir, identity);
   const config = { dataDir } as NodeConfig;
-  using _noting = noteSealWrapped({ records, config, version: '2.0', log: quietLogger });
+  using _noting = noteFormatsInUse({ records, config, version: '2.0', log: quietLogger });
   expect(await readIdentity(dataDir)).toEqual(identity);
   await wrapFirst();
   await vi.waitFor(async () => {
     expect(await readIdentity(dataDir)).toEqual({ ...identity, dataFormat: 2 });
     const note: unknown = JSON.parse(await readFile(join(dataDir, 'format.json'), 'utf8'));
     expect(note).toEqual({ version: 2, program: '2.0' });
+  });
+});
+
+it('the first link waits for every node, and then keeps older releases out', async () => {
+  const dataDir = temporaryFolder();
+  const config = { dataDir } as NodeConfig;
+  using _noting = noteFormatsInUse({ records, config, version: '3.0', log: quietLogger });
+  const prepare = (...nodes: (NodeReport | undefined)[]) =>
+    prepareLinks({ records, reports: () => Promise.resolve(new Map(nodes.entries())) }, signal);
+  await expect(prepare(reportOf('3.0', 3), reportOf('2.0', 2), undefined)).rejects.toThrow(
+    /first link .* 1 \(2.0\), 2 \(unreachable\)/,
+  );
+  requireReadsAll(records, 2);
+  await prepare(reportOf('3.0', 3));
+  await wrapFirst();
+  // Later links don't depend on nodes that are away.
+  await prepare(undefined);
+  expect(() => requireReadsAll(records, 2)).toThrow('the cluster has links');
+  requireReadsAll(records, 3);
+  await vi.waitFor(async () => {
+    const note: unknown = JSON.parse(await readFile(join(dataDir, 'format.json'), 'utf8'));
+    expect(note).toEqual({ version: 3, program: '3.0' });
   });
 });

@@ -48,6 +48,22 @@ async function watched(afterRevision: number, mount?: string, token?: string): P
 }
 
 describe('a watch', () => {
+  it('reports a secret whose linked value has changed, to a token without rights on the source', async () => {
+    const [source, app] = [
+      { mount: 'secret', path: 'db' },
+      { mount: 'secret', path: 'app' },
+    ];
+    await v.call('kv.put', { ...source, data: json({ host: 'one' }) });
+    await v.call('kv.allowLink', { ...source, to: ['app'] });
+    await v.call('kv.put', { ...app, data: json({}), links: { host: 'db#host' } });
+    const token = await v.tokenWith(
+      'path "secret/+/app" { capabilities = ["read"] }\npath "secret/metadata/" { capabilities = ["list"] }',
+    );
+    const { revision } = v.store;
+    await v.call('kv.put', { ...source, data: json({ host: 'two' }) });
+    expect(await watched(revision, 'secret', token)).toEqual(['app']);
+  });
+
   it('reports its starting revision at once, so that one that is cut off before a change misses none', async () => {
     const stop = new AbortController();
     const shown = watch(0, stop.signal)[Symbol.asyncIterator]();

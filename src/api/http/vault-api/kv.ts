@@ -18,13 +18,18 @@ const PARTIAL_SECRET = 'This token may read only some fields. The secret may hav
 const routes: readonly Route[] = [
   route('read', DATA, async (c) => {
     const version = c.query.count('version') ?? 0;
-    const response = await c.invoke('kv.get', { ...secretOf(c), version });
+    const skipping = c.query.flag('skip_broken_links') === true ? { skipBrokenLinks: true } : {};
+    const response = await c.invoke('kv.get', { ...secretOf(c), version, ...skipping });
     const { data } = response;
     const metadata = versionOf(response);
     // A deleted version has the status 404 and its time of deletion. Clients read the body anyway.
     if (!(data instanceof Uint8Array)) return { status: 404, data: { data: null, metadata } };
-    const reply = { data: { data: new JsonText(utf8Text(data)), metadata } };
-    return response.partial === true ? { ...reply, warnings: [PARTIAL_SECRET] } : reply;
+    const secret = { data: new JsonText(utf8Text(data)), metadata };
+    if (response.partial === true) return { data: secret, warnings: [PARTIAL_SECRET] };
+    if (!response.version?.writtenAs) return { data: secret };
+    const { links = {}, brokenLinks = {} } = response;
+    const broken = Object.keys(brokenLinks).length === 0 ? {} : { broken_links: brokenLinks };
+    return { data: { ...secret, links, ...broken } };
   }),
   route('read', '{mount}/subkeys/{path}', async (c) => {
     const [version, depth] = [c.query.count('version') ?? 0, c.query.count('depth') ?? 0];
@@ -71,7 +76,9 @@ function secretOf(c: RouteCall) {
 }
 
 async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Reply> {
-  const json = c.fields.json('data');
+  const links = c.fields.map('links');
+  const replaces = operation === 'kv.put' && c.fields.flag('replace_links') === true;
+  const json = c.fields.json('data') ?? (links === undefined ? undefined : '{}');
   if (json === undefined) throw new StrongroomError('request.invalid', 'no data provided');
   // The secret may arrive as a JSON string, because command lines send every value as text.
   const data = json.startsWith('"') ? (c.fields.text('data') ?? '') : json;
@@ -81,6 +88,8 @@ async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Re
     ...secretOf(c),
     data: utf8Bytes(data),
     ...(cas === undefined ? {} : { cas }),
+    ...(links === undefined ? {} : { links }),
+    ...(replaces ? { replaceLinks: true } : {}),
   });
   return { data: versionOf(response) };
 }

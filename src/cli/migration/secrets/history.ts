@@ -4,7 +4,7 @@ import type { http, messages, ResponseOf } from '../../../lib/wire/index.ts';
 /**
  * A version of a secret, without its author, which Vault doesn't report. `deletedAtMs` is 0 or may be in the future.
  */
-export type Version = Omit<messages.KvVersion, 'writtenBy'>;
+export type Version = Omit<messages.KvVersion, 'writtenBy' | 'writtenAs'>;
 
 /** Everything about a secret except its values, with the field names of our API. */
 export type History = Pick<

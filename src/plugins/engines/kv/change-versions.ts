@@ -1,5 +1,6 @@
 import type { WriteContext } from '../../../vault/index.ts';
-import { isDeleted, kinds, Secret, writeRecord } from './secret.ts';
+import { brokenWarnings, refreshLinking } from './links/refresh.ts';
+import { isDeleted, kinds, Secret, versionOf, writeRecord } from './secret.ts';
 import type { SecretRecord, StoredVersion } from './secret-record.ts';
 
 type Versions = SecretRecord['versions'];
@@ -11,10 +12,23 @@ export function softDelete(
   nowMs: number,
 ): Versions {
   return record.versions.map((version) =>
-    versions.includes(version.version) && !isDeleted(version, nowMs)
+    isNamed(record, version, versions) && !isDeleted(version, nowMs)
       ? { ...version, deletedAtMs: nowMs }
       : version,
   );
+}
+
+/**
+ * Whether one of the numbers names a version. Earlier numbers of a version with links count, except for the current
+ * one, because a script that cleans up "all older versions" must not delete it.
+ */
+export function isNamed(
+  { currentVersion }: Pick<SecretRecord, 'currentVersion'>,
+  { version, writtenAs }: StoredVersion,
+  numbers: readonly number[],
+): boolean {
+  if (writtenAs === undefined || version === currentVersion) return numbers.includes(version);
+  return numbers.some((number) => number >= writtenAs && number <= version);
 }
 
 /** Deletes, restores or destroys versions. Like Vault, it ignores missing ones, which the response lists. */
@@ -24,20 +38,22 @@ export function changeVersions(
   requested: readonly number[],
   kind: SecretRecord['change'],
   make: Parameters<typeof changeSecret>[3],
-): { readonly passedOver: readonly number[] } {
-  const versions = changeSecret(context, path, kind, (record, secret) =>
+): { readonly passedOver: readonly number[]; readonly warnings?: readonly string[] } {
+  const { versions, ...response } = changeSecret(context, path, kind, (record, secret) =>
     make(record, secret).map((version, at) => {
       const before = record.versions[at];
       const comesBack = kind === 'undelete' && before !== undefined && version !== before;
       return comesBack && !hasData(context, secret, version) ? before : version;
     }),
   );
+  const currentVersion = versions.at(-1)?.version ?? 0;
   const isThere = (wanted: number) =>
     versions.some(
       (version) =>
-        version.version === wanted && !(kind === 'undelete' && isDeleted(version, context.nowMs)),
+        isNamed({ currentVersion }, version, [wanted]) &&
+        !(kind === 'undelete' && isDeleted(version, context.nowMs)),
     );
-  return { passedOver: requested.filter((wanted) => !isThere(wanted)) };
+  return { ...response, passedOver: requested.filter((wanted) => !isThere(wanted)) };
 }
 
 /** Whether a version's data is stored. A version that was deleted before it was imported has none. */
@@ -55,14 +71,14 @@ export function changeSecret(
   path: string,
   kind: SecretRecord['change'],
   make: (record: SecretRecord, secret: Secret<WriteContext['storage']>) => Versions,
-): Versions {
+): { readonly versions: Versions; readonly warnings?: readonly string[] } {
   const { storage, mount, nowMs } = context;
   const secret = new Secret(storage, mount, path);
   const record = secret.record();
-  if (record === undefined) return [];
+  if (record === undefined) return { versions: [] };
   const versions = make(record, secret);
   const changed = versions.filter((version, at) => version !== record.versions[at]);
-  if (changed.length === 0) return versions;
+  if (changed.length === 0) return { versions };
   writeRecord(storage, mount, secret, {
     ...record,
     versions,
@@ -70,5 +86,11 @@ export function changeSecret(
     change: kind,
     changedVersions: changed.map((version) => version.version),
   });
-  return versions;
+  if (record.isSource !== true) return { versions };
+  const current = versionOf({ ...record, versions }, record.currentVersion);
+  // During a rotation, some readers get an older version.
+  if (current === undefined || !(changed.includes(current) || record.isChanging))
+    return { versions };
+  const affected = refreshLinking(context, path);
+  return { versions, warnings: brokenWarnings(isDeleted(current, nowMs) ? affected : 0) };
 }

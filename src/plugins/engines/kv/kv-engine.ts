@@ -9,6 +9,10 @@ import { promote } from './environments/promote.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
+import { linkOperations } from './links/link-operations.ts';
+import { linkingPaths } from './links/permissions.ts';
+import { refreshKind } from './links/refresh.ts';
+import type { PrepareLinks } from './links/write-linked.ts';
 import { deleteCurrent } from './operations/delete.ts';
 import { deleteMetadata } from './operations/delete-metadata.ts';
 import { deleteVersions } from './operations/delete-versions.ts';
@@ -52,6 +56,8 @@ export interface KvOptions {
   readonly countRotation?: RotationDeps['count'];
   /** The order of rotations, which may include other engines; default: only secrets. */
   readonly order?: RotationOrder;
+  /** Default: there are no other nodes. */
+  readonly prepareLinks?: PrepareLinks | undefined;
 }
 
 /** The engine for versioned secrets, which Vault calls KV version 2. */
@@ -61,6 +67,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     hooks = new Hooks(noHooks),
     countRotation = () => {},
     order = new RotationOrder([orderedSecrets]),
+    prepareLinks = () => Promise.resolve(),
   } = options;
   const rotating: RotationDeps = {
     rotator: new PasswordRotator(),
@@ -74,8 +81,8 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     type: 'kv',
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
     operations: [
-      put,
-      patch,
+      put(prepareLinks),
+      patch(prepareLinks),
       getSecret(rotating.rotator),
       list,
       scan,
@@ -96,11 +103,13 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       previewPromotion,
       promote,
       importOperation,
+      ...linkOperations(prepareLinks),
       ...rotationOperations(rotating),
     ],
     inForce: secretsInForce,
     recognised: recognisedVersions,
     copied: syncedSecrets,
+    alsoReadAt: linkingPaths,
     searching: {
       kind: kinds.metadata,
       policyPath: (mount, path) => `${mount.path}/metadata/${path}`,
@@ -119,6 +128,8 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       rotationFollowers: { number: kinds.rotationFollowers },
       rotationState: rotationStateRecords(rotating),
       origin: origins.record,
+      linkPermissions: { number: kinds.linkPermissions },
+      linkRefresh: refreshKind,
     },
     mountOptions: {
       version: { about: "The version of the engine, as Vault's clients set it", values: ['2'] },

@@ -33,6 +33,16 @@ export function onlyFields(target: string, names: readonly string[]): string {
   return textOf(new Map([...new Reader(target).object()].filter(([name]) => kept.has(name))));
 }
 
+/** The JSON text of each field of an object. */
+export function fieldsOf(json: string): Map<string, string> {
+  return new Map([...new Reader(json).object()].map(([name, value]) => [name, textOf(value)]));
+}
+
+/** Builds a JSON object from the texts of its fields. */
+export function objectOf(fields: ReadonlyMap<string, string>): string {
+  return textOf(new Map(fields));
+}
+
 function merged(target: Fields, patch: Fields): Fields {
   for (const [name, value] of patch) {
     if (value === 'null') target.delete(name);

@@ -46,9 +46,29 @@ export const version = message('KvVersion', {
     type: 'string',
     about: 'Who wrote it, if that is known. Only in the metadata of a secret',
   },
+  writtenAs: {
+    type: 'uint32',
+    about:
+      'For a version with links: its first number. It gets the next one whenever a source changes. 0: no links',
+  },
 });
 
+const links = {
+  type: 'map',
+  sensitive: true,
+  about:
+    'Links by field: "path#field", or a text with "${path#field}". Under "*": the path of a whole secret',
+} as const;
+
 export const putRequest = { ...secretPath, data, cas } as const satisfies MessageSpec;
+export const patchRequest = {
+  ...putRequest,
+  links: { ...links, about: `${links.about}. "" ends a link` },
+} as const satisfies MessageSpec;
+export const linkedPutRequest = {
+  ...patchRequest,
+  replaceLinks: { type: 'bool', about: 'End all links that `links` does not name' },
+} as const satisfies MessageSpec;
 export const putResponse = message('KvPutResponse', {
   revision,
   version: { type: { message: version }, about: 'The new version' },
@@ -89,6 +109,24 @@ export const getResponse = {
     optional: true,
     about: 'The caller may read only some fields, so the secret may have more',
   },
+} as const satisfies MessageSpec;
+
+export const linkedGetRequest = {
+  ...readRequest,
+  skipBrokenLinks: {
+    type: 'bool',
+    about: 'Leave out fields whose links do not work, instead of failing',
+  },
+} as const satisfies MessageSpec;
+export const linkedGetResponse = {
+  ...getResponse,
+  links,
+  sources: {
+    type: { list: 'string' },
+    sensitive: true,
+    about: 'The secrets that the links lead to, also through others',
+  },
+  brokenLinks: { type: 'map', sensitive: true, about: 'Why each skipped link does not work' },
 } as const satisfies MessageSpec;
 
 export const listRequest = {

@@ -6,25 +6,26 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 import { onlyFields } from './merge-patch.ts';
-import type { getResponse, readRequest } from './messages.ts';
+import type { linkedGetRequest, linkedGetResponse } from './messages.ts';
 import { Secret } from './secret.ts';
 
-type Read = ResponseFields<typeof getResponse>;
+type Read = ResponseFields<typeof linkedGetResponse>;
 
 /** Limits the read of a secret to the `readable_fields` of the caller's policies. */
 export const byFields = {
-  accepts: ({ allFields }: MessageOf<typeof readRequest>) => allFields !== true,
+  accepts: ({ allFields }: MessageOf<typeof linkedGetRequest>) => allFields !== true,
   // What stays is listed, so that a field that is added to the response is hidden until somebody decides otherwise.
   limit: (
-    { revision, data, version, mount, offlineTtlMs }: Read,
+    { data, version, mount, offlineTtlMs, sources }: Read,
     fields: readonly string[],
   ): Read => ({
-    revision,
     data: data && utf8Bytes(onlyFields(utf8Text(data), fields)),
     version,
     customMetadata: {},
     mount,
     offlineTtlMs,
+    // The audit record is made from this response, and must name every secret whose value may be in it.
+    sources,
     // It is set even if nothing was removed, so that it doesn't reveal whether there are other fields.
     partial: true,
   }),

@@ -2,12 +2,14 @@ import { utf8Text } from '../../../lib/index.ts';
 import type { InForce, Recognised } from '../../../vault/index.ts';
 import { states, valuesOf } from './rotation/rotation-records.ts';
 import { isDeleted, kinds, Secret, versionOf } from './secret.ts';
+import { decodeContent } from './version-content.ts';
 
 const DEPTH_MAX = 8;
 
 export const recognisedVersions: Recognised = {
   kind: kinds.data,
-  valuesOf: valuesIn,
+  // A linked value is recognised at its source, where it has to be changed.
+  valuesOf: (record) => valuesIn(decodeContent(record).data),
   describe({ storage, mount, nowMs }, path) {
     const name = path.slice(0, -1).join('/');
     const place = Number(path.at(-1)?.slice(1));
@@ -19,7 +21,8 @@ export const recognisedVersions: Recognised = {
   },
   valuesAt({ storage, mount }, path, version) {
     const secret = new Secret(storage, mount, path);
-    const stored = secret.record()?.versions.find((candidate) => candidate.version === version);
+    const record = secret.record();
+    const stored = record && versionOf(record, version);
     const data = stored && secret.data(stored);
     return data && valuesIn(data);
   },

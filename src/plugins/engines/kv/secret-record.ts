@@ -15,6 +15,11 @@ export interface StoredVersion extends VersionRecord {
    * a put overwrites one record instead of adding one and deleting another.
    */
   readonly place: number;
+  /**
+   * Only for a version with links: the number with which it was written. It gets the next one whenever a source changes,
+   * and its earlier numbers still name it.
+   */
+  readonly writtenAs?: number;
 }
 
 /** The metadata of a secret. */
@@ -34,6 +39,8 @@ export interface SecretRecord {
   readonly writers?: string | undefined;
   /** Whether a rotation is in progress, which decides if readers get another version than the newest, or wait. */
   readonly isChanging: boolean;
+  /** Whether other secrets are allowed to link to this one. Only then do writes look for them. */
+  readonly isSource?: boolean;
   /** The kind of the secret's last change, which is reported to watchers. */
   readonly change: 'put' | 'delete' | 'undelete' | 'destroy' | 'metadata';
   readonly changedVersions: readonly number[];
@@ -41,9 +48,10 @@ export interface SecretRecord {
 
 /**
  * The formats of a secret's record. In `own`, each version's data is stored under that version's number. It is written
- * whenever that is the case.
+ * whenever that is the case. `linked` is only written while a version has links. Older releases refuse it, because they
+ * would return something else than the secret.
  */
-const FORMATS = { own: 1, placed: 2 } as const;
+const FORMATS = { own: 1, placed: 2, linked: 3 } as const;
 /** The kinds of changes. Their indexes are stored on disk, so only append to this list. */
 const CHANGES = ['put', 'delete', 'undelete', 'destroy', 'metadata'] as const;
 /** A record's header: format (1) | change (1) | flags (1) | three counts (4) | two u32 | three float64. */
@@ -51,6 +59,7 @@ const HEAD_BYTES = 3 + 3 * 4 + 2 * 4 + 3 * 8;
 /** The size of one encoded version: number (4) | created (8) | deleted (8) | destroyed (1). */
 const VERSION_BYTES = 4 + 8 + 8 + 1;
 const PLACE_BYTES = 4;
+const WRITTEN_AS_BYTES = 4;
 const CHANGED_BYTES = 4;
 const TEXT_HEAD_BYTES = 2;
 const CAS_REQUIRED = 1;
@@ -61,6 +70,7 @@ const OFFLINE_TTL_BYTES = 8;
 /** The flag for a record with its writers and their length, before `offlineTtlMs`. Older releases ignore them. */
 const HAS_WRITERS = 8;
 const WRITERS_TAIL_BYTES = 4;
+const IS_SOURCE = 16;
 
 /**
  * Encodes metadata in a binary format, because it is read with every get, and read and written with every put. Times
@@ -69,25 +79,26 @@ const WRITERS_TAIL_BYTES = 4;
 export function encodeSecret(record: SecretRecord): Uint8Array {
   const { versions, changedVersions, offlineTtlMs } = record;
   const writers = record.writers === undefined ? undefined : utf8Bytes(record.writers);
-  const hasPlaces = versions.some((version) => version.place !== version.version);
+  const format = formatOf(versions);
   const texts = Object.entries(record.customMetadata).flat().map(utf8Bytes);
   const textBytes = texts.reduce((sum, text) => sum + TEXT_HEAD_BYTES + text.length, 0);
   // The buffer comes uninitialized from Node's pool, because allocating a new array would take longer than filling it.
   // Every byte is overwritten.
   const out = Buffer.allocUnsafe(
     HEAD_BYTES +
-      versions.length * versionBytes(hasPlaces) +
+      versions.length * versionBytes(format) +
       changedVersions.length * CHANGED_BYTES +
       textBytes +
       (writers === undefined ? 0 : writers.length + WRITERS_TAIL_BYTES) +
       (offlineTtlMs === undefined ? 0 : OFFLINE_TTL_BYTES),
   );
   const view = new DataView(out.buffer, out.byteOffset, out.length);
-  out[0] = hasPlaces ? FORMATS.placed : FORMATS.own;
+  out[0] = format;
   out[1] = CHANGES.indexOf(record.change);
   out[2] =
     (record.casRequired ? CAS_REQUIRED : 0) |
     (record.isChanging ? CHANGING : 0) |
+    (record.isSource === true ? IS_SOURCE : 0) |
     (writers === undefined ? 0 : HAS_WRITERS) |
     (offlineTtlMs === undefined ? 0 : HAS_OFFLINE_TTL);
   view.setUint32(3, versions.length);
@@ -104,8 +115,10 @@ export function encodeSecret(record: SecretRecord): Uint8Array {
     view.setFloat64(at + 4, version.createdAtMs);
     view.setFloat64(at + 12, version.deletedAtMs);
     out[at + 20] = version.destroyed ? 1 : 0;
-    if (hasPlaces) view.setUint32(at + VERSION_BYTES, version.place);
-    at += versionBytes(hasPlaces);
+    if (format !== FORMATS.own) view.setUint32(at + VERSION_BYTES, version.place);
+    if (format === FORMATS.linked)
+      view.setUint32(at + VERSION_BYTES + PLACE_BYTES, version.writtenAs ?? 0);
+    at += versionBytes(format);
   }
   for (const version of changedVersions) {
     view.setUint32(at, version);
@@ -132,8 +145,8 @@ export function encodeSecret(record: SecretRecord): Uint8Array {
 export function decodeSecret(bytes: Uint8Array): SecretRecord {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const change = CHANGES[view.getUint8(1)];
-  const hasPlaces = view.getUint8(0) === FORMATS.placed;
-  if ((!hasPlaces && view.getUint8(0) !== FORMATS.own) || change === undefined) {
+  const format = view.getUint8(0);
+  if (format < FORMATS.own || format > FORMATS.linked || change === undefined) {
     throw new StrongroomError(
       'barrier.tampered',
       'Cannot read the stored secret: a newer release has written it, so upgrade this node',
@@ -144,7 +157,7 @@ export function decodeSecret(bytes: Uint8Array): SecretRecord {
     changed: view.getUint32(7),
     texts: view.getUint32(11),
   };
-  const changedAt = HEAD_BYTES + counts.versions * versionBytes(hasPlaces);
+  const changedAt = HEAD_BYTES + counts.versions * versionBytes(format);
   const textsAt = changedAt + counts.changed * CHANGED_BYTES;
   const hasOfflineTtl = (view.getUint8(2) & HAS_OFFLINE_TTL) !== 0;
   const hasWriters = (view.getUint8(2) & HAS_WRITERS) !== 0;
@@ -153,13 +166,14 @@ export function decodeSecret(bytes: Uint8Array): SecretRecord {
     createdAtMs: view.getFloat64(23),
     updatedAtMs: view.getFloat64(31),
     currentVersion: view.getUint32(15),
-    versions: decodeVersions(view, counts.versions, hasPlaces),
+    versions: decodeVersions(view, counts.versions, format),
     maxVersions: view.getUint32(19),
     casRequired: (view.getUint8(2) & CAS_REQUIRED) !== 0,
     deleteVersionAfterMs: view.getFloat64(39),
     ...(hasOfflineTtl ? { offlineTtlMs: view.getFloat64(bytes.length - OFFLINE_TTL_BYTES) } : {}),
     ...(hasWriters ? { writers: decodeWriters(bytes, view, writersEnd) } : {}),
     isChanging: (view.getUint8(2) & CHANGING) !== 0,
+    ...((view.getUint8(2) & IS_SOURCE) === 0 ? {} : { isSource: true }),
     customMetadata: counts.texts === 0 ? {} : decodeTexts(bytes, view, textsAt, counts.texts),
     change,
     changedVersions: decodeChanged(view, changedAt, counts.changed),
@@ -177,25 +191,30 @@ function decodeChanged(view: DataView, from: number, count: number): readonly nu
   return changed;
 }
 
-function versionBytes(hasPlaces: boolean): number {
-  return hasPlaces ? VERSION_BYTES + PLACE_BYTES : VERSION_BYTES;
+function formatOf(versions: readonly StoredVersion[]): number {
+  if (versions.some((version) => version.writtenAs !== undefined)) return FORMATS.linked;
+  return versions.some(({ place, version }) => place !== version) ? FORMATS.placed : FORMATS.own;
 }
 
-function decodeVersions(
-  view: DataView,
-  count: number,
-  hasPlaces: boolean,
-): readonly StoredVersion[] {
+function versionBytes(format: number): number {
+  if (format === FORMATS.own) return VERSION_BYTES;
+  return VERSION_BYTES + PLACE_BYTES + (format === FORMATS.linked ? WRITTEN_AS_BYTES : 0);
+}
+
+function decodeVersions(view: DataView, count: number, format: number): readonly StoredVersion[] {
   const versions: StoredVersion[] = [];
-  for (let i = 0, at = HEAD_BYTES; i < count; i++, at += versionBytes(hasPlaces)) {
+  for (let i = 0, at = HEAD_BYTES; i < count; i++, at += versionBytes(format)) {
     const version = view.getUint32(at);
-    versions.push({
+    const stored = {
       version,
-      place: hasPlaces ? view.getUint32(at + VERSION_BYTES) : version,
+      place: format === FORMATS.own ? version : view.getUint32(at + VERSION_BYTES),
       createdAtMs: view.getFloat64(at + 4),
       deletedAtMs: view.getFloat64(at + 12),
       destroyed: view.getUint8(at + 20) !== 0,
-    });
+    };
+    const writtenAs =
+      format === FORMATS.linked ? view.getUint32(at + VERSION_BYTES + PLACE_BYTES) : 0;
+    versions.push(writtenAs === 0 ? stored : { ...stored, writtenAs });
   }
   return versions;
 }

@@ -15,6 +15,7 @@ import {
   type StoredVersion,
   type VersionRecord,
 } from './secret-record.ts';
+import { decodeContent, type VersionContent } from './version-content.ts';
 
 /** The numbers of the KV engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -27,6 +28,9 @@ export const kinds = {
   rotationState: 6,
   /** The rotations that follow a secret's rotation, at the secret's path. */
   rotationFollowers: 7,
+  /** The secrets that may link to a secret, at its path. */
+  linkPermissions: 12,
+  linkRefresh: 13,
 } as const;
 
 const MAX_VERSIONS_DEFAULT = 10;
@@ -93,8 +97,35 @@ export class Secret<Storage extends StorageView> {
     return record;
   }
 
+  /** A version's own fields, without the linked ones. */
   data(version: Pick<StoredVersion, 'place'>): Uint8Array | undefined {
+    return this.content(version)?.data;
+  }
+
+  content(version: Pick<StoredVersion, 'place'>): VersionContent | undefined {
+    const record = this.encoded(version);
+    return record && decodeContent(record);
+  }
+
+  /** A version's record as it is stored. */
+  encoded(version: Pick<StoredVersion, 'place'>): Uint8Array | undefined {
     return this.#storage.get(this.#mount.area(kinds.data), this.dataPath(version));
+  }
+
+  /** The content of a version, by default of the current one; undefined if it is deleted or doesn't exist. */
+  readable(
+    record: SecretRecord | undefined,
+    nowMs: number,
+    wanted = record?.currentVersion ?? 0,
+  ): VersionContent | undefined {
+    const version = record && versionOf(record, wanted);
+    return version === undefined || isDeleted(version, nowMs) ? undefined : this.content(version);
+  }
+
+  /** Like `readable` for the current version, but only if it has links. Otherwise nothing is read. */
+  linked(record: SecretRecord | undefined, nowMs: number): VersionContent | undefined {
+    const hasLinks = record?.versions.at(-1)?.writtenAs !== undefined;
+    return hasLinks ? this.readable(record, nowMs) : undefined;
   }
 
   /** Preloads the secret's record, see `StorageView.preload`. */
@@ -201,9 +232,12 @@ export function newRecord(nowMs: number): SecretRecord {
   };
 }
 
-/** A version of a secret; undefined if it never existed or was replaced by newer ones. */
+/** A version of a secret by any number that it has had; undefined if it never existed or was replaced by newer ones. */
 export function versionOf(record: SecretRecord, version: number) {
-  return record.versions.find((candidate) => candidate.version === version);
+  return record.versions.find(
+    (candidate) =>
+      version <= candidate.version && version >= (candidate.writtenAs ?? candidate.version),
+  );
 }
 
 export function isDeleted(version: VersionRecord, nowMs: number): boolean {

@@ -1,9 +1,14 @@
+import { utf8Text } from '../../../lib/index.ts';
 import {
   knownName,
   type MountRef,
   type StorageTransaction,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { WHOLE } from './links/declaration.ts';
+import { plainRights } from './links/permissions.ts';
+import { refreshLinking, usesChanged } from './links/refresh.ts';
+import { fieldsOf } from './merge-patch.ts';
 import {
   checkAndSet,
   endOfVersion,
@@ -15,6 +20,7 @@ import {
   writeRecord,
 } from './secret.ts';
 import type { SecretRecord, StoredVersion } from './secret-record.ts';
+import { encodeContent, NO_LINKS, type VersionContent } from './version-content.ts';
 import { withWriter, writerOf } from './writers.ts';
 
 /**
@@ -31,14 +37,16 @@ const PUT_DROPS_MAX = 64;
  *
  * @param context without a caller if the vault itself writes the version, as in a rotation. With `retainsAll`, no
  * version is deleted.
+ * @param data the version's own fields. Links of the current version stay, except those of fields that `data` has. A
+ *   function decides about both instead, and gets the current version if that has links.
  * @param isChanging whether a rotation still decides who gets the new version.
  * @returns the fields of the response.
  */
 export function writeVersion(
   context: Pick<WriteContext, 'storage' | 'nowMs' | 'mount'> &
-    Partial<Pick<WriteContext, 'caller'>> & { readonly retainsAll?: boolean },
+    Partial<Pick<WriteContext, 'caller' | 'namespace'>> & { readonly retainsAll?: boolean },
   path: string,
-  data: Uint8Array,
+  data: Uint8Array | ((linked: VersionContent | undefined) => VersionContent),
   cas: number | undefined,
   isChanging = false,
 ) {
@@ -47,6 +55,13 @@ export function writeVersion(
   const config = readConfig(storage, mount);
   const before = secret.record();
   checkAndSet(before, config, cas);
+  const linked = secret.linked(before, nowMs);
+  const content = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
+  // This is read first, because the new version may take the place of the current one.
+  const matters =
+    before?.isSource === true && !before.isChanging && mayCompare(context, path)
+      ? usesChanged(secret.readable(before, nowMs), content)
+      : undefined;
   const base = before ?? newRecord(nowMs);
   const version = base.currentVersion + 1;
   const settings = settingsInForce(base, config);
@@ -60,10 +75,11 @@ export function writeVersion(
     deletedAtMs: endOfVersion(settings, nowMs),
     destroyed: false,
     place: replaced?.place ?? version,
+    ...(content.links.size === 0 ? {} : { writtenAs: version }),
   };
   for (const storedVersion of others) dropData(storage, mount, secret, storedVersion);
   const versions = base.versions.slice(dropped.length).concat(added);
-  storage.put(mount.area(kinds.data), secret.dataPath(added), data);
+  storage.put(mount.area(kinds.data), secret.dataPath(added), encodeContent(content));
   const { caller } = context;
   const written = { version, name: caller === undefined ? '' : knownName(caller) };
   const record: SecretRecord = {
@@ -77,10 +93,31 @@ export function writeVersion(
     changedVersions: [version],
   };
   writeRecord(storage, mount, secret, record);
+  if (record.isSource === true) refreshLinking(context, path, matters);
   return {
     version: { ...added, writtenBy: writerOf(record, version) },
     customMetadata: record.customMetadata,
   };
+}
+
+function withLinksOf(linked: VersionContent | undefined, data: Uint8Array): VersionContent {
+  if (linked === undefined) return { data, links: NO_LINKS };
+  const own = fieldsOf(utf8Text(data));
+  const links = [...linked.links].filter(([field]) => field === WHOLE || !own.has(field));
+  return { data, links: new Map(links) };
+}
+
+/**
+ * Whether the versions of linking secrets may show which fields a write has changed. For a writer who may not read the
+ * source, that would confirm a guess.
+ */
+function mayCompare(
+  { caller, namespace, mount }: Parameters<typeof writeVersion>[0],
+  path: string,
+): boolean {
+  if (caller === undefined) return true;
+  if (namespace === undefined) return false;
+  return plainRights({ caller, namespace }).may(`${mount.path}/data/${path}`, 'read');
 }
 
 /** Writes version 1 of a secret, unless an interrupted attempt has already written it. */

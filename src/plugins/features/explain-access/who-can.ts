@@ -18,9 +18,11 @@ import {
 } from '../../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import { type HolderDeps, rightsHolders, scanHolders, tokenHolders } from './holders.ts';
+import { linkingPaths } from './linking-paths.ts';
 
 /** Paths below a mount with versioned secrets that aren't names of secrets. */
-const NOT_A_SECRET = /^(?:data|metadata|delete|undelete|destroy|config|subkeys|move|copy)(?:\/|$)/;
+const NOT_A_SECRET =
+  /^(?:data|metadata|delete|undelete|destroy|config|subkeys|move|copy|links)(?:\/|$)/;
 
 const holder = message('WhoCanHolder', {
   kind: { type: 'string', about: 'policy, entity, group, role or token' },
@@ -35,6 +37,11 @@ const holder = message('WhoCanHolder', {
     sensitive: true,
     about: 'If it may read only some fields: their names',
   },
+  through: {
+    type: { list: 'string' },
+    sensitive: true,
+    about: 'Unless it may read everything itself: the linking secrets that it may read',
+  },
 });
 
 interface Holder {
@@ -43,7 +50,10 @@ interface Holder {
   readonly name: string;
   readonly policies: readonly string[];
   readonly readableFields?: readonly string[];
+  readonly through?: readonly string[];
 }
+
+type Access = Pick<Holder, 'readableFields' | 'through'>;
 
 export interface WhoCanDeps extends HolderDeps {
   readonly paths: OperationPaths;
@@ -77,17 +87,33 @@ export function whoCan(deps: WhoCanDeps): Operation {
       async handle(context, { path, capability, after }) {
         const wanted = capabilityOf(capability || 'read');
         const policyPath = pathInPolicies(context, path.replace(/^\/+/, ''), wanted);
-        const uses = deps.paths.at(context, policyPath);
         // `read` includes `use`, because a caller who can read a secret can send it anywhere.
         const enough: readonly Capability[] = wanted === 'use' ? ['use', 'read'] : [wanted];
         const part = { isPartEnough: wanted !== 'use' };
-        const isHolder = ({ sides }: Acl) =>
-          sides.every(({ acl }) =>
-            enough.some((one) => couldAllow(acl, policyPath, one, uses, part)),
-          );
-        const fieldsOf = (acl: Acl) =>
-          wanted === 'read' ? readableFields(acl, { path: policyPath }) : undefined;
-        const found = await holdersOf(deps, context, isHolder, fieldsOf, after);
+        const accessAt = (at: string) => {
+          const uses = deps.paths.at(context, at);
+          return (acl: Acl): Access | undefined => {
+            const holds = acl.sides.every((side) =>
+              enough.some((one) => couldAllow(side.acl, at, one, uses, part)),
+            );
+            if (!holds) return undefined;
+            const fields = wanted === 'read' ? readableFields(acl, { path: at }) : undefined;
+            if (fields === undefined) return {};
+            // An agent and its person may have no field in common.
+            return fields.length === 0 ? undefined : { readableFields: fields };
+          };
+        };
+        const direct = accessAt(policyPath);
+        const linking = (
+          enough.includes('read') ? linkingPaths(deps.engines, context, policyPath) : []
+        ).map((at) => ({ at, access: accessAt(at) }));
+        const accessOf = (acl: Acl): Access | undefined => {
+          const own = direct(acl);
+          if (own !== undefined && own.readableFields === undefined) return own;
+          const through = linking.flatMap(({ at, access }) => (access(acl) ? [at] : []));
+          return through.length === 0 ? own : { ...own, through };
+        };
+        const found = await holdersOf(deps, context, accessOf, after);
         return { ...found, path: policyPath };
       },
     },
@@ -104,18 +130,14 @@ function capabilityOf(text: string): Capability {
 async function holdersOf(
   deps: HolderDeps,
   context: ReadContext,
-  isHolder: (acl: Acl) => boolean,
-  fieldsOf: (acl: Acl) => readonly string[] | undefined,
+  accessOf: (acl: Acl) => Access | undefined,
   after: string,
 ) {
   const holders: Holder[] = [];
   const kinds = [...(await rightsHolders(deps, context)), tokenHolders(deps, context, 'all')];
   const next = await scanHolders(context, kinds, after, (kind, { acl, ...of }) => {
-    if (!isHolder(acl)) return true;
-    const fields = fieldsOf(acl);
-    // An agent and its person may have no field in common.
-    if (fields?.length !== 0)
-      holders.push({ kind, ...of, ...(fields && { readableFields: fields }) });
+    const access = accessOf(acl);
+    if (access !== undefined) holders.push({ kind, ...of, ...access });
     return true;
   });
   return { holders, next };

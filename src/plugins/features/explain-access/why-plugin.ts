@@ -12,6 +12,7 @@ import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
+import { linkingPaths } from './linking-paths.ts';
 import { policyManagers } from './policy-managers.ts';
 import { nodeOfRefusal, type StoredRefusal } from './refusal-memory.ts';
 import type { RememberedRefusals } from './remembered-refusals.ts';
@@ -68,7 +69,9 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
   const silent = question === undefined ? [] : silentRules(deps, context, found, question.path);
   const own = policies.filter((name) => !isDefaultPolicy(name));
   return {
-    explanation: [explanationOf(found, deciding), ...silent].join(' '),
+    explanation: [explanationOf(found, deciding), ...silent, ...byLinks(deps, context, found)].join(
+      ' ',
+    ),
     operation: found.operation,
     path: found.path,
     capabilities: found.capabilities,
@@ -132,6 +135,21 @@ function silentRules(
           ];
     });
   });
+}
+
+/** Says if a token that was refused a secret can get some of its values through links. */
+function byLinks(deps: WhyDeps, context: ReadContext, found: StoredRefusal): readonly string[] {
+  const { who, question } = found;
+  // Paths only mean the same if the token, the refusal and this request are in one namespace.
+  const isHere = [found.namespace, who.namespace.path].every((at) => at === context.namespace.path);
+  if (question?.capability !== 'read' || !isHere) return [];
+  const acl = deps.authenticator.findByHash(who.hash, who.namespace, context.nowMs)?.acl;
+  const readable = linkingPaths(deps.engines, context, question.path).find((path) =>
+    acl?.allows({ path, capability: 'read', sudo: false, parameters: () => ({}) }),
+  );
+  return readable === undefined
+    ? []
+    : [`The token may read "${readable}", which is allowed to link to this secret.`];
 }
 
 /** Whether a caller may see a refusal's details: those in their namespace, but nothing about policies above it. */

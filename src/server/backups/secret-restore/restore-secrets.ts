@@ -10,6 +10,7 @@ import {
 } from '../../../lib/index.ts';
 import { type HandlerResponseOf, type RequestOf, type UnaryName } from '../../../lib/wire/index.ts';
 import {
+  decodeContent,
   isDeleted,
   kvKinds,
   type SecretRecord,
@@ -30,6 +31,15 @@ import { SecretLocator, type SecretMount, wantedSegments } from './secret-locato
 type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
+
+const ABOUT_ONE = [
+  'auth.permission-denied',
+  'kv.check-and-set-mismatch',
+  'kv.field-is-linked',
+  'kv.hidden-fields',
+  'kv.link-broken',
+  'kv.link-not-allowed',
+] as const;
 
 export interface RestoringDeps {
   readonly store: Pick<Store, 'view'>;
@@ -169,18 +179,21 @@ async function takeOne(
       const what = state === 'destroyed' ? 'it was' : 'its namespace or mount was';
       return { ...response, reason: `${what} destroyed since; add --revive-destroyed` };
     }
-    const visible = request.show ? await dataIfReadable(input, one, data) : {};
+    const content = decodeContent(data);
+    const visible = request.show ? await dataIfReadable(input, one, content.data) : {};
     if (!request.write || state === 'same') return { ...response, ...visible };
     const { version } = await callAsUser(input, 'kv.put', {
       ...locationOf(request, one),
-      data,
+      data: content.data,
+      // A version comes back with exactly its own links, and only if their sources allow them now.
+      ...(content.links.size === 0 ? {} : { links: Object.fromEntries(content.links) }),
+      ...(one.present?.versions.at(-1)?.writtenAs === undefined ? {} : { replaceLinks: true }),
       cas: one.present?.currentVersion ?? 0,
     });
     return { ...response, ...visible, written: version?.version ?? 0 };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
-    if (!hasCode(error, 'auth.permission-denied', 'kv.check-and-set-mismatch', 'kv.hidden-fields'))
-      throw error;
+    if (!hasCode(error, ...ABOUT_ONE)) throw error;
     return { ...resultOf(one), reason: error.message };
   } finally {
     if (!request.show) data.fill(0);
@@ -196,7 +209,7 @@ async function dataIfReadable(
   try {
     await callAsUser(request, 'kv.get', { ...locationOf(request.request, one), allFields: true });
   } catch (error) {
-    if (!hasCode(error, 'kv.not-found', 'kv.version-not-found')) throw error;
+    if (!hasCode(error, 'kv.not-found', 'kv.version-not-found', 'kv.link-broken')) throw error;
   }
   return { data };
 }
@@ -259,7 +272,11 @@ function candidate(
 function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candidate['state'] {
   if (present === undefined) return 'missing';
   const same = versionOf(present, then.version);
-  if (same?.createdAtMs === then.createdAtMs && same.destroyed) return 'destroyed';
+  // A version with links gets a new time with each new number.
+  const isSame =
+    same?.createdAtMs === then.createdAtMs ||
+    (then.writtenAs !== undefined && same?.writtenAs === then.writtenAs);
+  if (isSame && same?.destroyed === true) return 'destroyed';
   const current = versionOf(present, present.currentVersion);
   return current === undefined || isDeleted(current, Date.now()) ? 'deleted' : 'there';
 }

@@ -510,6 +510,23 @@ describe('a new value that some consumers try first', () => {
     expect(asked.at(-1)?.data['password']).toBe('first');
   });
 
+  it('is read in the same way through a link, also after the trial', async () => {
+    const app = { mount: 'secret', path: 'team/app' };
+    await v.call('kv.allowLink', { ...at, to: [app.path] });
+    await v.call('kv.put', { ...app, data: json({}), links: { db: 'team/db#password' } });
+    const linkedBy = async (consumer: string) =>
+      (parsed((await v.call('kv.get', app, { consumer })).data) as { db: string }).db;
+    await put(canary());
+    await run();
+    const next = String(asked[0]?.data['password']);
+    expect([await linkedBy('shop-17'), await linkedBy('shop-2')]).toEqual([next, 'first']);
+    const { currentVersion } = await v.call('kv.getMetadata', app);
+    v.vault.start();
+    v.clock.advance(minutes(9));
+    await until(async () => (await linkedBy('shop-2')) === next);
+    expect((await v.call('kv.getMetadata', app)).currentVersion).toBeGreaterThan(currentVersion);
+  });
+
   it('is withdrawn automatically if a Prometheus query shows that they are unhealthy', async () => {
     let errors = '0';
     const prometheus = createServer((request, answer) => {

@@ -20,8 +20,13 @@ const version: fc.Arbitrary<StoredVersion> = fc
     deletedAtMs: time,
     destroyed: fc.boolean(),
     place: fc.option(number, { nil: undefined, freq: 2 }),
+    writtenAs: fc.oneof({ arbitrary: fc.constant(0), weight: 12 }, number),
   })
-  .map((one) => ({ ...one, place: one.place ?? one.version }));
+  .map(({ writtenAs, ...one }) => ({
+    ...one,
+    place: one.place ?? one.version,
+    ...(writtenAs === 0 ? {} : { writtenAs }),
+  }));
 const record: fc.Arbitrary<SecretRecord> = fc.record({
   createdAtMs: time,
   updatedAtMs: time,
@@ -114,7 +119,7 @@ describe('the stored record of a secret', () => {
   test('is refused if a later release wrote it', () => {
     const bytes = encodeSecret(decodeSecret(encodeSecret(empty)));
     for (const [at, value] of [
-      [0, 3],
+      [0, 4],
       [1, 5],
     ] as const) {
       const later = Uint8Array.from(bytes);

@@ -69,6 +69,19 @@ describe('the copies of a secret', () => {
     await expect.poll(() => valueOf()).toBe(value);
   });
 
+  it('follow the source of a link, and end when its owner withdraws it', async () => {
+    const source = { mount: 'secret', path: 'shared', to: ['app'] };
+    await v.put('shared', { KEY: 'shared-value' });
+    await v.http.vault.call('kv.allowLink', source);
+    await v.ask('POST /v1/secret/data/app', { links: { TOKEN: 'shared#KEY' } });
+    await associate();
+    expect(valueOf()).toBe('shared-value');
+    await v.put('shared', { KEY: 'second-value' });
+    await expect.poll(() => valueOf()).toBe('second-value');
+    await v.http.vault.call('kv.withdrawLink', source);
+    await expect.poll(() => valueOf()).toBeUndefined();
+  });
+
   it('follow a new version, a rollback and a move', async () => {
     await associate();
     await v.put('app', { TOKEN: 'second-value' });

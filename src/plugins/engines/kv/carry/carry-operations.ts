@@ -13,6 +13,7 @@ import {
 } from '../../../../vault/index.ts';
 import { RotationOrder } from '../../../account-rotation/index.ts';
 import { SECRET } from '../../kv1/plain-secret.ts';
+import { plainRights } from '../links/permissions.ts';
 import { pathRequest } from '../messages.ts';
 import { moveRotation } from '../rotation/move-rotation.ts';
 import { kinds } from '../secret.ts';
@@ -31,6 +32,8 @@ const STEP_MS = 5_000;
 const ABOUT_ONE = [
   'auth.permission-denied',
   'kv.already-there',
+  'kv.link-broken',
+  'kv.link-not-allowed',
   'kv.not-found',
   'request.invalid',
 ] as const;
@@ -165,12 +168,9 @@ async function carryOne(
     { mount: to.mount.path, path: to.path, isVersioned: isVersioned(to) },
   );
   const id = hex(context.random.bytes(8));
-  const { nowMs } = context;
+  const carry = { how, from, to, nowMs: context.nowMs, rights: plainRights(context) };
   if (isOfValueAlone(from, to)) {
-    await context.transact(
-      (storage) => carryValue(storage, { how, from, to, nowMs }),
-      answer && { answer },
-    );
+    await context.transact((storage) => carryValue(storage, carry), answer && { answer });
     return;
   }
   const transact: Parameters<typeof carrySecret>[1] = (run, options) =>
@@ -180,7 +180,7 @@ async function carryOne(
     rights.demand(`${to.mount.path}/rotation/${to.path}`, 'create');
     moveRotation(order, storage, from, to);
   };
-  await carrySecret({ how, from, to, id, nowMs, moveRotation: withRotation }, transact, answer);
+  await carrySecret({ ...carry, id, moveRotation: withRotation }, transact, answer);
 }
 
 /** Moves or copies a limited number of a folder's secrets. Those that fail stay, and the others continue. */

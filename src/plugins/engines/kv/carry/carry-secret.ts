@@ -1,10 +1,10 @@
 import { equalBytes, type Payload, StrongroomError, utf8Bytes } from '../../../../lib/index.ts';
 import type { StorageTransaction } from '../../../../vault/index.ts';
 import { moveLeak, moveSyncs } from '../../../features/index.ts';
+import { carryOwnLinks, type LinkCarry, moveSource } from '../links/carry-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
-import type { Carrying } from './carry-rights.ts';
 import {
   leaveForLater,
   noteStaged,
@@ -22,11 +22,7 @@ type Transact = <T>(
   options?: { readonly answer: (result: T) => Payload },
 ) => Promise<{ readonly result: T }>;
 
-interface CarryRequest {
-  readonly how: Carrying;
-  readonly from: SecretLocation;
-  readonly to: SecretLocation;
-  readonly nowMs: number;
+interface CarryRequest extends LinkCarry {
   /** The request's id, which distinguishes concurrent requests with the same target. */
   readonly id: string;
   /** Moves the secret's rotation. @throws StrongroomError if the caller may not set a rotation there. */
@@ -80,8 +76,10 @@ function finish(
   );
   const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
+  carryOwnLinks(storage, request);
   writeRecord(storage, to.mount, target, {
     ...record,
+    isSource: how === 'move' && moveSource(storage, request),
     change: record.currentVersion === 0 ? 'metadata' : 'put',
     changedVersions: [record.currentVersion],
   });
@@ -130,7 +128,7 @@ function stageWithin(
   let cost = 0;
   const done: StoredVersion[] = [];
   for (const version of versions) {
-    const data = source.data(version);
+    const data = source.encoded(version);
     cost += (data?.length ?? 0) + namesCost;
     if (cost > COST_MAX && done.length > 0) {
       data?.fill(0);
@@ -168,10 +166,10 @@ function isCopy(
   record: SecretRecord,
 ): boolean {
   const comparable = (secret: SecretRecord) =>
-    JSON.stringify({ ...secret, change: '', changedVersions: [] });
+    JSON.stringify({ ...secret, change: '', changedVersions: [], isSource: undefined });
   if (comparable(target.requireRecord()) !== comparable(record)) return false;
   return record.versions.every((version) => {
-    const [there, here] = [target.data(version), source.data(version)];
+    const [there, here] = [target.encoded(version), source.encoded(version)];
     return there === undefined || here === undefined ? there === here : equalBytes(there, here);
   });
 }

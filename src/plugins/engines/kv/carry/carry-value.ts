@@ -2,6 +2,7 @@ import { invalidRequest } from '../../../../lib/index.ts';
 import { pathSegments, type StorageTransaction } from '../../../../vault/index.ts';
 import { moveLeak } from '../../../features/index.ts';
 import { requireOpen, SECRET } from '../../kv1/plain-secret.ts';
+import { carryOwnLinks, type LinkCarry, moveSource } from '../links/carry-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { isDeleted, kinds, Secret, secretNotFound, versionOf } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -22,15 +23,12 @@ export function isVersioned({ mount }: SecretLocation): boolean {
  * Moves or copies a secret from or to a mount without versions, in one transaction.
  * @throws StrongroomError `kv.not-found`, `kv.already-there`, `request.invalid` if a move would lose something
  */
-export function carryValue(
-  storage: StorageTransaction,
-  {
-    how,
-    from,
-    to,
-    nowMs,
-  }: { how: Carrying; from: SecretLocation; to: SecretLocation; nowMs: number },
-): void {
+export function carryValue(storage: StorageTransaction, carry: LinkCarry): void {
+  const { how, from, to, nowMs } = carry;
+  if (isVersioned(from)) {
+    carryOwnLinks(storage, carry);
+    if (how === 'move') moveSource(storage, carry);
+  }
   const data = isVersioned(from) ? currentOf(storage, from, how, nowMs) : plainOf(storage, from);
   try {
     put(storage, to, data, nowMs);

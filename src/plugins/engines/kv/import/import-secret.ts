@@ -3,6 +3,7 @@ import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
 import type { StorageTransaction, WriteContext } from '../../../../vault/index.ts';
 import { leaveForLater } from '../carry/staging.ts';
 import { withSettings } from '../change-metadata.ts';
+import { deleteRecord, refreshLinking } from '../links/refresh.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import {
   checkCustomMetadata,
@@ -77,6 +78,7 @@ export function importSecret(context: WriteContext, request: ImportedSecret): vo
     changedVersions: changed.length > 0 ? changed.map(({ version }) => version) : [currentVersion],
   };
   writeRecord(storage, mount, secret, record);
+  if (record.isSource === true && changed.length > 0) refreshLinking(context, path);
   origins.note(context, path, markOf(record));
 }
 
@@ -91,7 +93,7 @@ export function removeImported(
   if (record !== undefined) {
     if (!overwrite || rotations.read(context, path) !== undefined)
       requireUntouched(context, path, record);
-    storage.delete(mount.area(kinds.metadata), secret.metadataPath);
+    deleteRecord(context, path);
     leaveForLater(storage, { mount, path }, record.versions);
   }
   origins.forget(context, path);

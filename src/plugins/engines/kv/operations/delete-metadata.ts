@@ -8,6 +8,7 @@ import {
   type RotationOrder,
   requesterIn,
 } from '../../../account-rotation/index.ts';
+import { deleteRecord } from '../links/refresh.ts';
 import * as messages from '../messages.ts';
 import { forgetRotation } from '../rotation/move-rotation.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
@@ -26,7 +27,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
     run: {
       kind: 'procedure',
       async handle(context, { path }) {
-        const { mount } = context;
+        const { mount, nowMs } = context;
         // The newest versions are deleted last, together with the secret, so that a retry can complete an interrupted
         // request.
         const dropOldest = (storage: StorageTransaction) => {
@@ -48,12 +49,13 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           const record = secret.record();
           if (record === undefined) return {};
           for (const version of record.versions) dropData(storage, mount, secret, version);
-          storage.delete(mount.area(kinds.metadata), secret.metadataPath);
-          if (!storage.has(mount.area(kinds.rotation), secret.metadataPath)) return {};
+          const ofLinks = deleteRecord({ storage, mount, nowMs }, path);
+          if (!storage.has(mount.area(kinds.rotation), secret.metadataPath))
+            return ofLinks.length === 0 ? {} : { warnings: ofLinks };
           const requester = requesterIn(context, storage);
           const warnings = await followerWarnings(order, requester, { mount, name: path });
           forgetRotation(order, storage, { mount, path });
-          return { warnings };
+          return { warnings: [...ofLinks, ...warnings] };
         };
         while ((await context.transact(dropOldest)).result);
         return (await context.transact(removeAll, { answer: (response) => response })).result;

@@ -14,10 +14,10 @@ export const deleteCurrent = defineOperation({
   run: {
     kind: 'write',
     handle(context, { path }) {
-      changeSecret(context, path, 'delete', (record) =>
+      const { warnings } = changeSecret(context, path, 'delete', (record) =>
         softDelete(record, [record.currentVersion], context.nowMs),
       );
-      return {};
+      return warnings === undefined ? {} : { warnings };
     },
   },
 });

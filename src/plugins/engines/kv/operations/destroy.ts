@@ -1,5 +1,5 @@
 import { defineOperation, type StorageTransaction } from '../../../../vault/index.ts';
-import { changeVersions } from '../change-versions.ts';
+import { changeVersions, isNamed } from '../change-versions.ts';
 import * as messages from '../messages.ts';
 import { DROPS_MAX, dropData } from '../write-version.ts';
 
@@ -18,7 +18,7 @@ export const destroy = defineOperation({
       const destroy = (some: readonly number[]) => (storage: StorageTransaction) =>
         changeVersions({ storage, mount, nowMs }, path, versions, 'destroy', (record, secret) =>
           record.versions.map((version) => {
-            if (!some.includes(version.version) || version.destroyed) return version;
+            if (!isNamed(record, version, some) || version.destroyed) return version;
             dropData(storage, mount, secret, version);
             return { ...version, destroyed: true };
           }),

@@ -18,6 +18,7 @@ export const getMetadata = defineOperation({
         change: _,
         changedVersions: __,
         isChanging: ___,
+        isSource: ____,
         writers,
         ...record
       } = new Secret(storage, mount, path).requireRecord();

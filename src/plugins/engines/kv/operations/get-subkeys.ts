@@ -1,7 +1,10 @@
 import { utf8Bytes, utf8Text } from '../../../../lib/index.ts';
-import { defineOperation, type MessageSpec } from '../../../../vault/index.ts';
+import { defineOperation, type MessageSpec, type ReadContext } from '../../../../vault/index.ts';
+import { WHOLE } from '../links/declaration.ts';
+import { resolveContent } from '../links/read-linked.ts';
 import * as messages from '../messages.ts';
 import { isDeleted, Secret, secretNotFound, versionNotFound, versionOf } from '../secret.ts';
+import type { VersionContent } from '../version-content.ts';
 
 const request = {
   ...messages.getRequest,
@@ -21,23 +24,33 @@ export const getSubkeys = defineOperation({
   response: messages.getResponse,
   run: {
     kind: 'read',
-    handle({ storage, mount, nowMs }, { path, version: request, depth }) {
+    handle(c, { path, version: request, depth }) {
+      const { storage, mount, nowMs } = c;
       const secret = new Secret(storage, mount, path);
       const record = secret.requireRecord();
       const wanted = request === 0 ? record.currentVersion : request;
       const version = versionOf(record, wanted);
       if (version === undefined) throw wanted === 0 ? secretNotFound() : versionNotFound();
-      const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
+      const content = isDeleted(version, nowMs) ? undefined : secret.content(version);
       const metadata = { version, customMetadata: record.customMetadata, mount: mount.path };
-      if (data === undefined) return metadata;
+      if (content === undefined) return metadata;
       const form = formOf(
-        JSON.parse(utf8Text(data)),
+        valueOf(c, path, content),
         depth === 0 ? Number.POSITIVE_INFINITY : depth,
       );
       return { ...metadata, data: utf8Bytes(JSON.stringify(form)) };
     },
   },
 });
+
+/** The secret's JSON. A field whose link is broken is null, so that people can still see it and repair it. */
+function valueOf(c: ReadContext, path: string, content: VersionContent): unknown {
+  if (content.links.size === 0) return JSON.parse(utf8Text(content.data));
+  const { resolution } = resolveContent(c, path, content);
+  const broken = [...resolution.problems.keys()].filter((field) => field !== WHOLE);
+  const working = JSON.parse(resolution.json()) as object;
+  return { ...working, ...Object.fromEntries(broken.map((field) => [field, null])) };
+}
 
 /** Replaces the values in a secret's JSON with null. A list counts as a single value, as in Vault. */
 function formOf(value: unknown, depth: number): unknown {

@@ -6,6 +6,7 @@ import {
   type ReadContext,
 } from '../../../../vault/index.ts';
 import type { PasswordRotator } from '../../../account-rotation/index.ts';
+import { linkedResponse, requireWorking, resolveContent } from '../links/read-linked.ts';
 import * as messages from '../messages.ts';
 import { byFields } from '../readable-fields.ts';
 import { rotationId } from '../rotation/secret-account.ts';
@@ -20,7 +21,7 @@ import {
 } from '../secret.ts';
 import { writerOf } from '../writers.ts';
 
-type GetRequest = MessageOf<typeof messages.getRequest>;
+type GetRequest = MessageOf<typeof messages.linkedGetRequest>;
 
 /** The operation that reads a version of a secret. It may have to wait for a rotation to finish. */
 export function getSecret(rotator: PasswordRotator): Operation {
@@ -31,8 +32,8 @@ export function getSecret(rotator: PasswordRotator): Operation {
     capability: 'read',
     engine: 'kv',
     byFields,
-    request: messages.readRequest,
-    response: messages.getResponse,
+    request: messages.linkedGetRequest,
+    response: messages.linkedGetResponse,
     run: {
       kind: 'read',
       handle(c, request) {
@@ -43,19 +44,26 @@ export function getSecret(rotator: PasswordRotator): Operation {
       async procedure(c, request) {
         const { mount, nowMs, consumer } = c;
         await rotator.settled(rotationId(mount, request.path));
+        const changing = new Set<string>();
         const readIn = (storage: ReadContext['storage']) =>
-          read({ storage, mount, nowMs, consumer }, request, true);
+          read({ storage, mount, nowMs, consumer }, request, changing);
+        const { result } = await c.transact(readIn);
+        if (changing.size === 0) return result ?? {};
+        await Promise.all([...changing].map((path) => rotator.settled(rotationId(mount, path))));
         return (await c.transact(readIn)).result ?? {};
       },
     },
   });
 }
 
-/** Reads the version of a secret that the caller gets; undefined while a rotation is replacing the value. */
+/**
+ * Reads the version of a secret that the caller gets; undefined while a rotation is replacing its value or a source's.
+ * @param changing for a caller that has waited, and always gets a result. It collects the sources that are changing.
+ */
 function read(
   c: Parameters<typeof versionFor>[0],
-  { path, version: request }: GetRequest,
-  hasWaited = false,
+  { path, version: request, skipBrokenLinks }: GetRequest,
+  changing?: Set<string>,
 ) {
   const secret = new Secret(c.storage, c.mount, path);
   const record = secret.requireRecord();
@@ -63,12 +71,21 @@ function read(
   if (record.isChanging && request === 0) {
     const theirs = versionFor(c, path, record);
     if (theirs !== NEEDS_WRITE) wanted = theirs;
-    else if (!hasWaited) return undefined;
+    else if (changing === undefined) return undefined;
   }
   const version = versionOf(record, wanted);
   if (version === undefined) throw wanted === 0 ? secretNotFound() : versionNotFound();
-  const data = isDeleted(version, c.nowMs) ? undefined : secret.data(version);
+  const content = isDeleted(version, c.nowMs) ? undefined : secret.content(version);
   const { customMetadata, offlineTtlMs = storedConfig(c.storage, c.mount).offlineTtlMs } = record;
   const written = { ...version, writtenBy: writerOf(record, wanted) };
-  return { data, version: written, customMetadata, mount: c.mount.path, offlineTtlMs };
+  const data = content?.data;
+  const response = { data, version: written, customMetadata, mount: c.mount.path, offlineTtlMs };
+  if (content === undefined || content.links.size === 0) return response;
+  const resolved = resolveContent(c, path, content);
+  for (const source of resolved.sources.changing) {
+    if (changing === undefined) return undefined;
+    changing.add(source);
+  }
+  if (!skipBrokenLinks) requireWorking(resolved.resolution);
+  return { ...response, ...linkedResponse(content, resolved, offlineTtlMs) };
 }

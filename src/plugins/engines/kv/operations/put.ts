@@ -1,27 +1,39 @@
-import { defineOperation } from '../../../../vault/index.ts';
+import { defineOperation, type Operation } from '../../../../vault/index.ts';
+import { contentToWrite, hasLinks, type PrepareLinks } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
 import { refuseErasingHidden } from '../readable-fields.ts';
 import { checkData, Secret } from '../secret.ts';
+import { NO_LINKS, type VersionContent } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';
 
-export const put = defineOperation({
-  name: 'kv.put',
-  summary: 'Writes a new version of a secret',
-  pathTemplate: '{mount}/data/{path}',
-  capability: 'create-or-update',
-  engine: 'kv',
-  exists: (storage, mount, { path }) => new Secret(storage, mount, path).isThere(),
-  request: messages.putRequest,
-  response: messages.putResponse,
-  run: {
-    kind: 'write',
-    handle(context, { path, data, cas }) {
-      refuseErasingHidden(context, path);
-      checkData(data);
-      const { storage, mount } = context;
-      if (!storage.isDiskSlow) return writeVersion(context, path, data, cas);
-      const loaded = new Secret(storage, mount, path).preloadRecord();
-      return loaded.then(() => writeVersion(context, path, data, cas));
+export const put = (prepareLinks: PrepareLinks): Operation =>
+  defineOperation({
+    name: 'kv.put',
+    summary: 'Writes a new version of a secret',
+    pathTemplate: '{mount}/data/{path}',
+    capability: 'create-or-update',
+    engine: 'kv',
+    exists: (storage, mount, { path }) => new Secret(storage, mount, path).isThere(),
+    request: messages.linkedPutRequest,
+    response: messages.putResponse,
+    run: {
+      kind: 'write',
+      handle(context, request) {
+        const { path, data, cas } = request;
+        refuseErasingHidden(context, path);
+        checkData(data);
+        const { storage, mount } = context;
+        const content = (linked: VersionContent | undefined) =>
+          linked === undefined && !hasLinks(request)
+            ? { data, links: NO_LINKS }
+            : contentToWrite(context, 'put', request, linked);
+        const write = () => {
+          const written = writeVersion(context, path, content, cas);
+          if (written.version.writtenAs === undefined) return written;
+          return prepareLinks(context.signal).then(() => written);
+        };
+        if (!storage.isDiskSlow) return write();
+        return new Secret(storage, mount, path).preloadRecord().then(write);
+      },
     },
-  },
-});
+  });

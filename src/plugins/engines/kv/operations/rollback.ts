@@ -1,5 +1,7 @@
 import { StrongroomError } from '../../../../lib/index.ts';
 import { defineOperation } from '../../../../vault/index.ts';
+import { openVersion, Sources } from '../links/sources.ts';
+import { requireResolved } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
 import { isDeleted, Secret, versionNotFound, versionOf } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -27,14 +29,16 @@ export const rollback = defineOperation({
       }
       const version = versionOf(record, request.version || record.currentVersion - 1);
       if (version === undefined) throw versionNotFound();
-      const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
-      if (data === undefined) {
+      const content = isDeleted(version, nowMs) ? undefined : secret.content(version);
+      if (content === undefined) {
         throw new StrongroomError(
           'kv.version-deleted',
           'Cannot roll back: that version is deleted or destroyed; undelete it, or choose another',
         );
       }
-      return writeVersion(context, request.path, data, record.currentVersion);
+      if (content.links.size > 0)
+        requireResolved(context, new Sources(context), openVersion(request.path, content));
+      return writeVersion(context, request.path, () => content, record.currentVersion);
     },
   },
 });

@@ -1,5 +1,5 @@
 import { defineOperation } from '../../../../vault/index.ts';
-import { changeVersions } from '../change-versions.ts';
+import { changeVersions, isNamed } from '../change-versions.ts';
 import * as messages from '../messages.ts';
 import { endOfVersion, readConfig, settingsInForce } from '../secret.ts';
 
@@ -19,7 +19,7 @@ export const undelete = defineOperation({
         const settings = settingsInForce(record, readConfig(context.storage, context.mount));
         const deletedAtMs = endOfVersion(settings, context.nowMs);
         return record.versions.map((version) =>
-          versions.includes(version.version) &&
+          isNamed(record, version, versions) &&
           !version.destroyed &&
           version.deletedAtMs !== deletedAtMs
             ? { ...version, deletedAtMs }

@@ -1,5 +1,7 @@
 import { utf8Bytes, utf8Text } from '../../../../lib/index.ts';
 import type { MountRef, StorageTransaction, StorageView } from '../../../../vault/index.ts';
+import { requireWorking, resolveContent } from '../links/read-linked.ts';
+import { refreshLinking } from '../links/refresh.ts';
 import { withFields } from '../merge-patch.ts';
 import { isDeleted, Secret, versionOf, writeRecord } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -10,7 +12,7 @@ export interface SecretRef {
   readonly path: string;
 }
 
-/** The current data of a secret, as JSON text; undefined if it is deleted or never existed. */
+/** The own fields of a secret's current version, as JSON text; undefined if it is deleted or never existed. */
 export function dataNow(
   storage: StorageView,
   { mount, path }: SecretRef,
@@ -22,6 +24,20 @@ export function dataNow(
   if (version === undefined || isDeleted(version, nowMs)) return undefined;
   const data = secret.data(version);
   return data && utf8Text(data);
+}
+
+/** Like `dataNow`, with the linked fields, such as a host that a hook needs. @throws StrongroomError `kv.link-broken` */
+export function resolvedNow(
+  storage: StorageView,
+  { mount, path }: SecretRef,
+  nowMs: number,
+): string | undefined {
+  const secret = new Secret(storage, mount, path);
+  const content = secret.linked(secret.record(), nowMs);
+  if (content === undefined) return dataNow(storage, { mount, path }, nowMs);
+  const { resolution } = resolveContent({ storage, mount, nowMs }, path, content);
+  requireWorking(resolution);
+  return resolution.json();
 }
 
 /** Extracts the values of the rotated fields from a secret's JSON. */
@@ -72,6 +88,7 @@ export function changeForAll(
   if (!isNewest) return void publish(storage, location, values, { nowMs });
   const changed = { change: 'put', changedVersions: [version] } as const;
   writeRecord(storage, mount, secret, { ...record, ...changed, isChanging: false });
+  refreshLinking({ storage, mount, nowMs }, path);
 }
 
 /** Sets the flag that makes readers of a secret consult its rotation for the version that they get. */

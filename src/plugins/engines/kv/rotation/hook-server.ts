@@ -1,7 +1,7 @@
 import { hex, type Random, StrongroomError } from '../../../../lib/index.ts';
 import type { StorageTransaction } from '../../../../vault/index.ts';
 import type { Login, PasswordServer } from '../../../account-rotation/index.ts';
-import { dataNow, withValues } from './changing-secret.ts';
+import { resolvedNow, withValues } from './changing-secret.ts';
 import type { Hook, HookAction, HookResponse } from './hook.ts';
 import type { SecretRotationContext } from './rotation-context.ts';
 import {
@@ -119,7 +119,7 @@ export class HookServer implements PasswordServer {
     const { mount, nowMs } = this.#c;
     const location = { mount, path: this.#path };
     const data =
-      (await this.#c.transact((storage) => dataNow(storage, location, nowMs))) ?? EMPTY_SECRET;
+      (await this.#c.transact((storage) => resolvedNow(storage, location, nowMs))) ?? EMPTY_SECRET;
     const wanted = answeredOf(state, login);
     const other = answeredOf(state, current);
     // Hooks may answer a repeated id from a cache, so each test has a new one.

@@ -29,6 +29,8 @@ import {
   rotationStatus,
 } from '../../../account-rotation/index.ts';
 import { warningsField } from '../../common-fields.ts';
+import { refreshLinking } from '../links/refresh.ts';
+import { requireUnlinked } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
 import { kinds, readConfig, Secret, secretNotFound, settingsInForce } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -117,8 +119,10 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
         // Generates a password as a test, so that a missing policy is reported now and not when the secret has to
         // change.
         newPassword(c, settings.passwordPolicy, defaultPasswordPolicy(settings.length));
-        if (dataNow(c.storage, { mount: c.mount, path }, c.nowMs) === undefined)
-          throw secretNotFound();
+        const secret = new Secret(c.storage, c.mount, path);
+        const content = secret.readable(secret.record(), c.nowMs);
+        if (content === undefined) throw secretNotFound();
+        requireUnlinked(content.links, [...settings.fields, ...settings.hookFields]);
         if (hasCanary(settings)) requireTwoVersions(c, path);
         const own = { mount: c.mount, name: path };
         const isOrdered = request.after !== undefined;
@@ -206,6 +210,7 @@ const deleteRotation = ({ order }: RotationDeps): Operation =>
             'Cannot delete the rotation: two values of the secret may still be valid; wait until one is retired, or use force and retire it yourself',
           );
         markChanging(c.storage, { mount: c.mount, path }, false);
+        if (state?.canary !== undefined) refreshLinking(c, path);
         if (state?.next !== undefined) storePendingValue(c, path, state);
         const warnings = await followerWarnings(order, c, { mount: c.mount, name: path });
         forgetRotation(order, c.storage, { mount: c.mount, path });

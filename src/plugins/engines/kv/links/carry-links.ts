@@ -1,0 +1,114 @@
+import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
+import type { CallerRights, StorageTransaction } from '../../../../vault/index.ts';
+import type { Carrying } from '../carry/carry-rights.ts';
+import type { SecretLocation } from '../carry/staging.ts';
+import { kinds, Secret } from '../secret.ts';
+import { encodeContent } from '../version-content.ts';
+import { withSourceMoved } from './declaration.ts';
+import { ownerNeeds, permissionsOf, writePermissions } from './permissions.ts';
+import { resolveContent } from './read-linked.ts';
+import { usesOf } from './refresh.ts';
+import { Sources } from './sources.ts';
+
+/** The most bytes of linking secrets that the move of their source writes. */
+const REWRITTEN_BYTES_MAX = 768 * 1024;
+
+export interface LinkCarry {
+  readonly how: Carrying;
+  readonly from: SecretLocation;
+  readonly to: SecretLocation;
+  readonly nowMs: number;
+  /** The caller's rights without response wrapping. */
+  readonly rights: CallerRights;
+}
+
+/**
+ * Makes the links of a secret work at its new path, or refuses. A permission is for a path, because the path decides
+ * who can read. So it only moves along if the caller could have given it.
+ *
+ * @throws StrongroomError `kv.link-not-allowed`, `kv.link-broken`, `request.invalid`
+ */
+export function carryOwnLinks(storage: StorageTransaction, carry: LinkCarry): void {
+  const { how, from, to, nowMs, rights } = carry;
+  const c = { storage, mount: from.mount, nowMs };
+  const secret = new Secret(storage, from.mount, from.path);
+  const content = secret.linked(secret.record(), nowMs);
+  if (content === undefined) return;
+  const { uses } = resolveContent(c, from.path, content).resolution;
+  if (from.mount.path !== to.mount.path && (uses.size > 0 || to.mount.type !== 'kv'))
+    throw staysInMount(how, 'it has links');
+  for (const source of how === 'move' ? uses.keys() : []) {
+    const all = permissionsOf(c, source);
+    if (!isOwner(rights, { ...from, path: source }) || all.some((one) => one.to === to.path))
+      continue;
+    const moved = all.map((one) => (one.to === from.path ? { ...one, to: to.path } : one));
+    writePermissions(c, source, moved);
+  }
+  for (const [field, problem] of resolveContent(c, to.path, content).resolution.problems)
+    throw problem.toError(`${how} the secret`, field, true);
+}
+
+/**
+ * Moves the permissions of a source, and points the links of other secrets at its new path. Whoever owns that path
+ * decides about their values from then on, so the caller must own both. Permissions that nothing uses end otherwise.
+ *
+ * @returns whether the secret is a source at its new path.
+ * @throws StrongroomError `auth.permission-denied`, `request.invalid`, `request.too-large`
+ */
+export function moveSource(storage: StorageTransaction, carry: LinkCarry): boolean {
+  const { from, to, nowMs, rights } = carry;
+  const c = { storage, mount: from.mount, nowMs };
+  const permissions = permissionsOf(c, from.path);
+  if (permissions.length === 0) return false;
+  const isInMount = from.mount.path === to.mount.path;
+  const follows = isInMount && isOwner(rights, from) && isOwner(rights, to);
+  const sources = new Sources(c);
+  if (!follows && permissions.some((one) => usesOf(c, sources, one.to).uses.has(from.path))) {
+    if (!isInMount) throw staysInMount('move', 'other secrets link to it');
+    for (const { mount, path } of [from, to])
+      for (const [at, capability] of ownerNeeds(mount.path, path)) rights.demand(at, capability);
+  }
+  writePermissions(c, from.path, []);
+  if (!follows) return false;
+  writePermissions(c, to.path, permissions);
+  let bytes = 0;
+  for (const permission of permissions) {
+    bytes += redirect(storage, permission.to, carry);
+    if (bytes > REWRITTEN_BYTES_MAX) {
+      throw new StrongroomError(
+        'request.too-large',
+        `Cannot move the secret: those that link to it have over ${REWRITTEN_BYTES_MAX} bytes; copy it, and link them to the copy`,
+      );
+    }
+  }
+  return true;
+}
+
+/** Changes the source's path in all versions of a linking secret, so that a rollback works too. @returns the bytes. */
+function redirect(storage: StorageTransaction, path: string, { from, to }: LinkCarry): number {
+  const secret = new Secret(storage, from.mount, path);
+  let bytes = 0;
+  for (const version of secret.record()?.versions ?? []) {
+    const content = version.writtenAs === undefined ? undefined : secret.content(version);
+    if (content === undefined) continue;
+    const links = new Map(content.links);
+    for (const [field, text] of links)
+      links.set(field, withSourceMoved(field, text, from.path, to.path));
+    if ([...links].every(([field, text]) => text === content.links.get(field))) continue;
+    const record = encodeContent({ data: content.data, links });
+    storage.put(from.mount.area(kinds.data), secret.dataPath(version), record);
+    bytes += record.length;
+    if (bytes > REWRITTEN_BYTES_MAX) break;
+  }
+  return bytes;
+}
+
+function isOwner(rights: CallerRights, { mount, path }: SecretLocation): boolean {
+  return ownerNeeds(mount.path, path).every(([at, capability]) => rights.may(at, capability));
+}
+
+function staysInMount(how: Carrying, why: string): StrongroomError {
+  return invalidRequest(
+    `Cannot ${how} the secret to another mount: ${why}, and links stay inside one mount; end them first`,
+  );
+}

@@ -1,0 +1,178 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
+import type { WriteContext } from '../../../../vault/index.ts';
+import { fieldsOf, mergePatch, objectOf } from '../merge-patch.ts';
+import { rotations } from '../rotation/rotation-records.ts';
+import { type Links, NO_LINKS, type VersionContent } from '../version-content.ts';
+import { checkLinks, WHOLE } from './declaration.ts';
+import { plainRights } from './permissions.ts';
+import { declarationOf, Resolution } from './resolve.ts';
+import { type OpenVersion, openVersion, Sources } from './sources.ts';
+
+/**
+ * Makes sure that every node knows links, before the first one is stored.
+ * @throws StrongroomError `cluster.change-refused`
+ */
+export type PrepareLinks = (signal: Cancellation) => Promise<void>;
+
+export interface LinkedWrite {
+  readonly path: string;
+  readonly data: Uint8Array;
+  /** Declarations by field; "" ends a link. */
+  readonly links: Readonly<Record<string, string>>;
+  /** Whether `data` and `links` are stored as they are, whatever was linked before. */
+  readonly replaceLinks?: boolean;
+}
+
+export function hasLinks({ links }: Pick<LinkedWrite, 'links'>): boolean {
+  return Object.keys(links).length > 0;
+}
+
+/**
+ * Decides what a put or patch stores. Vault's clients know nothing of links: they read a secret, change a field and
+ * write everything back. So a linked field that is written with the value that it has stays linked, and another value
+ * is refused. Otherwise such a client would turn each link into a copy that is never updated.
+ *
+ * @param present the current version, if it can be read.
+ * @throws StrongroomError `kv.field-is-linked`, `kv.link-not-allowed`, `kv.link-broken`, `auth.permission-denied`
+ */
+export function contentToWrite(
+  c: WriteContext,
+  how: 'put' | 'patch',
+  request: LinkedWrite,
+  present: VersionContent | undefined,
+): VersionContent {
+  const { path } = request;
+  const named: Links = new Map(Object.entries(request.links));
+  const rights = plainRights(c);
+  const dataPath = `${c.mount.path}/data/${path}`;
+  // A link can show one field under the name of another, so it is only for callers who may read them all.
+  if ([...named.values()].some((text) => text !== '')) rights.demand(dataPath, 'read');
+  const isReader = rights.may(dataPath, 'read');
+  const sources = new Sources(c);
+  const before =
+    present === undefined || request.replaceLinks === true
+      ? { path, own: new Map<string, string>(), links: NO_LINKS }
+      : openVersion(path, present);
+  const resolved = new Resolution(sources, before);
+  const sent = fieldsOf(utf8Text(request.data));
+  // Values are compared only for a caller who may read them, because the result would confirm a guess.
+  const write = { how, before, named, sent, values: isReader ? resolved.values : undefined };
+  const links = linksAfter(write);
+  checkLinks(path, links);
+  const changes = ownChanges(write, links);
+  const own =
+    how === 'put' ? changes : fieldsOf(mergePatch(objectOf(before.own), objectOf(changes)));
+  for (const field of links.keys()) if (field !== WHOLE) own.delete(field);
+  const after = { path, own, links };
+  if (how === 'patch' && isNew(write, WHOLE)) dropCopies(sources, after, write);
+  requireResolved(c, sources, after, (field, kind) => {
+    if (isNew(write, field)) return true;
+    // A link that is already broken doesn't block other changes, and sizes would reveal the length of a value.
+    return !resolved.problems.has(field) && (isReader || kind !== 'too-large');
+  });
+  return { data: utf8Bytes(objectOf(own)), links };
+}
+
+/**
+ * Rejects a version whose links would not work, or would hide a field that a rotation changes.
+ * @param counts whether a problem is a reason to refuse.
+ */
+export function requireResolved(
+  c: Pick<WriteContext, 'storage' | 'mount'>,
+  sources: Sources,
+  version: OpenVersion,
+  counts: (field: string, kind: string) => boolean = () => true,
+): void {
+  for (const [field, problem] of new Resolution(sources, version).problems)
+    if (counts(field, problem.kind)) throw problem.toError('write the secret', field, true);
+  const rotation = rotations.read(c, version.path);
+  const rotated = [...(rotation?.fields ?? []), ...(rotation?.hookFields ?? [])];
+  requireUnlinked(version.links, rotated);
+}
+
+/** Rejects the rotation of a linked field. @throws StrongroomError `kv.field-is-linked` */
+export function requireUnlinked(links: Links, rotated: readonly string[]): void {
+  const field = rotated.find((name) => declarationOf({ links }, name) !== undefined);
+  if (field === undefined) return;
+  throw new StrongroomError(
+    'kv.field-is-linked',
+    `The field ${JSON.stringify(field)} cannot be both linked and rotated: rotate its source instead`,
+  );
+}
+
+interface Write {
+  readonly how: 'put' | 'patch';
+  readonly before: OpenVersion;
+  /** The links that the request names. */
+  readonly named: Links;
+  /** The fields of the request's data. */
+  readonly sent: ReadonlyMap<string, string>;
+  /** The present values of linked fields; undefined if the caller may not read them. */
+  readonly values: ReadonlyMap<string, string> | undefined;
+}
+
+function isNew({ named, before }: Write, field: string): boolean {
+  const text = named.get(field) ?? '';
+  return text !== '' && text !== before.links.get(field);
+}
+
+/** Applies the named links. Of the others, a put ends those whose fields it omits, and a patch those that it removes. */
+function linksAfter(write: Write): Links {
+  const { how, before, named, sent } = write;
+  const stays = (field: string) => {
+    if (how === 'patch') return field === WHOLE || sent.get(field) !== 'null';
+    if (field !== WHOLE) return sent.has(field);
+    return inheritedFields(write).some((name) => sent.has(name));
+  };
+  const links = new Map([...before.links].filter(([field]) => named.has(field) || stays(field)));
+  for (const [field, text] of named)
+    if (text === '') links.delete(field);
+    else links.set(field, text);
+  return links;
+}
+
+function inheritedFields({ values, before }: Write): readonly string[] {
+  return [...(values?.keys() ?? [])].filter((name) => declarationOf(before, name) === undefined);
+}
+
+/** The fields of the request that the secret stores itself. @throws StrongroomError `kv.field-is-linked` */
+function ownChanges(write: Write, links: Links): Map<string, string> {
+  const { how, named, sent, values } = write;
+  const inherited = new Set(links.has(WHOLE) ? inheritedFields(write) : []);
+  const changes = new Map<string, string>();
+  for (const [field, value] of sent) {
+    const isLinked =
+      declarationOf({ links }, field) !== undefined || (inherited.has(field) && !named.has(field));
+    if (!isLinked) changes.set(field, value);
+    else if (!isNew(write, field) && !isSame(value, values?.get(field))) throw fieldIsLinked(field);
+  }
+  if (how === 'put' && !named.has(WHOLE)) {
+    const omitted = [...inherited].find((field) => !sent.has(field) && !named.has(field));
+    if (omitted !== undefined) throw fieldIsLinked(omitted);
+  }
+  return changes;
+}
+
+/** Removes the own fields that a new link to a whole secret provides, except those that the same request sets. */
+function dropCopies(
+  sources: Sources,
+  { path, own, links }: OpenVersion & { readonly own: Map<string, string> },
+  { sent }: Write,
+): void {
+  const whole = new Map([...links].filter(([field]) => field === WHOLE));
+  const { values } = new Resolution(sources, { path, own: new Map(), links: whole });
+  for (const field of values.keys()) if (!sent.has(field)) own.delete(field);
+}
+
+/** Compares JSON values, because clients write the same one with other escapes, or its members in another order. */
+function isSame(sent: string, present: string | undefined): boolean {
+  return present !== undefined && isDeepStrictEqual(JSON.parse(sent), JSON.parse(present));
+}
+
+function fieldIsLinked(field: string): StrongroomError {
+  return new StrongroomError(
+    'kv.field-is-linked',
+    `Cannot write the secret: the field ${JSON.stringify(field)} is linked; change it at its source, or end the link with "strongroom kv unlink"`,
+  );
+}

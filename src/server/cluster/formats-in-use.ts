@@ -1,0 +1,116 @@
+/**
+ * Some features store what an older release would misread. The first use of one waits until every node runs a release
+ * that knows it, and leaves a record. From then on, an older release can neither join nor start again.
+ */
+import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
+import { LINKED_FORMAT, noteFormat, SEAL_WRAPPED_FORMAT } from '../data-directory/format.ts';
+import type { Foundation } from '../wiring/foundation.ts';
+import { readIdentity, writeIdentity } from './identity.ts';
+import type { NodeReport } from './peer-request.ts';
+import type { SystemRecords } from './system-records.ts';
+
+type Records = Pick<SystemRecords, 'get'>;
+
+interface Feature {
+  readonly format: number;
+  /** The record that exists once the feature was used. */
+  readonly record: string;
+  readonly name: string;
+}
+
+export interface FormatDeps {
+  readonly records: Records;
+  readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
+}
+
+export const SEAL_WRAPPED: Feature = {
+  format: SEAL_WRAPPED_FORMAT,
+  record: SEAL_WRAP_RECORD,
+  name: 'seal-wrapped mount',
+};
+const LINKS: Feature = { format: LINKED_FORMAT, record: 'format/links', name: 'link' };
+/** The newest format first. */
+const FEATURES = [LINKS, SEAL_WRAPPED];
+
+/** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */
+export async function requireAllNodesKnow(
+  { records, reports }: FormatDeps,
+  { format, record, name }: Feature,
+  signal: Cancellation,
+): Promise<void> {
+  if (records.get(record) !== undefined) return;
+  const old = [...(await reports(signal))].filter(
+    ([, report]) => (report?.details.dataFormat ?? 0) < format,
+  );
+  if (old.length === 0) return;
+  const nodes = old.map(([node, report]) =>
+    report === undefined ? `${node} (unreachable)` : `${node} (${report.version})`,
+  );
+  throw new StrongroomError(
+    'cluster.change-refused',
+    `Cannot create the first ${name} while a node may run a release that does not support them: ${nodes.join(', ')}. First update, start or remove these nodes`,
+  );
+}
+
+/** On the leader, before a link or a permission for one is stored. @throws StrongroomError `cluster.change-refused` */
+export async function prepareLinks(
+  deps: FormatDeps & { readonly records: Pick<SystemRecords, 'update'> },
+  signal: Cancellation,
+): Promise<void> {
+  await requireAllNodesKnow(deps, LINKS, signal);
+  if (deps.records.get(LINKS.record) !== undefined) return;
+  // If this loses a conflict, another request has written the same record.
+  await deps.records.update(new Map([[LINKS.record, Uint8Array.of(1)]]), signal);
+}
+
+/** Rejects a release that cannot read what the cluster stores. @throws StrongroomError `cluster.join-refused` */
+export function requireReadsAll(records: Records, dataFormat: number): void {
+  const newest = newestInUse(records);
+  if (newest === undefined || dataFormat >= newest.format) return;
+  throw new StrongroomError(
+    'cluster.join-refused',
+    `Cannot admit the node: the cluster has ${newest.name}s, which its release does not support; install the release that the other nodes run`,
+  );
+}
+
+/** Once a feature is in use, marks the data directory, so that no older release uses it. */
+export function noteFormatsInUse({
+  records,
+  config,
+  version,
+  log,
+}: Pick<Foundation, 'records' | 'config' | 'version' | 'log'>): Disposable {
+  const { dataDir } = config;
+  let noted = 0;
+  // One note is written after the other, so that an older format never overwrites a newer one.
+  let writing = Promise.resolve();
+  const note = async () => {
+    const format = newestInUse(records)?.format ?? 0;
+    if (format <= noted) return;
+    await Promise.all([noteFormat(dataDir, version, format), noteInIdentity(dataDir, format)]);
+    noted = format;
+  };
+  const check = () => {
+    writing = writing.then(note).catch((error: unknown) => {
+      log.warn({ error: String(error) }, 'Could not record the format of the data directory');
+    });
+  };
+  const stops = FEATURES.map(({ record }) => records.onChange(record, check));
+  check();
+  return {
+    [Symbol.dispose]() {
+      for (const stop of stops) stop();
+    },
+  };
+}
+
+async function noteInIdentity(dataDir: string, dataFormat: number): Promise<void> {
+  const identity = await readIdentity(dataDir);
+  if (identity === undefined || identity.dataFormat === dataFormat) return;
+  await writeIdentity(dataDir, { ...identity, dataFormat });
+}
+
+function newestInUse(records: Records): Feature | undefined {
+  return FEATURES.find(({ record }) => records.get(record) !== undefined);
+}
