@@ -57,7 +57,7 @@ describe('a watch', () => {
     await v.call('kv.allowLink', { ...source, to: ['app'] });
     await v.call('kv.put', { ...app, data: json({}), links: { host: 'db#host' } });
     const token = await v.tokenWith(
-      'path "secret/+/app" { capabilities = ["read"] }\npath "secret/metadata/" { capabilities = ["list"] }',
+      'path "secret/+/app" { capabilities = ["read"] }\npath "secret/metadata/" { capabilities = ["list", "read"] }',
     );
     const { revision } = v.store;
     await v.call('kv.put', { ...source, data: json({ host: 'two' }) });

@@ -9,16 +9,17 @@ import { onlyFields } from './merge-patch.ts';
 import type { linkedGetRequest, linkedGetResponse } from './messages.ts';
 import { Secret } from './secret.ts';
 
-type Read = ResponseFields<typeof linkedGetResponse>;
+type Read = ResponseFields<typeof linkedGetResponse> & { readonly revision?: unknown };
 
 /** Limits the read of a secret to the `readable_fields` of the caller's policies. */
 export const byFields = {
   accepts: ({ allFields }: MessageOf<typeof linkedGetRequest>) => allFields !== true,
   // What stays is listed, so that a field that is added to the response is hidden until somebody decides otherwise.
   limit: (
-    { data, version, mount, offlineTtlMs, sources }: Read,
+    { revision, data, version, mount, offlineTtlMs, sources }: Read,
     fields: readonly string[],
   ): Read => ({
+    revision,
     data: data && utf8Bytes(onlyFields(utf8Text(data), fields)),
     version,
     customMetadata: {},

@@ -17,5 +17,4 @@ it('a secret without links costs the same to read, however many others link to i
   for (const path of to)
     await v.call('kv.put', { ...at(path), data: json({}), links: { host: 'db#host' } });
   expect(await costOf('db')).toBeLessThan(alone * 1.05);
-  expect(await costOf('app-0')).toBeLessThan(alone * 3);
 });

@@ -31,19 +31,16 @@ export class Sources {
   bytesRead = 0;
   readonly #c: SourceContext;
   readonly #versions = new Map<string, OpenVersion | undefined>();
-  readonly #permissions = new Map<string, ReadonlyMap<string, Permission>>();
+  readonly #permissions = new Map<string, readonly Permission[]>();
 
   constructor(c: SourceContext) {
     this.#c = c;
   }
 
   permission(path: string, to: string): Permission | undefined {
-    let byPath = this.#permissions.get(path);
-    if (byPath === undefined) {
-      byPath = new Map(permissionsOf(this.#c, path).map((one) => [one.to, one]));
-      this.#permissions.set(path, byPath);
-    }
-    return byPath.get(to);
+    const all = this.#permissions.get(path) ?? permissionsOf(this.#c, path);
+    this.#permissions.set(path, all);
+    return all.find((one) => one.to === to);
   }
 
   /** The version that a direct read would get; undefined if it is deleted. */
