@@ -55,6 +55,12 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/folder.tsx')).FolderPage,
   },
   {
+    name: 'compare',
+    title: 'Compare environments',
+    under: '',
+    load: async () => (await import('./pages/compare.tsx')).ComparePage,
+  },
+  {
     name: 'secret',
     title: 'Secret',
     under: '',

@@ -18,7 +18,7 @@ const addresses = `
   people?show=teams people?show=programs people?show=policies add/person add/team add/program
   logins password second-factor nodes seal backups audit load policy policy/default
   folder/secret folder/secret/team secret/secret/team/db edit/secret/team/db new/secret/team
-  access/secret/team/db`
+  access/secret/team/db compare/secret/team`
   .trim()
   .split(/\s+/)
   .map((name) => `/ui/${name}`);

@@ -28,6 +28,9 @@ export const kvPromoteCommand: CommandTable = {
   },
 };
 
+/** The largest request that `approval.ask` accepts. Its own refusal would not say what helps. */
+const APPROVAL_BYTES_MAX = 256 * 1024;
+
 const ACTIONS: Readonly<Record<string, string>> = {
   overwrite: 'overwrite (you may not read the target)',
   keep: 'keep (belongs to one environment)',
@@ -83,12 +86,11 @@ function onlyFields(secrets: readonly Planned[], names: readonly string[]): read
   if (names.length === 0) return secrets;
   const chosen = withFields(secrets, ({ name }) => names.includes(name));
   const found = new Set(chosen.flatMap(({ fields }) => fields.map(({ name }) => name)));
-  return names.every((name) => found.has(name)) ? chosen : unknownField(names, found);
-}
-
-function unknownField(names: readonly string[], found: ReadonlySet<string>): never {
-  const name = JSON.stringify(names.find((candidate) => !found.has(candidate)));
-  throw usageError(`Nothing was promoted: no field ${name} differs between source and target`);
+  const absent = names.find((name) => !found.has(name));
+  if (absent === undefined) return chosen;
+  throw usageError(
+    `Nothing was promoted: no field ${JSON.stringify(absent)} differs between source and target`,
+  );
 }
 
 /** Retains the wanted fields, and the secrets that have any. */
@@ -122,6 +124,12 @@ async function send(cli: Cli, request: RequestOf<'kv.promote'>) {
         details: { next: 'request approval: run the same command with --reason "..."' },
         cause: error,
       });
+    }
+    if (Buffer.byteLength(JSON.stringify(request)) > APPROVAL_BYTES_MAX) {
+      throw new StrongroomError(
+        'request.too-large',
+        'Cannot request approval for so many changes at once: promote smaller folders, or fewer fields with --field',
+      );
     }
     const submitted = { operation: 'kv.promote', request: JSON.stringify(request), reason };
     const { token, accessor, ttlMs } = await cli.call('approval.ask', submitted);

@@ -19,7 +19,6 @@ export const hints: Readonly<Record<string, string>> = {
   'kv.changed-since-preview': 'run the command again to see what it would change now',
   'kv.export-incomplete':
     'export the rest with --skip-unreadable; --show-policy prints the rules that all of it needs',
-  'kv.preview-outdated': 'run "strongroom kv promote" again, to see what would change now',
   'kv.promotion-blocked': 'resolve what is listed above, or promote the other secrets one by one',
   'kv.not-found': 'check the path; "strongroom kv list" shows the secrets in a folder',
   'kv.version-not-found': 'see its versions: "strongroom kv metadata get MOUNT/PATH"',

@@ -2,7 +2,9 @@ import type { Payload } from '../../lib/index.ts';
 
 /** A request of any operation, with the fields that name a secret or a folder if it has them. */
 export type SecretFields = Payload &
-  Partial<Readonly<Record<'mount' | 'path' | 'to' | 'below', string>>>;
+  Partial<Readonly<Record<'mount' | 'path' | 'from' | 'to' | 'below', string>>> & {
+    readonly paths?: readonly string[];
+  };
 
 /**
  * Corrects the mount of a request like a node does. The command line splits a path at the first "/", but a mount may

@@ -148,7 +148,6 @@ export const errorTable = {
   'kv.version-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'kv.version-deleted': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'kv.already-there': { grpc: 'ALREADY_EXISTS', http: 409, retry: 'never' },
-  'kv.preview-outdated': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'kv.promotion-blocked': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'kv.changed-here': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'kv.hidden-fields': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

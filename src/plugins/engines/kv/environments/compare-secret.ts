@@ -46,9 +46,7 @@ export async function compareSecret(
     isComplete: seen.every(
       (secret) =>
         secret !== undefined &&
-        [...secret.fields.keys()].every(
-          (field) => namesOnly || secret.isCompared || isOwn(seen, field),
-        ),
+        (namesOnly || secret.isCompared || [...secret.fields.keys()].every(secret.owns)),
     ),
   };
 }
@@ -63,22 +61,22 @@ function compareField(seen: readonly Seen[], name: string, namesOnly: boolean) {
     if (!values.includes(text)) values.push(text);
     return String.fromCharCode('A'.charCodeAt(0) + values.indexOf(text));
   });
-  const result = (): Result => {
-    const lacking = seen.filter((_, at) => cells[at] === 'missing');
-    if (isOwn(seen, name)) {
-      // An environment that marks a field says that it has a value of its own.
-      if (isOwn(lacking, name)) return 'missing';
-      return cells.includes('denied') ? 'unknown' : 'own';
-    }
-    if (lacking.length > 0) return 'missing';
-    if (values.length > 1) return 'different';
-    if (cells.includes('denied')) return 'unknown';
-    if (namesOnly) return 'present';
-    return cells.includes('present') ? 'unknown' : 'same';
-  };
-  return { name, result: result(), cells };
+  const isOwn = seen.map((secret) => secret?.owns(name) === true);
+  return { name, result: resultOf(cells, isOwn, namesOnly), cells };
 }
 
-function isOwn(seen: readonly Seen[], field: string): boolean {
-  return seen.some((secret) => secret?.owns(field) === true);
+/**
+ * An environment that marks a field must have it, with any value. The others are still compared with each other,
+ * because a promotion between them would change it.
+ */
+function resultOf(cells: readonly string[], isOwn: readonly boolean[], namesOnly: boolean): Result {
+  if (cells.some((cell, at) => isOwn[at] === true && cell === 'missing')) return 'missing';
+  const shared = cells.filter((_, at) => isOwn[at] !== true);
+  const held = shared.filter((cell) => cell !== 'missing' && cell !== 'denied');
+  if (held.length > 0 && shared.includes('missing')) return 'missing';
+  if (new Set(held.filter((cell) => cell !== 'present')).size > 1) return 'different';
+  if (shared.includes('denied')) return 'unknown';
+  if (!namesOnly && held.length > 1 && held.includes('present')) return 'unknown';
+  if (isOwn.includes(true)) return 'own';
+  return namesOnly ? 'present' : 'same';
 }

@@ -29,10 +29,9 @@ export function isFolder({ whole }: Environment): boolean {
 
 /** @throws StrongroomError `mount.not-found`, `request.invalid` */
 export function environmentAt(c: ReadContext, typed: string): Environment {
-  const given = typed.replace(/^\//, '');
-  const whole = given.includes('/') ? given : `${given}/`;
+  const whole = typed.replace(/^\//, '');
   const found = mountAt(c.storage, c.namespace.uuid, whole);
-  // A deeper mount counts as a folder only with its "/", so that the response doesn't reveal where mounts are.
+  // A mount counts as a folder only with its "/", so that the response doesn't reveal where mounts are.
   if (found?.mount.type === 'kv' && (found.path !== '' || whole.endsWith('/')))
     return { whole, ...found };
   const rights = new CallerRights(c);

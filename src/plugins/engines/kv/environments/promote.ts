@@ -22,6 +22,11 @@ import { isWrite, type Plan, planPromotion } from './plan-promotion.ts';
 type Request = MessageOf<typeof promoteRequest>;
 type Previewed = Request['secrets'][number];
 
+/** The most data that a promotion writes. It is one transaction, which is limited to 4 MiB. */
+const PROMOTED_BYTES_MAX = 3 * 1024 * 1024;
+/** Retaining the target's other fields takes more than `update`: by hand, one would have to read them, or patch. */
+const TO_CHANGE_FIELDS = [['update'], ['read', 'patch']] as const;
+
 /**
  * Writes what a preview has shown, in one transaction. For policies it is a write to the target, so their rules for
  * approval apply, and the request shows approvers each field that changes.
@@ -43,14 +48,11 @@ export const promote = defineOperation({
   alsoNeeds: (request, { storage, mount }) => ({
     access: request.secrets.flatMap(({ name, toVersion }) => {
       const inside = targetOf(request) + name;
-      const path = `${request.mount}/data/${inside}`;
-      if (toVersion > 0)
-        return [
-          { path, anyOf: ['update'] as const },
-          { path, anyOf: ['read', 'patch'] as const },
-        ];
       const isThere = mount !== undefined && new Secret(storage, mount, inside).isThere();
-      return [{ path, anyOf: [isThere ? 'update' : 'create'] as const }];
+      // The handler refuses a `toVersion` that is not true.
+      const needed =
+        toVersion > 0 ? TO_CHANGE_FIELDS : ([[isThere ? 'update' : 'create']] as const);
+      return needed.map((anyOf) => ({ path: `${request.mount}/data/${inside}`, anyOf }));
     }),
   }),
   request: promoteRequest,
@@ -58,16 +60,25 @@ export const promote = defineOperation({
   run: {
     kind: 'write',
     async handle(c, request) {
-      const { mount } = c;
+      const { storage, nowMs, mount, caller } = c;
       const path = targetOf(request);
       const from = environmentAt(c, request.from);
       const to = { whole: `${mount.path}/${path}`, mount, path };
       requireComparable([from, to]);
       if (request.secrets.length === 0)
         throw invalidRequest('Nothing to promote: send the secrets of a preview');
+      const context = { storage, nowMs, mount, caller, retainsAll: true };
       const promoted = [];
+      let bytes = 0;
       for await (const some of inTurns(request.secrets, SECRETS_A_TURN))
-        for (const secret of some) promoted.push(await promoteSecret(c, { from, to }, secret));
+        for (const secret of some) {
+          const data = dataOf(await confirmedPlan(c, { from, to }, secret), secret);
+          bytes += data.length;
+          if (bytes > PROMOTED_BYTES_MAX)
+            throw tooLarge('the secrets together would exceed 3 MiB; promote smaller folders');
+          const { version } = writeVersion(context, path + secret.name, data, secret.toVersion);
+          promoted.push({ path: to.whole + secret.name, version: version.version });
+        }
       return { promoted };
     },
   },
@@ -78,12 +89,13 @@ function targetOf({ from, path }: Request): string {
   return from.endsWith('/') && path !== '' && !path.endsWith('/') ? `${path}/` : path;
 }
 
-async function promoteSecret(
+/** Plans a secret again. @throws StrongroomError unless the plan is still what the preview has shown. */
+async function confirmedPlan(
   c: WriteContext,
   between: { readonly from: Environment; readonly to: Environment },
   previewed: Previewed,
-) {
-  const { name, fields, toVersion } = previewed;
+): Promise<Plan> {
+  const { name, fields } = previewed;
   if (isFolder(between.to) === (name === ''))
     throw invalidRequest(
       'Cannot promote: secrets have a name if, and only if, a folder is promoted',
@@ -95,14 +107,11 @@ async function promoteSecret(
   if (plan.kind === 'blocked') throw new StrongroomError(plan.code, `Cannot promote: ${plan.why}`);
   if (plan.kind === 'no-source' || !isAsPreviewed(plan, previewed)) {
     throw new StrongroomError(
-      'kv.preview-outdated',
+      'kv.changed-since-preview',
       'Nothing was promoted: the source or the target has changed since the preview',
     );
   }
-  const { storage, nowMs, mount, caller } = c;
-  const context = { storage, nowMs, mount, caller, retainsAll: true };
-  const written = writeVersion(context, between.to.path + name, dataOf(plan, previewed), toVersion);
-  return { path: between.to.whole + name, version: written.version.version };
+  return plan;
 }
 
 function isAsPreviewed({ source, target, fields, check }: Plan, previewed: Previewed): boolean {
@@ -123,8 +132,9 @@ function dataOf({ source, target }: Plan, { fields }: Previewed): Uint8Array {
     else merged.set(name, source.fields.get(name));
   const data = utf8Bytes(stringifyExactly(Object.fromEntries(merged)));
   if (data.length <= DATA_BYTES_MAX) return data;
-  throw new StrongroomError(
-    'request.too-large',
-    `Cannot promote: a secret would exceed ${DATA_BYTES_MAX} bytes`,
-  );
+  throw tooLarge(`a secret would exceed ${DATA_BYTES_MAX} bytes`);
+}
+
+function tooLarge(why: string): StrongroomError {
+  return new StrongroomError('request.too-large', `Cannot promote: ${why}`);
 }
