@@ -221,7 +221,9 @@ export const kvCommands: CommandTable = {
 type Written = ResponseOf<'kv.put'>;
 
 function versionRequest(cli: Cli, path: string): RequestOf<'kv.get'> {
-  return { ...secretOf(cli, path), version: cli.options.number('version') ?? 0 };
+  // A file of variables can't say that fields are missing.
+  const whole = cli.format === 'env' || cli.format === 'shell' ? { allFields: true } : {};
+  return { ...secretOf(cli, path), version: cli.options.number('version') ?? 0, ...whole };
 }
 
 async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {

@@ -86,7 +86,7 @@ async function retryWithoutVersions(
   });
   if (found.type !== 'kv1') throw refusal;
   if (ALSO.has(doing) && cas === undefined && !version) {
-    const { version: _, ...request } = payload;
+    const { version: _, allFields: __, ...request } = payload;
     return await call<string>(`kv1.${doing}`, request).catch((error: unknown) => {
       throw explained(`kv1.${doing}`, payload, error);
     });

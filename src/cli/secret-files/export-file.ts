@@ -2,6 +2,7 @@ import {
   collectFolder,
   type FileSecret,
   formatOfName,
+  namedSome,
   SecretFileError,
   secretFileText,
   type WriteFormat,
@@ -13,8 +14,6 @@ import { destinationOf } from '../output/destination.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { newDestination, writeNewSecret, writeTo } from '../output/write-file.ts';
 import { StoredSecrets } from './stored-secrets.ts';
-
-const NAMED_MAX = 10;
 
 /** Writes a secret or a folder as a file. Nothing is written unless all of it can be. */
 export async function exportFile(cli: Cli, typed: string): Promise<void> {
@@ -105,11 +104,10 @@ async function readFolder(
     isRefusal: (error) => hasCode(error, 'auth.permission-denied', 'auth.approval-needed'),
   });
   if (refused.length > 0 && (!options.flag('skip-unreadable') || secrets.length === 0)) {
-    const more = refused.length > NAMED_MAX ? ` and ${refused.length - NAMED_MAX} more` : '';
-    const names = refused.slice(0, NAMED_MAX).map((path) => source.nameOf(path));
+    const names = namedSome(refused.map((path) => source.nameOf(path)));
     throw new StrongroomError(
       'kv.export-incomplete',
-      `Cannot export all of ${source.nameOf('')}: this token may not read ${names.join(', ')}${more}`,
+      `Cannot export all of ${source.nameOf('')}: this token may not read ${names}`,
     );
   }
   for (const path of refused)

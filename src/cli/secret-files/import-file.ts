@@ -3,6 +3,7 @@ import {
   type ImportPlan,
   inBatches,
   planImport,
+  type StoredSecret,
   secretsIn,
 } from '../../formats/secret-files/index.ts';
 import { hasCode, StrongroomError } from '../../lib/index.ts';
@@ -11,7 +12,7 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { fromFile, readImportedFile } from '../input/secret-file.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { type StoredSecret, StoredSecrets } from './stored-secrets.ts';
+import { StoredSecrets } from './stored-secrets.ts';
 
 interface Planned extends ImportPlan {
   /** Relative to the folder. */

@@ -1,16 +1,9 @@
-import { jsonOf, type Member, membersOf } from '../../formats/secret-files/index.ts';
+import { jsonOf, membersOf, type StoredSecret } from '../../formats/secret-files/index.ts';
 import { hasCode, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { folderPath } from '../input/secret-path.ts';
 
 const PAGE = 1000;
-
-export interface StoredSecret {
-  /** Undefined if there is no secret, or its current version is deleted. */
-  readonly fields: readonly Member[] | undefined;
-  /** 0 if there is none. */
-  readonly version: number;
-}
 
 /** The secret or folder that an import or export names, in either KV engine. Paths are relative to it. */
 export class StoredSecrets {
@@ -55,6 +48,7 @@ export class StoredSecrets {
       : this.#cli.call('kv1.list', request, assumed);
   }
 
+  /** Reads all fields of the current version. A token that may read only some is refused. */
   async read(path: string): Promise<StoredSecret> {
     try {
       if (!this.hasVersions) {
@@ -63,13 +57,13 @@ export class StoredSecrets {
       }
       const { data, version } = await this.#cli.call(
         'kv.get',
-        { ...this.#at(path), version: 0 },
-        {},
+        { ...this.#at(path), version: 0, allFields: true },
+        { data: utf8Bytes('{}') },
       );
       return { fields: data && membersOf(utf8Text(data)), version: version?.version ?? 0 };
     } catch (error) {
       if (hasCode(error, 'kv.not-found')) return { fields: undefined, version: 0 };
-      throw error;
+      throw named(error, `Cannot read all fields of ${this.nameOf(path)}`);
     }
   }
 
@@ -80,19 +74,31 @@ export class StoredSecrets {
    */
   async write(path: string, json: string, before: StoredSecret): Promise<number> {
     const request = { ...this.#at(path), data: utf8Bytes(json) };
+    const failed = (error: unknown) => {
+      throw named(error, `Cannot write ${this.nameOf(path)}`);
+    };
     if (this.hasVersions) {
-      const { version } = await this.#cli.call('kv.put', { ...request, cas: before.version });
+      const { version } = await this.#cli
+        .call('kv.put', { ...request, cas: before.version })
+        .catch(failed);
       return version?.version ?? 0;
     }
     // This engine has no check-and-set. Reading again at least notices a change while the preview was shown.
     const { fields } = await this.read(path);
     if (jsonOf(fields ?? []) !== jsonOf(before.fields ?? []))
       throw new StrongroomError('kv.check-and-set-mismatch', 'The secret has changed');
-    await this.#cli.call('kv1.put', request);
+    await this.#cli.call('kv1.put', request).catch(failed);
     return 0;
   }
 
   #at(path: string) {
     return { mount: this.#mount, path: this.#inside + path };
   }
+}
+
+/** Says which secret a refusal is about, because the vault doesn't, and a folder has many. */
+function named(cause: unknown, failure: string): unknown {
+  if (!(cause instanceof StrongroomError) || cause.code !== 'auth.permission-denied') return cause;
+  const { code, message, details, traits } = cause;
+  return new StrongroomError(code, `${failure}: ${message}`, { details, traits, cause });
 }

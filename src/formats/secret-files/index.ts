@@ -4,7 +4,7 @@
  * Fields are `Member`s with the exact JSON text of their values, so no number loses a digit. What is written is read
  * back unchanged, and what a format can't carry is refused. No error, note or plan's list of changes contains a value.
  */
-export { type CollectedFolder, collectFolder, inBatches } from './collect-folder.ts';
+export { type CollectedFolder, collectFolder, inBatches, namedSome } from './collect-folder.ts';
 export { faultInJson, type JsonFault } from './json-fault.ts';
 export { isText, jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';
@@ -24,6 +24,7 @@ export {
   formatOfName,
   readFormats,
   SecretFileError,
+  type StoredSecret,
   type WriteFormat,
 } from './secret-file.ts';
 export { envValue } from './write-env.ts';

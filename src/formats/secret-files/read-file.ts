@@ -74,7 +74,7 @@ export function isOfFolder(members: readonly Member[]): boolean {
 
 /**
  * Returns the fields in the output of `kv get`, of either command line. Undefined if the members are anything else.
- * @throws SecretFileError if that version is deleted
+ * @throws SecretFileError if that version is deleted, or was read only in part
  */
 export function fieldsInResponse(members: readonly Member[]): readonly Member[] | undefined {
   const has = (within: readonly Member[], ...names: string[]) =>
@@ -84,10 +84,14 @@ export function fieldsInResponse(members: readonly Member[]): readonly Member[] 
     if (!raw.startsWith('{')) throw new SecretFileError('it is a response that has no fields');
     return membersOf(raw);
   };
-  if (has(members, 'data', 'mount', 'path', 'revision'))
-    return has(members, 'customMetadata') || has(members, 'defaultTtlMs')
-      ? dataIn(members)
-      : undefined;
+  if (has(members, 'data', 'mount', 'path', 'revision')) {
+    if (!has(members, 'customMetadata') && !has(members, 'defaultTtlMs')) return undefined;
+    if (members.some(({ name, raw }) => name === 'partial' && raw === 'true'))
+      throw new SecretFileError(
+        'it is the output of "kv get" for a token that may read only some fields of the secret',
+      );
+    return dataIn(members);
+  }
   if (!has(members, 'data', 'request_id', 'lease_id', 'lease_duration')) return undefined;
   const outer = dataIn(members);
   return outer.length === 2 && has(outer, 'data', 'metadata') ? dataIn(outer) : outer;

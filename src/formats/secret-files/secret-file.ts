@@ -17,6 +17,14 @@ export interface FileSecret {
   readonly fields: readonly Member[];
 }
 
+/** The current version of a secret in the vault, with all of its fields. */
+export interface StoredSecret {
+  /** Undefined if there is no secret, or its current version is deleted. */
+  readonly fields: readonly Member[] | undefined;
+  /** 0 if there is none. */
+  readonly version: number;
+}
+
 /** Why a file can't be read or written, as the second half of a sentence. It never contains a value. */
 export class SecretFileError extends Error {}
 
