@@ -28,6 +28,7 @@ export function FolderPage({ path: input, query }: PageProps) {
   const [within, name] = splitPath(path);
   const [loaded] = useResponse(() => locationOf(path), []);
   const [text, setText] = useState('');
+  const [imports, setImports] = useState(0);
   const location = loaded.kind === 'failed' ? undefined : loaded.value;
   const hasSecrets = location === undefined || holdsSecrets(location.mount);
   const filter = filterIn(query);
@@ -41,7 +42,13 @@ export function FolderPage({ path: input, query }: PageProps) {
     <>
       <PageHead title={name} within={within}>
         {location !== undefined && hasSecrets && <Star path={path} />}
-        {location !== undefined && hasSecrets && <FolderActions path={path} />}
+        {location !== undefined && hasSecrets && (
+          <FolderActions
+            path={path}
+            location={location}
+            onChange={() => setImports((count) => count + 1)}
+          />
+        )}
       </PageHead>
       {hasSecrets && (
         <div class="find-in">
@@ -62,7 +69,7 @@ export function FolderPage({ path: input, query }: PageProps) {
       )}
       {location !== undefined && hasSecrets && text.trim() === '' && (
         <SecretTable
-          key={`${filter} ${order}`}
+          key={`${filter} ${order} ${imports}`}
           caption={path}
           below={path}
           order={order}

@@ -13,6 +13,7 @@ import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
+import { DownloadButton, ImportButton } from '../secret/file-buttons.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
 import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
@@ -40,6 +41,12 @@ function VersionPage({ path, version }: { readonly path: string; readonly versio
           <a class="button" href={addressOf('access', path)}>
             Who has access
           </a>
+        )}
+        {secret?.rights.read === true && version === 0 && (
+          <>
+            <DownloadButton location={secret.location} />
+            {secret.rights.write && <ImportButton location={secret.location} onChange={again} />}
+          </>
         )}
         {secret?.rights.write === true && (
           <a class="button strong" href={addressOf('edit', path)}>

@@ -2,7 +2,8 @@ import { addressOf } from '../components/address.ts';
 import { capabilitiesAt, may } from '../components/call.ts';
 import { Icon } from '../components/icon.tsx';
 import { useResponse } from '../components/use-response.ts';
-import { holdsSecrets, reachableMounts } from './location.ts';
+import { DownloadButton, ImportButton } from './file-buttons.tsx';
+import { holdsSecrets, reachableMounts, type SecretLocation } from './location.ts';
 import { browse } from './reachable-names.tsx';
 
 const WHO = 'sys/who-can';
@@ -31,13 +32,27 @@ function NewLink({ path }: { readonly path: string }) {
 }
 
 /** What the user may do with a folder. Nothing else is offered. */
-export function FolderActions({ path }: { readonly path: string }) {
+export function FolderActions(props: {
+  readonly path: string;
+  readonly location: SecretLocation;
+  readonly onChange: () => void;
+}) {
+  const { path, location, onChange } = props;
+  const { mount, inside } = location;
+  const listed = mount.type === 'kv' ? `${mount.path}/metadata/${inside}` : path;
   const [loaded] = useResponse(async () => {
-    const [{ mayCreate }, rights] = await Promise.all([browse(path), capabilitiesAt([WHO])]);
-    return { mayCreate, maySeeAccess: may(rights, WHO, 'read') && may(rights, WHO, 'sudo') };
+    const [{ mayCreate }, rights] = await Promise.all([
+      browse(path),
+      capabilitiesAt([WHO, listed]),
+    ]);
+    return {
+      mayCreate,
+      mayList: may(rights, listed, 'list'),
+      maySeeAccess: may(rights, WHO, 'read') && may(rights, WHO, 'sudo'),
+    };
   }, [path]);
   if (loaded.kind !== 'here') return null;
-  const { mayCreate, maySeeAccess } = loaded.value;
+  const { mayCreate, mayList, maySeeAccess } = loaded.value;
   return (
     <>
       {maySeeAccess && (
@@ -45,6 +60,8 @@ export function FolderActions({ path }: { readonly path: string }) {
           Who has access
         </a>
       )}
+      {mayList && <DownloadButton location={location} />}
+      {mayCreate && <ImportButton location={location} onChange={onChange} />}
       {mayCreate && <NewLink path={path} />}
     </>
   );
