@@ -62,6 +62,8 @@ const NOT_TO_BE_DONE = new Set([
   'namespace.remounted',
   'namespace.unlock',
   'why.get',
+  // It needs the response of a preview.
+  'kv.promote',
   // No new value is being tried by only some consumers.
   'kv.takeBackRotation',
   'database.takeBackRole',

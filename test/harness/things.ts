@@ -220,6 +220,7 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['kv.rollback', { version: 1 }],
     ['kv.move', to('secret')],
     ['kv.copy', to('secret')],
+    ['kv.promote', { from: `secret/source-of-${owner}` }],
     ['kv1.move', to('kv1')],
     ['kv1.copy', to('kv1')],
     ['kv.import', { overwrite: true }],

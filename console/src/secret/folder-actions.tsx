@@ -60,6 +60,11 @@ export function FolderActions(props: {
           Who has access
         </a>
       )}
+      {mayList && mount.type === 'kv' && (
+        <a class="button" href={addressOf('compare', path)}>
+          Compare
+        </a>
+      )}
       {mayList && <DownloadButton location={location} />}
       {mayCreate && <ImportButton location={location} onChange={onChange} />}
       {mayCreate && <NewLink path={path} />}
