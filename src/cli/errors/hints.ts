@@ -19,7 +19,6 @@ export const hints: Readonly<Record<string, string>> = {
   'kv.changed-since-preview': 'run the command again to see what it would change now',
   'kv.export-incomplete':
     'export the rest with --skip-unreadable; --show-policy prints the rules that all of it needs',
-  'kv.preview-outdated': 'run "strongroom kv promote" again, to see what would change now',
   'kv.promotion-blocked': 'resolve what is listed above, or promote the other secrets one by one',
   'kv.link-not-allowed': 'the owner of the source can allow it with "strongroom kv allow-link"',
   'kv.link-broken': 'see its links: "strongroom kv links MOUNT/PATH"',
