@@ -218,6 +218,8 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['sync.getSecret', { mount: 'secret', secretName: owner }],
     ['kv.patch', { data: utf8Bytes('{"a":"b"}') }],
     ['kv.rollback', { version: 1 }],
+    ['kv.allowLink', { to: [`linking-${owner}`] }],
+    ['kv.withdrawLink', { to: [`linking-${owner}`] }],
     ['kv.move', to('secret')],
     ['kv.copy', to('secret')],
     ['kv.promote', { from: `secret/source-of-${owner}` }],

@@ -155,7 +155,7 @@ export class Admission {
   /** @throws StrongroomError `cluster.join-refused`, `cluster.certificate-invalid` */
   async join(request: JoinRequest): Promise<Admitted> {
     requirePlainNode(request);
-    requireReadsAll(this.#records, request.dataFormat ?? 0);
+    const formats = requireReadsAll(this.#records, request.dataFormat ?? 0);
     const { keyFingerprint } = checkRequest(request.certificateRequest);
     const check = await this.#checkFor(request, keyFingerprint);
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
@@ -198,6 +198,7 @@ export class Admission {
         new Map([
           [joinTokenRecord(id), found?.revision ?? NO_REVISION],
           [NEXT_NODE_RECORD, next?.revision ?? NO_REVISION],
+          ...formats,
         ]),
       );
       if (written) {

@@ -4,10 +4,12 @@
  */
 import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
+import type { Revision } from '../../store/index.ts';
 import { LINKED_FORMAT, noteFormat, SEAL_WRAPPED_FORMAT } from '../data-directory/format.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { readIdentity, writeIdentity } from './identity.ts';
 import type { NodeReport } from './peer-request.ts';
+import { NEXT_NODE_RECORD } from './removal.ts';
 import type { SystemRecords } from './system-records.ts';
 
 type Records = Pick<SystemRecords, 'get'>;
@@ -29,7 +31,8 @@ export const SEAL_WRAPPED: Feature = {
   record: SEAL_WRAP_RECORD,
   name: 'seal-wrapped mount',
 };
-const LINKS: Feature = { format: LINKED_FORMAT, record: 'format/links', name: 'link' };
+export const LINKS_RECORD = 'format/links';
+const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'link' };
 /** The newest format first. */
 const FEATURES = [LINKS, SEAL_WRAPPED];
 
@@ -55,19 +58,38 @@ export async function requireAllNodesKnow(
 
 /** On the leader, before a link or a permission for one is stored. @throws StrongroomError `cluster.change-refused` */
 export async function prepareLinks(
-  deps: FormatDeps & { readonly records: Pick<SystemRecords, 'update'> },
+  deps: FormatDeps & { readonly records: Pick<SystemRecords, 'write'> },
   signal: Cancellation,
 ): Promise<void> {
-  await requireAllNodesKnow(deps, LINKS, signal);
-  if (deps.records.get(LINKS.record) !== undefined) return;
-  // If this loses a conflict, another request has written the same record.
-  await deps.records.update(new Map([[LINKS.record, Uint8Array.of(1)]]), signal);
+  const { records } = deps;
+  while (records.get(LINKS.record) === undefined) {
+    // A node that joins meanwhile changes the counter, so the nodes are then checked again.
+    const expected = new Map([
+      revisionOf(records, NEXT_NODE_RECORD),
+      revisionOf(records, LINKS.record),
+    ]);
+    await requireAllNodesKnow(deps, LINKS, signal);
+    if (await records.write(new Map([[LINKS.record, Uint8Array.of(1)]]), expected, signal)) return;
+  }
 }
 
-/** Rejects a release that cannot read what the cluster stores. @throws StrongroomError `cluster.join-refused` */
-export function requireReadsAll(records: Records, dataFormat: number): void {
+function revisionOf(records: Records, name: string): readonly [string, Revision] {
+  return [name, records.get(name)?.revision ?? (0 as Revision)];
+}
+
+/**
+ * Rejects a release that cannot read what the cluster stores.
+ * @returns the revisions that the admission must expect, so that it conflicts with the first use of a feature.
+ * @throws StrongroomError `cluster.join-refused`
+ */
+export function requireReadsAll(
+  records: Records,
+  dataFormat: number,
+): ReadonlyMap<string, Revision> {
   const newest = newestInUse(records);
-  if (newest === undefined || dataFormat >= newest.format) return;
+  const unknown = FEATURES.filter(({ format }) => format > dataFormat);
+  if (newest === undefined || dataFormat >= newest.format)
+    return new Map(unknown.map(({ record }) => revisionOf(records, record)));
   throw new StrongroomError(
     'cluster.join-refused',
     `Cannot admit the node: the cluster has ${newest.name}s, which its release does not support; install the release that the other nodes run`,

@@ -83,6 +83,7 @@ export function openApi(
     readonly vault: RunningVault;
     readonly gate: Gate;
     readonly foreignSeals: ForeignSeals;
+    readonly prepareLinks: (signal: Cancellation) => Promise<void>;
     readonly health: ApiServerOptions['health'];
     /** The port's certificate; undefined for plain text, which is for development. */
     readonly identity: PortIdentity | undefined;
@@ -109,6 +110,7 @@ export function openApi(
     },
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
+    prepareLinks: deps.prepareLinks,
     clock,
     log,
   });

@@ -180,10 +180,11 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     newAgreement: () => Agreement.ofCluster(identity.clusterId, sealRecords, clock),
     isOpenToAll: config.profile !== undefined,
   };
+  const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
-    prepareLinks: (signal) => prepareLinks({ records, reports }, signal),
+    prepareLinks: allowLinks,
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,
@@ -260,6 +261,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     vault,
     gate,
     foreignSeals,
+    prepareLinks: allowLinks,
     health,
     identity: portIdentity,
     clientCa,

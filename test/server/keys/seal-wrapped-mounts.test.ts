@@ -139,3 +139,22 @@ it('the first link waits for every node, and then keeps older releases out', asy
     expect(note).toEqual({ version: 3, program: '3.0' });
   });
 });
+
+it('the first link notices an older node that joins while the others are checked', async () => {
+  const nodes = [reportOf('3.0', 3)];
+  const reports = async () => {
+    const seen = new Map(nodes.entries());
+    nodes.push(reportOf('2.0', 2));
+    await records.update(new Map([['cluster/next-node', Uint8Array.of(0x33)]]), signal);
+    return seen;
+  };
+  await expect(prepareLinks({ records, reports }, signal)).rejects.toThrow('1 (2.0)');
+});
+
+it('the admission of an older node conflicts with a first link since it was checked', async () => {
+  const expected = requireReadsAll(records, 2);
+  await prepareLinks({ records, reports: () => Promise.resolve(new Map()) }, signal);
+  expect(await records.write(new Map([['members/2', Uint8Array.of(1)]]), expected, signal)).toBe(
+    false,
+  );
+});

@@ -53,7 +53,12 @@ export function changeVersions(
         isNamed({ currentVersion }, version, [wanted]) &&
         !(kind === 'undelete' && isDeleted(version, context.nowMs)),
     );
-  return { ...response, passedOver: requested.filter((wanted) => !isThere(wanted)) };
+  const passedOver = requested.filter((wanted) => !isThere(wanted));
+  const first = versions.at(-1)?.writtenAs ?? currentVersion;
+  const spared = passedOver.filter((wanted) => wanted >= first && wanted < currentVersion);
+  if (spared.length === 0 || requested.includes(currentVersion)) return { ...response, passedOver };
+  const warning = `Version ${spared.join(', ')} was not changed, because it has links and is now the current version, ${currentVersion}`;
+  return { passedOver, warnings: [...(response.warnings ?? []), warning] };
 }
 
 /** Whether a version's data is stored. A version that was deleted before it was imported has none. */

@@ -1,7 +1,9 @@
 import { utf8Text } from '../../../lib/index.ts';
 import type { InForce, Recognised } from '../../../vault/index.ts';
+import { workingData } from './links/read-linked.ts';
 import { states, valuesOf } from './rotation/rotation-records.ts';
 import { isDeleted, kinds, Secret, versionOf } from './secret.ts';
+import type { StoredVersion } from './secret-record.ts';
 import { decodeContent } from './version-content.ts';
 
 const DEPTH_MAX = 8;
@@ -20,20 +22,17 @@ export const recognisedVersions: Recognised = {
     return { path: name, version: version.version, isInUse };
   },
   valuesAt({ storage, mount }, path, version) {
-    const secret = new Secret(storage, mount, path);
-    const record = secret.record();
-    const stored = record && versionOf(record, version);
-    const data = stored && secret.data(stored);
+    const record = new Secret(storage, mount, path).record();
+    const data = handedOut({ storage, mount }, path, record && versionOf(record, version));
     return data && valuesIn(data);
   },
 };
 
 /** The current values of a secret, and the previous ones that may still work. */
 export const secretsInForce: InForce = ({ storage, mount }, path) => {
-  const secret = new Secret(storage, mount, path);
-  const record = secret.record();
+  const record = new Secret(storage, mount, path).record();
   const newest = record && versionOf(record, record.currentVersion);
-  const data = newest && secret.data(newest);
+  const data = handedOut({ storage, mount }, path, newest);
   const { former, canary } = states.read({ storage, mount }, path) ?? {};
   const replaced = [former, canary?.former].flatMap((login) =>
     login === undefined ? [] : [...textsIn(valuesOf(login).values, '', 0)],
@@ -45,6 +44,16 @@ export const secretsInForce: InForce = ({ storage, mount }, path) => {
     sinceMs: newest?.createdAtMs ?? 0,
   };
 };
+
+/** A version with its linked values, which leak with it. Deleting a source doesn't end its value, so time is ignored. */
+function handedOut(
+  c: Parameters<InForce>[0],
+  path: string,
+  version: StoredVersion | undefined,
+): Uint8Array | undefined {
+  const content = version && new Secret(c.storage, c.mount, path).content(version);
+  return content && workingData({ ...c, nowMs: 0 }, path, content);
+}
 
 /**
  * All texts and numbers in a secret, with the names of their fields. Numbers are included, because a PIN may be one.

@@ -1,6 +1,6 @@
-import { utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { utf8Text } from '../../../lib/index.ts';
 import type { MountRef, StorageView } from '../../../vault/index.ts';
-import { resolveContent } from './links/read-linked.ts';
+import { workingData } from './links/read-linked.ts';
 import { isDeleted, Secret, versionOf } from './secret.ts';
 
 /** The field names of a secret's current version; undefined if it is deleted. */
@@ -14,8 +14,7 @@ export async function searchedFields(
   const version = record && versionOf(record, record.currentVersion);
   if (version === undefined || isDeleted(version, at.nowMs)) return undefined;
   const content = secret.content(version);
-  if (content === undefined || content.links.size === 0) return content && fieldsIn(content.data);
-  return fieldsIn(utf8Bytes(resolveContent(at, path, content).resolution.json()));
+  return content && fieldsIn(workingData(at, path, content));
 }
 
 export function fieldsIn(data: Uint8Array) {

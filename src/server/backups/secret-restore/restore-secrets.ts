@@ -272,11 +272,7 @@ function candidate(
 function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candidate['state'] {
   if (present === undefined) return 'missing';
   const same = versionOf(present, then.version);
-  // A version with links gets a new time with each new number.
-  const isSame =
-    same?.createdAtMs === then.createdAtMs ||
-    (then.writtenAs !== undefined && same?.writtenAs === then.writtenAs);
-  if (isSame && same?.destroyed === true) return 'destroyed';
+  if (same?.createdAtMs === then.createdAtMs && same.destroyed) return 'destroyed';
   const current = versionOf(present, present.currentVersion);
   return current === undefined || isDeleted(current, Date.now()) ? 'deleted' : 'there';
 }

@@ -16,6 +16,7 @@ const retained = [
   'cluster/next-ca-key',
   'cluster/next-node',
   RESTORING_RECORD,
+  'format/',
   'integrity/',
   'join-tokens/',
   // The keyring is written last, together with everything that is sealed under it.

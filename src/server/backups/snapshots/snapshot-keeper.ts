@@ -26,6 +26,7 @@ import {
   type Write,
 } from '../../../store/index.ts';
 import { bringsForeignRights, type SpendableRange, type Survival } from '../../../vault/index.ts';
+import { LINKS_RECORD } from '../../cluster/formats-in-use.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import { READ_ONCE } from './read-once.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
@@ -71,6 +72,8 @@ export interface SnapshotKeeperOptions {
   >;
   /** @throws StrongroomError `store.disk-full` if the voters have no space for a snapshot of this size. */
   readonly requireSpace?: (snapshotBytes: number) => void;
+  /** Runs before a snapshot with links is restored. @throws StrongroomError `cluster.change-refused` */
+  readonly prepareLinks?: (signal: Cancellation) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -155,6 +158,7 @@ export class SnapshotKeeper {
         { store: staged, clusterId, isOfPresentRoot },
         options.shares,
       );
+      if (this.#has(LINKS_RECORD, staged)) await this.#options.prepareLinks?.(signal);
       const undone = isForeign ? [] : await this.#endedSince(takenAtMs);
       // The state may be damaged, or half replaced by an interrupted restore.
       const counters = await this.#options.survival
@@ -232,8 +236,8 @@ export class SnapshotKeeper {
     await this.#write([...writes, begun]);
   }
 
-  #has(record: string): boolean {
-    using view = this.#options.store.view();
+  #has(record: string, store = this.#options.store): boolean {
+    using view = store.view();
     return view.get(systemKey(record)) !== undefined;
   }
 

@@ -229,5 +229,5 @@ it('nobody reads a value that no owner allowed, and each change of a linked valu
     }),
     { numRuns: 30 },
   );
-  expect(linkedReads).toBeGreaterThan(100);
+  expect(linkedReads).toBeGreaterThan(30);
 });

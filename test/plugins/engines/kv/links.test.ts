@@ -106,6 +106,42 @@ describe('a link', () => {
     expect(await v.codeOf('kv.patch', changed)).toBe('kv.field-is-linked');
   });
 
+  it('to a whole secret does not become a copy when somebody who may not read it all writes back', async () => {
+    await put('api', {}, { '*': 'db' });
+    const back = { ...at('api'), data: json({ password: 'p@ss/1' }) };
+    const partial = await v.tokenWith(
+      rule('data/api', 'read patch', 'readable_fields = ["password"]'),
+    );
+    expect(await v.codeOf('kv.patch', back, { token: partial })).toBe('kv.field-is-linked');
+    const blind = await v.tokenWith(rule('data/api', 'update'));
+    expect(await v.codeOf('kv.put', back, { token: blind })).toBe('kv.field-is-linked');
+  });
+
+  it('does not reveal the length of its value by a rollback', async () => {
+    const token = await v.tokenWith(rule('data/api', 'update patch'));
+    const data = json({ fill: 'x'.repeat(1024 * 1024 - 30) });
+    await v.call('kv.patch', { ...at('api'), data }, { token });
+    expect(await v.codeOf('kv.get', at('api'))).toBe('kv.link-broken');
+    expect(await v.codeOf('kv.rollback', { ...at('api'), version: 2 }, { token })).toBe('ok');
+  });
+
+  it('keeps a reported leak open until the source has changed', async () => {
+    await put('api', {}, { password: 'db#password' });
+    await v.call('leak.report', { path: 'secret/api' });
+    // This one shows that the leaks were looked at.
+    await put('other', { password: 'x' });
+    await v.call('leak.report', { path: 'secret/other' });
+    await put('other', { password: 'y' });
+    v.vault.start();
+    const open = async () => {
+      v.clock.advance(10_000);
+      return (await v.call('leak.list', { open: true })).leaks.map(({ path }) => path);
+    };
+    await expect.poll(open).toEqual(['secret/api']);
+    await patch('db', { password: 'changed' });
+    await expect.poll(open).toEqual([]);
+  });
+
   it('lets nobody test a guess who may only write', async () => {
     const token = await v.tokenWith(rule('data/*', 'update patch'));
     const guess = (path: string, host: string) =>
@@ -200,6 +236,22 @@ describe('a change of the source', () => {
     expect(await read('api')).toEqual({ name: 'shop', host: 'last' });
   });
 
+  it('is not what a rollback of the linking secret undoes, and does not make that secret younger', async () => {
+    const { version } = await patch('api', { name: 'bad' });
+    v.clock.advance(60_000);
+    await patch('db', { host: 'db2' });
+    expect((await v.call('kv.get', at('api'))).version?.createdAtMs).toBe(version?.createdAtMs);
+    await v.call('kv.rollback', at('api'));
+    expect(await read('api')).toEqual({ name: 'shop', host: 'db2' });
+  });
+
+  it('keeps an earlier number from destroying the current version, with a warning', async () => {
+    await patch('db', { host: 'db2' });
+    const { warnings } = await v.call('kv.destroy', { ...at('api'), versions: [1] });
+    expect(warnings).toEqual([expect.stringContaining('Version 1 was not changed')]);
+    expect(await read('api')).toMatchObject({ host: 'db2' });
+  });
+
   it('reaches all linking secrets, also those that do not fit into its transaction', async () => {
     const paths = Array.from({ length: 30 }, (_, n) => `large/${n}`);
     await allow('db', paths);
@@ -249,7 +301,10 @@ it('a linked field cannot rotate, and a rotation of its source reaches it', asyn
   expect(await v.codeOf('kv.putRotation', { ...at('api'), ...settings('host') })).toBe(
     'kv.field-is-linked',
   );
-  await patch('api', {}, { password: 'db#password' });
+  await patch('api', {}, { '*': 'db' });
+  expect(await v.codeOf('kv.putRotation', { ...at('api'), ...settings('password') })).toBe(
+    'kv.field-is-linked',
+  );
   await v.call('kv.putRotation', { ...at('db'), ...settings('password') });
   await v.call('kv.putRotation', { ...at('api'), ...settings('name') });
   await v.call('kv.runRotation', at('api'));

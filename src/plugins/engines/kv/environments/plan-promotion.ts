@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CallerRights, type ReadContext } from '../../../../vault/index.ts';
+import { WHOLE } from '../links/declaration.ts';
 import { MAX_VERSIONS_MAX } from '../secret.ts';
 import { byText, type Environment } from './environment.ts';
 import { accessTo, comparableText, readFields, type SecretFields } from './read-fields.ts';
@@ -70,9 +71,14 @@ function actionFor(
   return theirs === ours ? undefined : 'change';
 }
 
-function obstacleTo(source: SecretFields, { state, record }: SecretFields): string | undefined {
+function obstacleTo(
+  source: SecretFields,
+  { state, record, links }: SecretFields,
+): string | undefined {
   // Writing over a deleted version would silently lose the target's own fields.
   if (state === 'deleted') return 'the target is deleted; undelete it, or write a new version';
+  if (links?.problems.has(WHOLE))
+    return 'the target has a broken link to a whole secret; repair or end it';
   if (source.record?.isChanging === true || record?.isChanging === true)
     return 'a rotation is in progress; wait until it has finished';
   if ((record?.versions.length ?? 0) < MAX_VERSIONS_MAX) return undefined;

@@ -60,14 +60,14 @@ export const promote = defineOperation({
   run: {
     kind: 'write',
     async handle(c, request) {
-      const { storage, nowMs, mount, caller } = c;
+      const { storage, nowMs, mount, caller, namespace } = c;
       const path = targetOf(request);
       const from = environmentAt(c, request.from);
       const to = { whole: `${mount.path}/${path}`, mount, path };
       requireComparable([from, to]);
       if (request.secrets.length === 0)
         throw invalidRequest('Nothing to promote: send the secrets of a preview');
-      const context = { storage, nowMs, mount, caller, retainsAll: true };
+      const context = { storage, nowMs, mount, caller, namespace, retainsAll: true };
       const promoted = [];
       let bytes = 0;
       for await (const some of inTurns(request.secrets, SECRETS_A_TURN))
@@ -126,7 +126,8 @@ function isAsPreviewed({ source, target, fields, check }: Plan, previewed: Previ
 }
 
 function dataOf({ source, target }: Plan, { fields }: Previewed): Uint8Array {
-  const merged = new Map(target.fields);
+  // The new version keeps the links of the fields that it doesn't store itself.
+  const merged = new Map([...target.fields].filter(([name]) => !target.links?.values.has(name)));
   for (const { name, action } of fields)
     if (action === 'remove') merged.delete(name);
     else merged.set(name, source.fields.get(name));

@@ -1,5 +1,7 @@
 import { parseExactly, stringifyExactly, utf8Text } from '../../../../lib/index.ts';
 import { CallerRights, type ReadContext } from '../../../../vault/index.ts';
+import { resolveContent } from '../links/read-linked.ts';
+import type { Resolution } from '../links/resolve.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { isDeleted, Secret, versionOf } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
@@ -16,6 +18,8 @@ export interface SecretFields {
   readonly fields: ReadonlyMap<string, unknown>;
   /** Whether this secret marks a field as belonging to its environment. */
   readonly owns: (field: string) => boolean;
+  /** The linked ones among the fields, and the broken links, whose fields are missing. */
+  readonly links?: Resolution;
 }
 
 /** What the caller may see of a secret. */
@@ -47,10 +51,16 @@ export async function readFields(
   const owns = ownership(record, rotation ? [...rotation.fields, ...rotation.hookFields] : []);
   const version = versionOf(record, record.currentVersion);
   if (version === undefined) return { ...nothing, state: 'missing', record, owns };
-  const data = isDeleted(version, nowMs) ? undefined : secret.data(version);
-  if (data === undefined) return { ...nothing, state: 'deleted', record, owns };
-  const fields = new Map(Object.entries(parseExactly(utf8Text(data)) as object));
-  return { state: 'present', record, fields, owns };
+  const content = isDeleted(version, nowMs) ? undefined : secret.content(version);
+  if (content === undefined) return { ...nothing, state: 'deleted', record, owns };
+  const parse = (json: string) => new Map(Object.entries(parseExactly(json) as object));
+  if (content.links.size === 0)
+    return { state: 'present', record, fields: parse(utf8Text(content.data)), owns };
+  const { resolution: links } = resolveContent({ storage, mount, nowMs }, path + name, content);
+  // A source allows one path to link to it, so a link belongs to its environment.
+  const isOwn = (field: string) =>
+    owns(field) || links.values.has(field) || links.problems.has(field);
+  return { state: 'present', record, fields: parse(links.json()), owns: isOwn, links };
 }
 
 function ownership({ customMetadata }: SecretRecord, rotated: readonly string[]) {

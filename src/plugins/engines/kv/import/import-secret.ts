@@ -53,9 +53,12 @@ export function importSecret(context: WriteContext, request: ImportedSecret): vo
   const places = new Places(before, versions);
   const stored = versions.map(({ data, ...imported }) => {
     const place = places.of(imported.version);
+    const here = versionHere(before, imported);
     if (data !== undefined) storage.put(mount.area(kinds.data), secret.dataPath({ place }), data);
-    else requireData(context, secret, imported, versionHere(before, imported));
-    return { ...imported, place };
+    else requireData(context, secret, imported, here);
+    // Data that stays may have links, and the version must then go on following their sources.
+    const isLinked = data === undefined && here?.writtenAs !== undefined;
+    return { ...imported, place, ...(isLinked ? { writtenAs: imported.version } : {}) };
   });
   const stays = new Set(stored.filter((entry) => !entry.destroyed).map(({ place }) => place));
   const dropped = (before?.versions ?? []).filter(

@@ -12,6 +12,12 @@ export function resolveContent(c: SourceContext, path: string, content: VersionC
   return { sources, resolution: new Resolution(sources, openVersion(path, content)) };
 }
 
+/** A version's fields with the linked ones, without those whose links are broken. */
+export function workingData(c: SourceContext, path: string, content: VersionContent): Uint8Array {
+  if (content.links.size === 0) return content.data;
+  return utf8Bytes(resolveContent(c, path, content).resolution.json());
+}
+
 /** @throws StrongroomError `kv.link-broken`, because a program must not start with half of its settings. */
 export function requireWorking({ problems }: Resolution): void {
   for (const [field, problem] of problems) throw problem.toError('read the secret', field);

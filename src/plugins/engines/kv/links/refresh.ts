@@ -1,7 +1,7 @@
 /**
  * Watchers, agents, sync and check-and-set notice a change by the version of a secret. So when a source changes, the
- * current version of each secret that uses it gets the next number. It keeps its stored data and its place in the
- * history, so no number of such changes pushes an older version out.
+ * current version of each secret that uses it gets the next number. It keeps its stored data, its time and its place
+ * in the history, so no number of such changes pushes an older version out.
  *
  * A source has to allow every secret that its values reach, also through others. Its permissions are therefore a
  * complete list of the secrets to look at, and there is no second index that could be wrong.
@@ -141,9 +141,7 @@ function renumber({ storage, mount, nowMs }: RefreshContext, path: string): numb
   const version = before.currentVersion + 1;
   const record: SecretRecord = {
     ...before,
-    versions: before.versions.map((one) =>
-      one === current ? { ...one, version, createdAtMs: nowMs } : one,
-    ),
+    versions: before.versions.map((one) => (one === current ? { ...one, version } : one)),
     currentVersion: version,
     updatedAtMs: nowMs,
     change: 'put',

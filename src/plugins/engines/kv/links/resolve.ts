@@ -7,8 +7,8 @@
  * - A replaced leader: a change of a source or a permission is one transaction together with the new version numbers of
  *   the linking secrets, or with a record of those that are left, which any leader continues. No value depends on these
  *   numbers. A transaction whose sources or permissions have changed meanwhile runs again.
- * - A wrong clock: permissions don't expire, and nothing is ordered by time. The clock only decides whether a version of
- *   a source has expired, exactly as it does for a direct read on the same node.
+ * - A wrong clock: permissions don't expire, and nothing is ordered by time. The clock decides whether a version has
+ *   expired and how long readers wait for a rotation, exactly as it does for a direct read on the same node.
  */
 import { StrongroomError } from '../../../../lib/index.ts';
 import { objectOf } from '../merge-patch.ts';

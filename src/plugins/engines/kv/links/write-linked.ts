@@ -57,7 +57,9 @@ export function contentToWrite(
   const resolved = new Resolution(sources, before);
   const sent = fieldsOf(utf8Text(request.data));
   // Values are compared only for a caller who may read them, because the result would confirm a guess.
-  const write = { how, before, named, sent, values: isReader ? resolved.values : undefined };
+  const values = isReader ? resolved.values : undefined;
+  const inherited = [...resolved.values.keys()].filter((name) => !declarationOf(before, name));
+  const write = { how, before, named, sent, values, inherited };
   const links = linksAfter(write);
   checkLinks(path, links);
   const changes = ownChanges(write, links);
@@ -84,16 +86,20 @@ export function requireResolved(
   version: OpenVersion,
   counts: (field: string, kind: string) => boolean = () => true,
 ): void {
-  for (const [field, problem] of new Resolution(sources, version).problems)
+  const resolution = new Resolution(sources, version);
+  for (const [field, problem] of resolution.problems)
     if (counts(field, problem.kind)) throw problem.toError('write the secret', field, true);
   const rotation = rotations.read(c, version.path);
   const rotated = [...(rotation?.fields ?? []), ...(rotation?.hookFields ?? [])];
-  requireUnlinked(version.links, rotated);
+  requireUnlinked(resolution, rotated);
 }
 
 /** Rejects the rotation of a linked field. @throws StrongroomError `kv.field-is-linked` */
-export function requireUnlinked(links: Links, rotated: readonly string[]): void {
-  const field = rotated.find((name) => declarationOf({ links }, name) !== undefined);
+export function requireUnlinked(
+  { values, problems }: Resolution,
+  rotated: readonly string[],
+): void {
+  const field = rotated.find((name) => values.has(name) || problems.has(name));
   if (field === undefined) return;
   throw new StrongroomError(
     'kv.field-is-linked',
@@ -108,6 +114,8 @@ interface Write {
   readonly named: Links;
   /** The fields of the request's data. */
   readonly sent: ReadonlyMap<string, string>;
+  /** The fields that the secret has only through its link to a whole secret. */
+  readonly inherited: readonly string[];
   /** The present values of linked fields; undefined if the caller may not read them. */
   readonly values: ReadonlyMap<string, string> | undefined;
 }
@@ -123,7 +131,7 @@ function linksAfter(write: Write): Links {
   const stays = (field: string) => {
     if (how === 'patch') return field === WHOLE || sent.get(field) !== 'null';
     if (field !== WHOLE) return sent.has(field);
-    return inheritedFields(write).some((name) => sent.has(name));
+    return write.inherited.some((name) => sent.has(name));
   };
   const links = new Map([...before.links].filter(([field]) => named.has(field) || stays(field)));
   for (const [field, text] of named)
@@ -132,14 +140,10 @@ function linksAfter(write: Write): Links {
   return links;
 }
 
-function inheritedFields({ values, before }: Write): readonly string[] {
-  return [...(values?.keys() ?? [])].filter((name) => declarationOf(before, name) === undefined);
-}
-
 /** The fields of the request that the secret stores itself. @throws StrongroomError `kv.field-is-linked` */
 function ownChanges(write: Write, links: Links): Map<string, string> {
   const { how, named, sent, values } = write;
-  const inherited = new Set(links.has(WHOLE) ? inheritedFields(write) : []);
+  const inherited = new Set(links.has(WHOLE) ? write.inherited : []);
   const changes = new Map<string, string>();
   for (const [field, value] of sent) {
     const isLinked =

@@ -29,6 +29,7 @@ import {
   rotationStatus,
 } from '../../../account-rotation/index.ts';
 import { warningsField } from '../../common-fields.ts';
+import { resolveContent } from '../links/read-linked.ts';
 import { refreshLinking } from '../links/refresh.ts';
 import { requireUnlinked } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
@@ -122,7 +123,8 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
         const secret = new Secret(c.storage, c.mount, path);
         const content = secret.readable(secret.record(), c.nowMs);
         if (content === undefined) throw secretNotFound();
-        requireUnlinked(content.links, [...settings.fields, ...settings.hookFields]);
+        const { resolution } = resolveContent(c, path, content);
+        requireUnlinked(resolution, [...settings.fields, ...settings.hookFields]);
         if (hasCanary(settings)) requireTwoVersions(c, path);
         const own = { mount: c.mount, name: path };
         const isOrdered = request.after !== undefined;

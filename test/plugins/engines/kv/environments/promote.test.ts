@@ -35,6 +35,27 @@ describe('kv.promote', () => {
     expect(await data('a/prod/extra')).toEqual({ ONLY: 'here' });
   });
 
+  it('leaves linked fields alone on both sides, and they go on following their sources', async () => {
+    for (const name of ['staging', 'prod']) {
+      await put(`l/db-${name}`, { host: name });
+      await v.call('kv.allowLink', { ...at(`l/db-${name}`), to: [`l/${name}/app`] });
+    }
+    const linked = (path: string, fields: string, links: Record<string, string>) =>
+      v.call('kv.put', { ...at(path), data: utf8Bytes(fields), links });
+    await linked('l/staging/app', '{"LOG":"info","B":"copy"}', { A: 'l/db-staging#host' });
+    await linked('l/prod/app', '{"LOG":"warn"}', { B: 'l/db-prod#host' });
+    expect(await actions('l/staging/', 'l/prod/')).toEqual(['omit A', 'keep B', 'change LOG']);
+    await promote('l/staging/', 'l/prod/');
+    await put('l/db-prod', { host: 'new' });
+    expect(await data('l/prod/app')).toEqual({ LOG: 'info', B: 'new' });
+    const { secrets } = await v.call('kv.diff', { paths: ['secret/l/staging/', 'secret/l/prod/'] });
+    expect(secrets[0]?.fields.map(({ cells }) => cells.join())).toEqual([
+      'A,missing',
+      'A,B',
+      'A,A',
+    ]);
+  });
+
   it('writes large numbers and odd names unchanged, also to a mount with several parts', async () => {
     const text = '{"__proto__":{"a":null},"n":9007199254740993,"null":null}';
     await v.call('namespace.mount', { path: 'live/kv', type: 'kv' });
