@@ -163,7 +163,7 @@ it('changes a secret without versions by hand, and then reports it as replaced',
 it('never reports a secret as out of use if its state is unknown', async () => {
   const { token } = await v.call('token.create', {});
   expect((await strongroom(['leaked', token])).out).toMatch(/^Revoked the token/);
-  expect((await strongroom(['leaked', '-'], token)).out).toMatch(/^The token had ended/);
+  expect((await strongroom(['leaked', '-'], token)).out).toMatch(/^The token had already expired/);
   const unknown = await strongroom(['leaked', '-'], 'a password of something else');
   expect([unknown.status, unknown.out, unknown.err]).toEqual([
     1,

@@ -68,6 +68,55 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     expect(visitor.complaints).toEqual([]);
   });
 
+  it('names what a person read, and rotates it when they leave', {
+    timeout: PATIENCE_MS,
+  }, async () => {
+    const client = await cluster.client();
+    const db = { mount: 'secret', path: 'shop/prod/db' };
+    for (const path of [db.path, 'shop/mail']) await client.kv.put(path, { password: 'one' });
+    await client.call('kv.putRotation', { ...db, rotationPeriodMs: 86_400_000 });
+    const policy = `path "secret/data/shop/*" {
+      capabilities = ["read", "update"]
+      control_group = { factor "leads" {
+        controlled_capabilities = ["update"]
+        identity { group_names = ["leads"] } } } }`;
+    await client.call('policy.put', { name: 'shop', policy });
+    await client.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
+    const bea = { mount: 'people', name: 'bea', password: 'a horse in the rain' };
+    await client.call('userpass.putUser', bea);
+    const { token, entityId } = await client.call('userpass.login', bea);
+    await client.call('identity.putEntityById', {
+      id: entityId,
+      name: 'bea',
+      policies: { items: ['shop'] },
+    });
+    for (const path of [db.path, 'shop/mail'])
+      await client.call('kv.get', { ...db, path }, { token });
+    const visitor = await visitorAt(2);
+    const { page } = visitor;
+    const row = (name: string | RegExp) => page.getByRole('row', { name }).first().waitFor();
+
+    await visitor.open('/ui/audit');
+    await page.getByLabel('Path').fill('secret/shop/');
+    await page.getByLabel('What').selectOption('reads');
+    await row('bea Read secret/shop/prod/db');
+    await visitor.move('/ui/access/secret/shop/mail');
+    await row('bea Read and change (needs approval)');
+    await page.getByRole('link', { name: 'bea', exact: true }).click();
+    await page.getByRole('button', { name: 'Offboard', exact: true }).click();
+    await row(/secret\/shop\/prod\/db.*Can be rotated/);
+    await row(/secret\/shop\/mail.*Change by hand/);
+    expect(await page.getByRole('button', { name: 'Rotate' }).count()).toBe(0);
+    expect(await visitor.faults()).toEqual([]);
+    await page.getByRole('button', { name: 'Offboard bea' }).click();
+    await page.getByRole('button', { name: 'Rotate 1 secret' }).click();
+    await row(/secret\/shop\/prod\/db.*Rotated/);
+    await page.screenshot({ path: '/tmp/w/people-shot.png' }); // TEMP
+    expect((await client.call('kv.getMetadata', db)).currentVersion).toBe(2);
+    expect(await visitor.faults()).toEqual([]);
+    expect(visitor.complaints).toEqual([]);
+  });
+
   it('receives changes after the leader was lost, and continues on another node if its own is lost', {
     timeout: 5 * PATIENCE_MS,
   }, async () => {

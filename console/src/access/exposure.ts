@@ -19,6 +19,7 @@ export interface Exposure {
   /** Whether a node did not respond, has not searched all its records, or there are more than one response holds. */
   readonly isPartial: boolean;
   readonly missingBeforeMs: number;
+  readonly knowsNames: boolean;
 }
 
 const LIMIT = 500;
@@ -41,7 +42,12 @@ export async function findExposure(
   const secrets: ExposedSecret[] = [];
   for (const secret of sorted) secrets.push({ ...secret, state: await stateOf(secret) });
   const isPartial = found.isPartial || found.records.length === LIMIT;
-  return { secrets, isPartial, missingBeforeMs: found.missingBeforeMs };
+  return {
+    secrets,
+    isPartial,
+    missingBeforeMs: found.missingBeforeMs,
+    knowsNames: found.knowsNames,
+  };
 }
 
 /** Rotates a secret as after a leak, and returns it with its new state. */

@@ -49,7 +49,7 @@ export function SecretsRead(person: Person) {
 }
 
 function Found(props: Person & Exposure) {
-  const { name, entityIds, isLockedOut, isPartial, missingBeforeMs } = props;
+  const { name, entityIds, isLockedOut, isPartial, missingBeforeMs, knowsNames } = props;
   const [secrets, setSecrets] = useState(props.secrets);
   const { isDoing, error, run } = useAction();
   const open = secrets.filter(({ state }) => state !== 'by-hand' && state !== 'rotated');
@@ -89,6 +89,7 @@ function Found(props: Person & Exposure) {
       {secrets.some(({ isHashed }) => isHashed) && (
         <p class="soft">
           A name with # is a hash: the secret was removed or moved, or you may not list it.
+          {!knowsNames && ' Or a node has not indexed its name yet.'}
         </p>
       )}
       <Problem error={error} />

@@ -188,13 +188,12 @@ async function load(
     holdersOf(path, 'update'),
   ]);
   const keyOf = ({ kind, id, name }: Holder) => `${kind} ${id} ${name}`;
-  const mayChange = new Set(changing.holders.map(keyOf));
-  const mayRead = new Set(reading.holders.map(keyOf));
-  const levelOf = (key: string) => {
-    if (mayChange.has(key)) return 'Read and change';
-    return mayRead.has(key) ? 'Read' : 'Use without seeing';
-  };
   const responses = [using, reading, changing];
+  const [users, readers, changers] = responses.map(
+    (response) => new Map(response.holders.map((holder) => [keyOf(holder), holder])),
+  );
+  const levelOf = (key: string) =>
+    permissionOf(users?.get(key), readers?.get(key), changers?.get(key));
   const all = new Map(
     responses.flatMap((response) => response.holders).map((holder) => [keyOf(holder), holder]),
   );
@@ -209,6 +208,22 @@ async function load(
     }))
     .sort((a, b) => a.holder.name.localeCompare(b.holder.name));
   return { rows, isPartial: responses.some(({ next }) => next !== '') };
+}
+
+/** Describes what one holder may do. Each argument is undefined if they lack that right. */
+function permissionOf(use?: Holder, read?: Holder, change?: Holder): string {
+  const right = (text: string, holder: Holder | undefined) =>
+    holder === undefined ? [] : [holder.needsApproval ? `${text} (needs approval)` : text];
+  const fields = read?.readableFields.join(', ') ?? '';
+  // Reading all fields includes using them.
+  const isUseImplied =
+    read !== undefined && fields === '' && read.needsApproval === use?.needsApproval;
+  const text = [
+    ...right('use without seeing', isUseImplied ? undefined : use),
+    ...right(fields === '' ? 'read' : `read only the fields ${fields}`, read),
+    ...right('change', change),
+  ].join(' and ');
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** Returns how a holder is labelled. The vault also calls password users and directory groups "roles". */

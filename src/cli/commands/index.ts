@@ -37,6 +37,7 @@ import { runCommand } from './run.ts';
 import { scanCommand } from './scan.ts';
 import { searchCommand } from './search.ts';
 import { serverCommand } from './server.ts';
+import { sessionCommands } from './session.ts';
 import { setupCommand } from './setup.ts';
 import { sshCommands } from './ssh.ts';
 import { statusCommand } from './status.ts';
@@ -70,7 +71,14 @@ const programCommands: CommandTable = {
 
 /** The parts of the table, below the headings of the help. Everyday commands come first. */
 const sections: Readonly<Record<string, readonly CommandTable[]>> = {
-  'Every day:': [loginCommand, kvCommands, runCommand, searchCommand, statusCommand],
+  'Every day:': [
+    loginCommand,
+    sessionCommands,
+    kvCommands,
+    runCommand,
+    searchCommand,
+    statusCommand,
+  ],
   'Try it on this machine:': [upCommands],
   'Logins, keys and certificates:': [
     databaseCommands,

@@ -17,7 +17,14 @@ import {
   pathIn,
   writeMetadata,
 } from '../vault-compat/kv.ts';
-import { mountFlag, secretArg, secretOf } from './kv-path.ts';
+import {
+  mountFlag,
+  printDeletion,
+  secretArg,
+  secretOf,
+  secretToDelete,
+  secretToWrite,
+} from './kv-path.ts';
 
 const limitFlags = {
   '--max-versions <count>': flag.count('number of versions to keep; 0: the default'),
@@ -97,8 +104,9 @@ export const kvMetadataCommands: CommandTable = {
     args: secretArg,
     flags: mountFlag,
     operation: 'kv.deleteMetadata',
-    request: secretOf,
-    done: () => 'Removed with all versions, if it existed',
+    request: secretToDelete,
+    print: (cli, response, path) =>
+      printDeletion(cli, secretOf(cli, path), response, 'Removed with all versions'),
     vault: vaultForm({
       about: 'erase a secret with all its versions permanently',
       flags: mounted,
@@ -162,7 +170,7 @@ function changedMetadata(cli: Cli, path: string) {
     remove: options.list('remove-custom-metadata'),
   };
   return {
-    ...secretOf(cli, path),
+    ...secretToWrite(cli, path),
     ...limits(cli),
     ...(hasCustom ? { customMetadata } : {}),
   };
@@ -196,13 +204,21 @@ function versionTable(versions: readonly messages.KvVersion[], nowMs: number): s
   const isDue = ({ deletedAtMs }: messages.KvVersion) => deletedAtMs > nowMs;
   const hasDue = versions.some(isDue);
   return renderTable(
-    ['Version', 'Created', 'Deleted', 'Destroyed', ...(hasDue ? ['Due for deletion'] : [])],
+    [
+      'Version',
+      'Created',
+      'Deleted',
+      'Destroyed',
+      ...(hasDue ? ['Due for deletion'] : []),
+      'Author',
+    ],
     versions.map((version) => [
       String(version.version),
       timeText(version.createdAtMs),
       timeText(isDue(version) ? 0 : version.deletedAtMs),
       String(version.destroyed),
       ...(hasDue ? [timeText(isDue(version) ? version.deletedAtMs : 0)] : []),
+      version.writtenBy || 'n/a',
     ]),
   );
 }

@@ -10,6 +10,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { isFolder } from '../errors/kv-refusals.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseVersions } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
@@ -39,7 +40,15 @@ import { kvDiffCommand } from './kv-diff.ts';
 import { kvFileCommands, printVariables } from './kv-files.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
-import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
+import {
+  mountFlag,
+  pathOfVersion,
+  printDeletion,
+  secretArg,
+  secretOf,
+  secretToDelete,
+  secretToWrite,
+} from './kv-path.ts';
 import { kvPromoteCommand } from './kv-promote.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
 
@@ -66,7 +75,7 @@ export const kvCommands: CommandTable = {
     },
     operation: 'kv.put',
     request: async (cli, path, ...data) => ({
-      ...secretOf(cli, path),
+      ...secretToWrite(cli, path),
       ...encoded(await readSecretData(data, cli.io), cli),
     }),
     print: printWritten,
@@ -162,8 +171,8 @@ export const kvCommands: CommandTable = {
       if (cli.options.has('versions')) {
         return changeVersions(cli, 'kv.deleteVersions', path, 'Deleted');
       }
-      const response = await cli.call('kv.delete', secretOf(cli, path));
-      cli.printDone('Deleted, if it existed', response);
+      const secret = secretToDelete(cli, path);
+      printDeletion(cli, secret, await cli.call('kv.delete', secret), 'Deleted');
     },
     vault: vaultForm({
       about: 'delete the latest version, or specific ones; "kv undelete" restores them',
@@ -284,16 +293,22 @@ async function changeVersions(
   path: string,
   done: string,
 ): Promise<void> {
-  const secret = secretOf(cli, path);
+  const secret = (operation === 'kv.undelete' ? secretOf : secretToDelete)(cli, path);
   const versions = cli.options.list('versions').map(Number);
   const response = await cli.call(operation, { ...secret, versions });
   const { passedOver } = response;
   if (passedOver.length > 0) {
+    const whole = `${secret.mount}/${secret.path}`;
+    if (response.found === 'folder') throw isFolder(whole);
     const changed = versions.filter((version) => !passedOver.includes(version));
     const rest = changed.length === 0 ? '' : `; ${done.toLowerCase()}: ${changed.join(', ')}`;
+    const why =
+      response.found === 'nothing'
+        ? 'there is no such secret'
+        : 'it never existed, or was removed permanently';
     throw new StrongroomError(
       'kv.version-not-found',
-      `No version ${passedOver.join(', ')} at ${secret.mount}/${secret.path}: it never existed, or was removed permanently${rest}`,
+      `No version ${passedOver.join(', ')} at ${whole}: ${why}${rest}`,
       withPath(secret),
     );
   }

@@ -33,7 +33,10 @@ async function leaver(cli: Cli, name: string): Promise<number> {
   const sinceMs = momentOf(options.text('since'));
   const operation = options.flag('yes') ? 'leaver.end' : 'leaver.get';
   const response = await cli.call(operation, { name }, { disabled: true });
-  const who = safeForTerminal(response.entityName);
+  // An entity that a login has created has a generated name, which nobody knows.
+  const who = safeForTerminal(
+    response.entityName.startsWith('entity_') ? name : response.entityName,
+  );
   const isRotating = options.flag('rotate');
   if (isRotating && 'disabled' in response && !response.disabled)
     throw usageError(

@@ -1,3 +1,4 @@
+import { invalidRequest } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -117,7 +118,14 @@ export const authCommands: CommandTable = {
       ...(options.has('for') ? { lockoutMs: options.number('for') } : {}),
       lockoutOff: options.flag('never'),
     }),
-    done: (path) => `Lockout of ${trimSlashes(path)}/ set`,
+    print(cli, response, path) {
+      const [method, isOff] = [`${trimSlashes(path)}/`, cli.options.flag('never')];
+      if (response.supportsLockout !== false)
+        return cli.printDone(`Lockout of ${method} ${isOff ? 'disabled' : 'set'}`, response);
+      const none = `${method} has no user lockout, because its logins have no password or secret id to guess`;
+      if (!isOff) throw invalidRequest(`Cannot set a lockout: ${none}. Limit them with a quota`);
+      cli.printDone(none, response);
+    },
   },
   'auth locked': {
     about: 'list users who are locked out after too many failed logins',

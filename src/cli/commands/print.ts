@@ -3,6 +3,7 @@ import { usageError } from '../errors/usage.ts';
 import { printValue } from '../output/print-value.ts';
 import { resolveTarget } from '../requests/target.ts';
 import { vaultForm } from '../vault-compat/form.ts';
+import { vaultToken } from '../vault-compat/token-file.ts';
 
 export const printCommands: CommandTable = {
   print: { about: 'print what commands use by default' },
@@ -20,7 +21,8 @@ export const printCommands: CommandTable = {
     isLocal: true,
     vault: vaultForm({
       about: 'print the token that commands use',
-      run: async (c) => c.out.line(c.api.token ?? ''),
+      // Never the token of `strongroom`, because scripts send this one to `VAULT_ADDR`.
+      run: async (c) => c.out.line(vaultToken(c.io) ?? ''),
     }),
   },
 };

@@ -103,6 +103,7 @@ function withTypedPath(hint: string, { code, details }: StrongroomError): string
   if (typeof typedTo === 'string')
     return hint.replace('FROM TO', () => `${shellWord(typedPath)} ${shellWord(typedTo)}`);
   if (code !== 'kv.not-found') return hint.replace('MOUNT/PATH', () => shellWord(typedPath));
+  if (details['found'] === 'folder') return `list it: "strongroom kv list ${shellWord(typedPath)}"`;
   if (mayBeFolder === true)
     return `check the path; if it is a folder, list it: "strongroom kv list ${shellWord(typedPath)}"`;
   const parent = typedPath.replace(/[^/]+\/?$/, '');

@@ -6,8 +6,8 @@ import type { SecretFields } from '../input/mounts.ts';
 const ALSO: ReadonlySet<string> = new Set(['get', 'put', 'list', 'delete', 'move', 'copy']);
 
 /**
- * Adds the path to a KV failure for the next step, and explains a path that is written as in policies. It sends no
- * request to find out whether the path is a folder, because that would spend a use of a token that has a limit.
+ * Adds the path to a KV failure for the next step, and explains a path that is written as in policies. The node says
+ * whether the path is a folder, because a further request would spend a use of a token that has a limit.
  */
 function explained(
   operation: string,
@@ -26,6 +26,7 @@ function explained(
     });
   if (refusal.code === 'kv.already-there') return failure(refusal.message, whole, { typedTo: to });
   if (refusal.code !== 'kv.not-found') return failure(refusal.message);
+  if (refusal.details['found'] === 'folder') return isFolder(whole);
   const inside = /^(?:meta)?data\/(.+)$/s.exec(path)?.[1];
   if (inside !== undefined) {
     const meant = `${mount}/${inside}`;
@@ -38,6 +39,13 @@ function explained(
   return failure(
     `${refusal.message}; a folder ends with "/", as in ${JSON.stringify(`${whole}/`)}`,
   );
+}
+
+/** The failure of a command for one secret that was given a folder. */
+export function isFolder(typedPath: string): StrongroomError {
+  return new StrongroomError('kv.not-found', `${typedPath} is a folder, not a secret`, {
+    details: { typedPath, found: 'folder' },
+  });
 }
 
 /**

@@ -18,7 +18,8 @@ export async function revokeToken(cli: Cli, token: string): Promise<Remedy> {
   const sinceMs = cli.io.nowMs();
   const known = await unlessRefused(() => cli.call('token.lookup', { token }, {}));
   const response = await cli.call('token.revoke', { token });
-  if (response.hadEnded) return { done: 'The token had ended', hadEnded: true };
+  if (response.hadEnded)
+    return { done: 'The token had already expired or been revoked', hadEnded: true };
   if (known === undefined) return { done: 'Revoked the token' };
   const { accessor } = known;
   await reportLeak(cli, { path: `auth/token/${accessor}`, sinceMs, ended: true });

@@ -21,7 +21,7 @@ import {
   ValueWatch,
   variablesOf,
 } from '../../delivery/run/index.ts';
-import { StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import { StrongroomError, shellWord, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CliIo } from '../io.ts';
 import { durationText } from '../output/times.ts';
@@ -231,7 +231,7 @@ function storeCopies(io: CliIo, copies: SealedCache | undefined, read: KnownSecr
       );
     notify(
       io,
-      `No offline cache is kept, because ${forbidden.join(', ')} may not be cached on disk. To allow it: "strongroom kv metadata patch --offline-ttl 8h MOUNT/PATH"`,
+      `No offline cache is kept, because ${forbidden.join(', ')} may not be cached on disk. To allow it: "strongroom kv metadata patch --offline-ttl 8h ${shellWord(forbidden[0] ?? '')}"`,
     );
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);

@@ -94,7 +94,7 @@ function checkedToken(token: string | undefined): string | undefined {
  * Reads the stored token. Undefined if there is no file. If other users can read the file, the token is used with a
  * warning.
  */
-function storedToken(io: CliIo): string | undefined {
+export function storedToken(io: CliIo): string | undefined {
   const file = tokenFile(io);
   const mode = file === undefined ? undefined : modeOf(file);
   if (file === undefined || mode === undefined) return undefined;

@@ -14,12 +14,14 @@ import type { http } from '../../lib/wire/index.ts';
 import type { Invocation } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
+import { Options } from '../input/options.ts';
 import { readLines } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 import { safeForTerminal } from '../output/table.ts';
+import { httpAddresses, resolveTarget } from '../requests/target.ts';
 import { CommandFailure, Refused, required, Wrapped } from './failures.ts';
 import type { Connection } from './flags.ts';
-import { storedToken } from './token-file.ts';
+import { vaultToken } from './token-file.ts';
 import { isTrue } from './typed-command.ts';
 import { NotSent, type RequestPrinter, requestPrinterOf, type Unsent } from './unsent-request.ts';
 
@@ -44,8 +46,12 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
  * `VaultHttp`, because it follows redirects, streams snapshots, times out only on silence and keeps Node's error texts.
  */
 export class Api {
-  readonly address: URL;
+  address: URL;
   readonly token: string | undefined;
+  /** The variable that has the token, if one does. */
+  readonly tokenVariable: string | undefined;
+  /** Further nodes, which are tried in turn while `address` is down. */
+  readonly #otherNodes: URL[];
   readonly #io: CliIo;
   readonly #options: RequestOptions;
   readonly #headers: Readonly<Record<string, string | string[]>>;
@@ -62,13 +68,23 @@ export class Api {
     this.#printRequest = requestPrinterOf(options);
     this.#followsRedirects = !isTrue(setting('disable-redirects'));
     // An agent's address comes first, because users of an agent want all requests to go through it.
-    this.address = addressOf(
-      setting('agent-address') ?? setting('address') ?? 'https://127.0.0.1:8200',
+    const named = setting('agent-address') ?? setting('address');
+    // The settings of `strongroom` only count together, so that its token never goes to another server.
+    const own =
+      named === undefined && io.env['STRONGROOM_ADDR']
+        ? resolveTarget(io, new Options({}))
+        : undefined;
+    const [first = named ?? 'https://127.0.0.1:8200', ...others] = own ? httpAddresses(own) : [];
+    this.address = addressOf(first);
+    this.#otherNodes = others.map(addressOf);
+    this.tokenVariable = ['VAULT_TOKEN', ...(own ? ['STRONGROOM_TOKEN'] : [])].find(
+      (name) => io.env[name],
     );
-    this.token = (io.env['VAULT_TOKEN'] || undefined) ?? storedToken(io);
-    this.#headers = headersOf({ io, options }, setting);
+    this.token =
+      this.tokenVariable === 'STRONGROOM_TOKEN' ? own?.token : (vaultToken(io) ?? own?.token);
+    this.#headers = headersOf({ io, options }, setting, own?.namespace);
     const folder = setting('ca-path');
-    const ca = file('ca-cert') ?? (folder === undefined ? undefined : filesIn(folder));
+    const ca = file('ca-cert') ?? (folder === undefined ? own?.caPem : filesIn(folder));
     const cert = file('client-cert');
     const key = file('client-key');
     const servername = setting('tls-server-name');
@@ -150,13 +166,15 @@ export class Api {
   }
 
   async #printIfRequested(
-    unsent: Omit<Unsent, 'url' | 'headers' | 'isOwnToken'> & { headers?: object },
+    unsent: Omit<Unsent, 'url' | 'headers' | 'tokenCommand'> & { headers?: object },
   ) {
     if (this.#printRequest === undefined) return;
     const url = this.#urlOf(unsent.path);
     const isOwnToken = !('x-vault-token' in (unsent.headers ?? {}));
+    const program = this.token === vaultToken(this.#io) ? 'vault' : 'strongroom';
+    const tokenCommand = isOwnToken ? `${program} print token` : undefined;
     const headers = { ...this.#headers, ...this.#ownToken(), ...unsent.headers };
-    throw new NotSent(await this.#printRequest({ ...unsent, url, headers, isOwnToken }));
+    throw new NotSent(await this.#printRequest({ ...unsent, url, headers, tokenCommand }));
   }
 
   #urlOf(path: string): URL {
@@ -175,19 +193,23 @@ export class Api {
     body: string | undefined,
     headers: object,
   ): Promise<Response<Body>> {
-    const url = this.#urlOf(path);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
     const content =
       body === undefined ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(body) };
     let timeout: Error | undefined;
-    const { response } = await this.#open(method, url, { ...content, ...headers }, (request) => {
-      request.on('timeout', () => {
-        timeout = new Error('the request timed out');
-        request.destroy(timeout);
-      });
-      request.end(body);
-    });
+    const { response } = await this.#openAnyNode(
+      method,
+      () => this.#urlOf(path),
+      { ...content, ...headers },
+      (request) => {
+        request.on('timeout', () => {
+          timeout = new Error('the request timed out');
+          request.destroy(timeout);
+        });
+        request.end(body);
+      },
+    );
     const text = (
       await responseText(response, BODY_BYTES_MAX).catch((error) =>
         Promise.reject(timeout ?? error),
@@ -197,16 +219,29 @@ export class Api {
     const parsed = text === '' ? undefined : parse<Body>(text);
     if (status < 400 || (status === 404 && (parsed?.errors ?? []).length === 0))
       return { status, body: parsed };
-    throw new Refused(status, parsed?.errors ?? [text], method, url);
+    throw new Refused(status, parsed?.errors ?? [text], method, this.#urlOf(path));
   }
 
   async #stream(method: string, path: string, write: WriteBody): Promise<IncomingMessage> {
-    const first = new URL(`/v1/${path}`, this.address);
-    const { response, url } = await this.#open(method, first, {}, write);
+    const first = () => new URL(`/v1/${path}`, this.address);
+    const { response, url } = await this.#openAnyNode(method, first, {}, write);
     const { statusCode: status = 0 } = response;
     if (status < 300) return response;
     const text = await responseText(response, BODY_BYTES_MAX);
     throw new Refused(status, parse(text)?.errors ?? [text], method, url);
+  }
+
+  /** Sends a request to the first node that accepts a connection. A request that may have arrived is never repeated. */
+  async #openAnyNode(method: string, urlOf: () => URL, headers: object, write: WriteBody) {
+    for (;;) {
+      try {
+        return await this.#open(method, urlOf(), headers, write);
+      } catch (error) {
+        const next = isUnconnected(error) ? this.#otherNodes.shift() : undefined;
+        if (next === undefined) throw error;
+        this.address = next;
+      }
+    }
   }
 
   /** Sends a request, and follows one redirect, such as that of a follower to the leader. @throws CommandFailure */
@@ -251,6 +286,13 @@ function explained(error: Error, { host, protocol }: URL): Error {
   return why === error.message ? error : new Error(`${host}: ${why}`, { cause: error });
 }
 
+function isUnconnected(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  if (error instanceof AggregateError) return error.errors.every(isUnconnected);
+  const { syscall } = error as NodeJS.ErrnoException;
+  return syscall === 'connect' || syscall === 'getaddrinfo' || isUnconnected(error.cause);
+}
+
 /** @throws StrongroomError `cli.usage` */
 function addressOf(text: string): URL {
   const isHttp = /^https?:\/\//i.test(text) && URL.canParse(text);
@@ -268,12 +310,13 @@ function filesIn(folder: string): string[] {
 function headersOf(
   { io, options }: Invocation<Connection>,
   setting: Setting,
+  defaultNamespace = '',
 ): Record<string, string | string[]> {
   const own = Object.entries(options.pairs('header'));
   const ours = own.find(([name]) => /^x-vault-/i.test(name));
   if (ours !== undefined)
     throw usageError(`Cannot send the header ${ours[0]}: set it with a flag or variable instead`);
-  const namespace = setting('namespace') ?? '';
+  const namespace = setting('namespace') ?? defaultNamespace;
   const wrap = setting('wrap-ttl') ?? '';
   const codes = options.list('mfa');
   if (codes.length === 0 && io.env['VAULT_MFA']) codes.push(io.env['VAULT_MFA']);

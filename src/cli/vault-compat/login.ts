@@ -56,8 +56,9 @@ export async function login(
   if (isAlone) return printValue(io, token);
   if (isStored) {
     storeToken(io, token);
-    if (io.env['VAULT_TOKEN'])
-      io.err('WARNING! The VAULT_TOKEN environment variable is set! It takes precedence.\n');
+    const variable = c.api.tokenVariable;
+    if (variable !== undefined)
+      io.err(`WARNING! The ${variable} environment variable is set! It takes precedence.\n`);
   }
   if (options.flag('no-print') || (await out.field(fieldsOf(body)))) return;
   await out.print(body, () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`);

@@ -8,6 +8,11 @@ function tokenFile(io: CliIo): string | undefined {
   return io.homeDir === undefined ? undefined : join(io.homeDir, '.vault-token');
 }
 
+/** The token in Vault's variable or file. */
+export function vaultToken(io: CliIo): string | undefined {
+  return io.env['VAULT_TOKEN'] || storedToken(io);
+}
+
 export function storedToken(io: CliIo): string | undefined {
   const file = tokenFile(io);
   if (file === undefined) return undefined;

@@ -10,8 +10,8 @@ export interface Unsent {
   readonly path: string;
   readonly url: URL;
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
-  /** Whether the request uses the caller's stored token, which is not printed. */
-  readonly isOwnToken: boolean;
+  /** The command that prints the caller's token, if the request uses that. The token itself is not printed. */
+  readonly tokenCommand: string | undefined;
   readonly body?: string | undefined;
   /** The file with the body, if it is not in `body`. */
   readonly file?: string;
@@ -31,7 +31,7 @@ export function requestPrinterOf(options: Options<Connection>): RequestPrinter |
 
 /** Returns a command line with `curl`. It does not contain the stored token. */
 function curlOf(options: Options<Connection>, unsent: Unsent): string {
-  const { method, url, headers, isOwnToken, body, file } = unsent;
+  const { method, url, headers, tokenCommand, body, file } = unsent;
   const named = (flag: Connection, option: string) => {
     const value = options.text(flag);
     return value === undefined ? [] : [option, shellWord(value)];
@@ -39,11 +39,11 @@ function curlOf(options: Options<Connection>, unsent: Unsent): string {
   const sent = Object.entries(headers).flatMap(([name, value]) =>
     [value].flat().flatMap((item) => {
       if (item === '') return [];
-      const isOwn = name === 'x-vault-token' && isOwnToken;
+      const isOwn = name === 'x-vault-token' && tokenCommand !== undefined;
       const capitalised = name.replace(/\b[a-z]/g, (first) => first.toUpperCase());
       return [
         '-H',
-        isOwn ? `"${capitalised}: $(vault print token)"` : shellWord(`${capitalised}: ${item}`),
+        isOwn ? `"${capitalised}: $(${tokenCommand})"` : shellWord(`${capitalised}: ${item}`),
       ];
     }),
   );

@@ -125,6 +125,11 @@ export const mountResponse = message('MountResponse', {
   allowedManagedKeys: { type: { list: 'string' }, about: allowedManagedKeys.about },
   defaultInForceMs: { type: 'uint64', about: 'The default in effect; only for a single mount' },
   maxInForceMs: { type: 'uint64', about: 'The maximum in effect; only for a single mount' },
+  supportsLockout: {
+    type: 'bool',
+    optional: true,
+    about: 'Whether its logins can lock a user out; only after tuning an auth method',
+  },
 });
 export const placeRequest = message('MountPlaceRequest', { path });
 export const remountRequest = message('RemountRequest', {

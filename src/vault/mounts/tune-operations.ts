@@ -21,7 +21,7 @@ import {
 } from './mount-path.ts';
 import { isOwnMount, ownMountOf, putOwnMount } from './own-mounts.ts';
 import { catalogueOperation } from './plugin-catalogue.ts';
-import { type TuningRequest, tuned } from './tuning.ts';
+import { loginWithLockout, type TuningRequest, tuned } from './tuning.ts';
 
 /** Operations that show and change the settings of a mount. */
 export function tuneOperations(plugins: readonly Plugin[]): readonly Operation[] {
@@ -128,7 +128,11 @@ function tuneOperation(
           const segments = pathSegments(at, 'path');
           if (own !== undefined) putOwnMount(storage, namespace, at, record);
           else storage.put(systemArea(namespace, systemKind.mount), segments, encodeRecord(record));
-          return describedMount(kind, path, record);
+          const supportsLockout = loginWithLockout(plugin) !== undefined;
+          return {
+            ...describedMount(kind, path, record),
+            ...(kind === 'auth' && { supportsLockout }),
+          };
         };
         return (await c.transact(tune, { answer: (result) => result })).result;
       },

@@ -72,7 +72,7 @@ function lockoutSettings(
   plugin: Plugin | undefined,
 ) {
   const lockoutOff = request.lockoutOff ?? previous.lockoutOff ?? false;
-  const login = plugin?.operations.find(({ locksOut }) => locksOut !== 'never');
+  const login = loginWithLockout(plugin);
   if (login === undefined) {
     // A rule that an earlier release has stored is dropped, because it has no effect.
     if (!hasLockoutRule(request)) return { lockoutOff };
@@ -94,6 +94,11 @@ function lockoutSettings(
     ...(needsRule ? { lockoutFailures: LOCKOUT_FAILURES_DEFAULT } : {}),
     lockoutOff,
   };
+}
+
+/** The login whose failures can lock a user out; undefined if an auth method has none. */
+export function loginWithLockout(plugin: Plugin | undefined) {
+  return plugin?.operations.find(({ locksOut }) => locksOut !== 'never');
 }
 
 export function hasLockoutRule({

@@ -23,6 +23,38 @@ export function couldAllow(
   uses: readonly PathUse[],
   { isPartEnough = false } = {},
 ): boolean {
+  return questionsAt(path, capability, uses, isPartEnough).some(
+    (question) => !IMPOSSIBLE.has(acl.judge(question)),
+  );
+}
+
+/** Whether a request is possible, but only with the approval of others. */
+export function needsApproval(
+  acl: Acl,
+  path: string,
+  capability: Capability,
+  uses: readonly PathUse[],
+): boolean {
+  const possible = questionsAt(path, capability, uses, true).filter(
+    (question) => !IMPOSSIBLE.has(acl.judge(question)),
+  );
+  return (
+    possible.length > 0 &&
+    possible.every((question) => {
+      const judgement = acl.judge({ ...question, isApproved: () => false });
+      // Required fields are checked before approvals, and the question has none.
+      if (judgement === 'parameters') return acl.approversFor(question).length > 0;
+      return judgement === 'approval';
+    })
+  );
+}
+
+function questionsAt(
+  path: string,
+  capability: Capability,
+  uses: readonly PathUse[],
+  isPartEnough: boolean,
+): readonly AclQuestion[] {
   const question = {
     isPartEnough,
     path,
@@ -33,15 +65,13 @@ export function couldAllow(
     parameters: () => ({}),
   } as const;
   const fitting = uses.filter(({ capabilities }) => capabilities.includes(capability));
-  const questions: readonly AclQuestion[] =
-    fitting.length === 0
-      ? [question]
-      : fitting.map(({ alsoAllowedAt, alsoLimitedAt }) => ({
-          ...question,
-          alsoAllowedAt,
-          alsoLimitedAt,
-        }));
-  return questions.some((aclQuestion) => !IMPOSSIBLE.has(acl.judge(aclQuestion)));
+  return fitting.length === 0
+    ? [question]
+    : fitting.map(({ alsoAllowedAt, alsoLimitedAt }) => ({
+        ...question,
+        alsoAllowedAt,
+        alsoLimitedAt,
+      }));
 }
 
 /**

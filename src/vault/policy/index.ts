@@ -1,6 +1,6 @@
 export { Acl, allowsAnything } from './acl.ts';
 export { testPolicy } from './built-in.ts';
-export { couldAllow } from './capabilities-at.ts';
+export { couldAllow, needsApproval } from './capabilities-at.ts';
 export { isDefaultPolicy } from './default-policies.ts';
 export { emptyTemplates } from './fill-templates.ts';
 export { formatPolicy } from './format-policy.ts';

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type CliSession, startCliSession } from '../../harness/cli-session.ts';
+import { hasPostgres, startPostgres } from '../../harness/servers/postgres.ts';
 
 const AUDITOR = `path "sys/audit/search" { capabilities = ["read", "sudo"] }
   path "sys/cluster/status" { capabilities = ["read"] }`;
@@ -90,6 +91,29 @@ describe('audit search', { timeout: 120_000 }, () => {
   });
 });
 
+describe('names in audit search', { timeout: 120_000 }, () => {
+  const control = 'control_group = { factor "f" { identity { group_names = ["leads"] } } }';
+  const all = 'path "secret/metadata/*" { capabilities = ["list"] }';
+  it.each([
+    ['may read but not list', 'path "secret/*" { capabilities = ["read"] }'],
+    ['may list only the top', 'path "secret/metadata/" { capabilities = ["list"] }'],
+    ['is denied the folder', `${all}\npath "secret/metadata/bank/*" { capabilities = ["deny"] }`],
+    ['needs approval to list', `path "secret/*" {\ncapabilities = ["list"]\n${control}\n}`],
+  ])('stay hidden from a caller who %s', async (_, rule) => {
+    const token = await s.login('limited', `${AUDITOR}\n${rule}`);
+    const search = async (query: string) =>
+      JSON.stringify(
+        (await s.http(`GET sys/audit/search?who=anna&${query}`, undefined, token)).data,
+      );
+    for (const query of ['everywhere=true', 'only=secrets', 'path=secret&below=true']) {
+      const found = await search(query);
+      expect(found).toContain('kv.get');
+      expect(found).not.toContain('wire');
+    }
+    expect(await search('path=secret/bank/&below=true')).not.toContain('kv.get');
+  });
+});
+
 describe('leaver', { timeout: 120_000 }, () => {
   const version = async (path: string) =>
     (await s.http(`GET secret/metadata/${path}`)).data['current_version'];
@@ -142,6 +166,45 @@ describe('leaver', { timeout: 120_000 }, () => {
     const { status, out } = await s.run('leaver anna --rotate', auditor);
     expect(out).toMatch(/^secret\/shop\/prod\/db .* rotation failed: .*denied/im);
     expect(status).toBe(3);
+  });
+
+  it('finds what was read by a command, in a batch, or as a copy', async () => {
+    const token = await s.login(
+      'cleo',
+      'path "*" { capabilities = ["read", "list", "create", "update"] }',
+    );
+    await s.run('kv get old/plain/app/key --namespace team', { STRONGROOM_TOKEN: token });
+    await s.run('kv copy secret/shopping/ secret/mine/', { STRONGROOM_TOKEN: token });
+    await s.http('POST sys/batch-read', { paths: ['secret/data/shop/prod/mail'] }, token);
+    const { out } = await s.run('leaver cleo');
+    expect(out.match(/^\S+(?= .*change by hand$)/gm)).toEqual([
+      'secret/shop/prod/mail',
+      'secret/shopping/',
+      'team/old/plain/app/key',
+    ]);
+  });
+
+  it.runIf(hasPostgres)('makes the password of a static role useless', async () => {
+    await using db = await startPostgres();
+    await db.query("CREATE ROLE app LOGIN PASSWORD 'first'");
+    await s.http('POST sys/mounts/database', { type: 'database' });
+    await s.http('POST database/config/shop', {
+      plugin_name: 'postgresql-database-plugin',
+      connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${db.port}/postgres`,
+      username: db.username,
+      password: db.password,
+      allowed_roles: '*',
+    });
+    const role = { db_name: 'shop', username: 'app', rotation_period: '24h' };
+    await s.http('POST database/static-roles/app', role);
+    const dora = await s.login('dora', 'path "database/*" { capabilities = ["read"] }');
+    const { data } = await s.http('GET database/static-creds/app', undefined, dora);
+    const login = { username: 'app', password: String(data['password']) };
+    expect(await db.queryAs(login, 'SELECT 1')).toHaveLength(1);
+    const { status, out } = await s.run('leaver dora --yes --rotate');
+    expect(out).toMatch(/^database\/static-creds\/app .* rotated$/m);
+    expect(status).toBe(0);
+    await expect(db.queryAs(login, 'SELECT 1')).rejects.toThrow('password authentication failed');
   });
 
   it('exits with 0 if everything was rotated, also what a merged entity read', async () => {

@@ -28,7 +28,8 @@ const printMembers = printItems<ResponseOf<'cluster.status'>, 'members'>('member
   Seal: 'sealState',
   API: 'apiAddress',
   Version: 'version',
-  'Certificate ends': (member) => timeText(member.certificateEndsMs).slice(0, 'yyyy-mm-dd'.length),
+  'Certificate expires': (member) =>
+    timeText(member.certificateEndsMs).slice(0, 'yyyy-mm-dd'.length),
   State: stateOf,
 });
 

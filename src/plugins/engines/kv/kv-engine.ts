@@ -9,6 +9,7 @@ import { promote } from './environments/promote.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
+import { secretNames as names, namingFolders, reportingFound } from './missing-secrets.ts';
 import { deleteCurrent } from './operations/delete.ts';
 import { deleteMetadata } from './operations/delete-metadata.ts';
 import { deleteVersions } from './operations/delete-versions.ts';
@@ -75,19 +76,17 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
     operations: [
       put,
-      patch,
-      getSecret(rotating.rotator),
+      namingFolders(names, patch),
+      namingFolders(names, getSecret(rotating.rotator)),
       list,
       scan,
-      rollback,
-      deleteCurrent,
-      deleteVersions,
-      undelete,
+      namingFolders(names, rollback),
+      ...[deleteCurrent, deleteVersions, undelete].map((one) => reportingFound(names, one)),
       destroy,
-      getSubkeys,
-      getMetadata,
+      namingFolders(names, getSubkeys),
+      namingFolders(names, getMetadata),
       putMetadata,
-      patchMetadata,
+      namingFolders(names, patchMetadata),
       deleteMetadata(order),
       getConfig,
       putConfig,
@@ -102,8 +101,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     recognised: recognisedVersions,
     copied: syncedSecrets,
     searching: {
-      kind: kinds.metadata,
-      policyPath: (mount, path) => `${mount.path}/metadata/${path}`,
+      ...names,
       valuePath: (mount, path) => `${mount.path}/data/${path}`,
       tags: (value) => decodeSecret(value).customMetadata,
       facts: secretFacts,

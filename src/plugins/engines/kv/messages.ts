@@ -129,6 +129,12 @@ export const rollbackRequest = {
     about: 'The version whose data is written again; 0: the previous one',
   },
 } as const satisfies MessageSpec;
+export const found = {
+  type: 'string',
+  about:
+    'For deletions and their reversal, what was at the path: "secret", "folder" (only if the caller may list it) or "nothing"',
+} as const;
+
 export const changeResponse = message('KvChangeResponse', {
   revision,
   passedOver: {
@@ -137,6 +143,7 @@ export const changeResponse = message('KvChangeResponse', {
       "Requested versions that don't exist: all if there is no such secret; for undelete also destroyed ones",
   },
   warnings: warningsField,
+  found,
 });
 
 const inForce = message('KvSettings', {

@@ -1,4 +1,3 @@
-import { StrongroomError } from '../../../lib/index.ts';
 import {
   anyOrder,
   defineOperation,
@@ -17,16 +16,24 @@ import {
 } from '../../../vault/index.ts';
 import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
 import { typeOption } from '../kv/kv-engine.ts';
-import { data, pathRequest as pathFields, scanRequest, scanResponse } from '../kv/messages.ts';
+import {
+  data,
+  found as foundField,
+  pathRequest as pathFields,
+  scanRequest,
+  scanResponse,
+} from '../kv/messages.ts';
+import { namingFolders, reportingFound, type SecretNames } from '../kv/missing-secrets.ts';
 import { valuesIn } from '../kv/recognised-values.ts';
 import { fieldsIn } from '../kv/searched-fields.ts';
-import { checkData } from '../kv/secret.ts';
+import { checkData, secretNotFound } from '../kv/secret.ts';
 import { writeFirstVersion } from '../kv/write-version.ts';
 import { importPlain, origins } from './import-plain.ts';
 import { CLOSING, requireOpen, SECRET } from './plain-secret.ts';
 
 const PATH = '{mount}/{path}';
 const engine = 'kv1';
+const secretNames: SecretNames = { kind: SECRET, policyPath: (at, name) => `${at.path}/${name}` };
 
 /** The engine for secrets without versions (KV version 1), where a write replaces the previous value. */
 export function kv1Engine(): Plugin {
@@ -34,7 +41,15 @@ export function kv1Engine(): Plugin {
     kind: 'secrets',
     type: engine,
     about: 'Secrets without versions (KV version 1). `data` is a JSON object in UTF-8.',
-    operations: [put(), get(), list(), scan(), remove(), ...plainCarryOperations, importPlain],
+    operations: [
+      put(),
+      namingFolders(secretNames, get()),
+      list(),
+      scan(),
+      reportingFound(secretNames, remove()),
+      ...plainCarryOperations,
+      importPlain,
+    ],
     records: { secret: { number: SECRET }, closing: { number: CLOSING }, origin: origins.record },
     successor: {
       type: 'kv',
@@ -56,8 +71,7 @@ export function kv1Engine(): Plugin {
           : undefined,
     },
     searching: {
-      kind: SECRET,
-      policyPath: (at, name) => `${at.path}/${name}`,
+      ...secretNames,
       async fields({ storage, mount: at }, name) {
         if (storage.isDiskSlow) await storage.preload(at.area(SECRET), pathSegments(name, 'path'));
         const found = read(storage, at, name);
@@ -128,10 +142,7 @@ function get(): Operation {
         const found = read(storage, at, request.path);
         const { defaultMs, maxMs } = lifeTimes(at.tuning ?? {});
         if (found !== undefined) return { data: found, defaultTtlMs: defaultMs, maxTtlMs: maxMs };
-        throw new StrongroomError(
-          'kv.not-found',
-          'Cannot find the secret: there is none at this path',
-        );
+        throw secretNotFound();
       },
     },
   });
@@ -203,7 +214,7 @@ function remove(): Operation {
     capability: 'delete',
     engine,
     request: pathFields,
-    response: { revision },
+    response: { revision, found: foundField },
     run: {
       kind: 'write',
       handle({ storage, mount: at }, request) {

@@ -14,6 +14,7 @@ import {
   allowable,
   couldAllow,
   folderPath,
+  needsApproval,
   readableFields,
 } from '../../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
@@ -30,6 +31,7 @@ const holder = message('WhoCanHolder', {
   },
   name: { type: 'string', about: 'The username' },
   policies: { type: { list: 'string' }, about: 'All policies that apply to it' },
+  needsApproval: { type: 'bool', about: 'Whether others have to approve its requests' },
   readableFields: {
     type: { list: 'string' },
     sensitive: true,
@@ -42,8 +44,11 @@ interface Holder {
   readonly id: string;
   readonly name: string;
   readonly policies: readonly string[];
+  readonly needsApproval?: boolean;
   readonly readableFields?: readonly string[];
 }
+
+type Access = Pick<Holder, 'readableFields' | 'needsApproval'>;
 
 export interface WhoCanDeps extends HolderDeps {
   readonly paths: OperationPaths;
@@ -87,7 +92,23 @@ export function whoCan(deps: WhoCanDeps): Operation {
           );
         const fieldsOf = (acl: Acl) =>
           wanted === 'read' ? readableFields(acl, { path: policyPath }) : undefined;
-        const found = await holdersOf(deps, context, isHolder, fieldsOf, after);
+        const isControlled = ({ sides }: Acl) =>
+          sides.some(({ acl }) =>
+            enough
+              .filter((one) => couldAllow(acl, policyPath, one, uses, part))
+              .every((one) => needsApproval(acl, policyPath, one, uses)),
+          );
+        const accessOf = (acl: Acl) => {
+          if (!isHolder(acl)) return undefined;
+          const fields = fieldsOf(acl);
+          // An agent and its person may have no field in common.
+          if (fields?.length === 0) return undefined;
+          return {
+            ...(fields && { readableFields: fields }),
+            ...(isControlled(acl) && { needsApproval: true }),
+          };
+        };
+        const found = await holdersOf(deps, context, accessOf, after);
         return { ...found, path: policyPath };
       },
     },
@@ -104,18 +125,14 @@ function capabilityOf(text: string): Capability {
 async function holdersOf(
   deps: HolderDeps,
   context: ReadContext,
-  isHolder: (acl: Acl) => boolean,
-  fieldsOf: (acl: Acl) => readonly string[] | undefined,
+  accessOf: (acl: Acl) => Access | undefined,
   after: string,
 ) {
   const holders: Holder[] = [];
   const kinds = [...(await rightsHolders(deps, context)), tokenHolders(deps, context, 'all')];
   const next = await scanHolders(context, kinds, after, (kind, { acl, ...of }) => {
-    if (!isHolder(acl)) return true;
-    const fields = fieldsOf(acl);
-    // An agent and its person may have no field in common.
-    if (fields?.length !== 0)
-      holders.push({ kind, ...of, ...(fields && { readableFields: fields }) });
+    const access = accessOf(acl);
+    if (access !== undefined) holders.push({ kind, ...of, ...access });
     return true;
   });
   return { holders, next };

@@ -96,7 +96,7 @@ export async function openNamespace(deps: ProviderDeps, path: string, signal: Ca
   await freshen(deps, signal);
   const namespace = deps.namespaces.find(path);
   if (namespace.isAbsent === true)
-    throw pluginError('provider.not-found', 'Cannot find the provider: there is none of this name');
+    throw pluginError('provider.not-found', 'Cannot find the provider: no provider has this name');
   requireUnlocked(namespace);
   return namespace;
 }

@@ -9,6 +9,7 @@ import {
   requesterIn,
 } from '../../../account-rotation/index.ts';
 import * as messages from '../messages.ts';
+import { foundAt, secretNames } from '../missing-secrets.ts';
 import { forgetRotation } from '../rotation/move-rotation.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import { DROPS_MAX, dropData } from '../write-version.ts';
@@ -56,7 +57,11 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           return { warnings };
         };
         while ((await context.transact(dropOldest)).result);
-        return (await context.transact(removeAll, { answer: (response) => response })).result;
+        const remove = async (storage: StorageTransaction) => ({
+          found: await foundAt(secretNames, context, storage, path),
+          ...(await removeAll(storage)),
+        });
+        return (await context.transact(remove, { answer: (response) => response })).result;
       },
     },
   });

@@ -1,6 +1,7 @@
 import { defineOperation, type StorageTransaction } from '../../../../vault/index.ts';
 import { changeVersions } from '../change-versions.ts';
 import * as messages from '../messages.ts';
+import { foundAt, secretNames } from '../missing-secrets.ts';
 import { DROPS_MAX, dropData } from '../write-version.ts';
 
 export const destroy = defineOperation({
@@ -26,7 +27,11 @@ export const destroy = defineOperation({
       let at = 0;
       for (; versions.length - at > DROPS_MAX; at += DROPS_MAX)
         await context.transact(destroy(versions.slice(at, at + DROPS_MAX)));
-      const { result } = await context.transact(destroy(versions.slice(at)), {
+      const destroyRest = async (storage: StorageTransaction) => ({
+        found: await foundAt(secretNames, context, storage, path),
+        ...destroy(versions.slice(at))(storage),
+      });
+      const { result } = await context.transact(destroyRest, {
         answer: (response) => response,
       });
       return result;
