@@ -390,6 +390,19 @@ describe('kv list', () => {
     expect(JSON.parse(json.err)).toMatchObject({ error: { code: 'kv.not-found' } });
   });
 
+  it('of a folder that may not be listed shows the way to what may be used', async () => {
+    const denied = new StrongroomError('auth.permission-denied', 'Permission denied');
+    const answers = (names: readonly string[]) => ({
+      'kv.list': denied,
+      'namespace.findMount': { type: 'kv' },
+      'search.browse': { names },
+    });
+    const { status, out, err } = await run(['kv', 'list', 'secret/'], answers(['shop/']));
+    expect({ status, out }).toEqual({ status: 0, out: 'Keys\n----\nshop/\n' });
+    expect(err).toContain('You may not list secret/');
+    expect((await run(['kv', 'list', 'secret/'], answers([]))).err).toContain(denied.code);
+  });
+
   it('treats --limit 0 as no limit, and not as one page', async () => {
     const { out } = await run(['kv', 'list', 'secret', '--limit', '0'], {
       'kv.list': ({ after }) => ({ names: [after === '' ? 'a' : 'b'], more: after === '' }),

@@ -1,4 +1,5 @@
 import {
+  hasCode,
   type Payload,
   parseExactly,
   plainNumber,
@@ -20,7 +21,7 @@ import { printNames } from '../output/print-items.ts';
 import { printValue } from '../output/print-value.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
-import { paging } from '../requests/list-all.ts';
+import { listAll, paging } from '../requests/list-all.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
 import {
@@ -138,10 +139,7 @@ export const kvCommands: CommandTable = {
     about: 'list the names in a folder',
     args: { '[path]': `${secretArg['<path>']}; can be empty with --mount` },
     flags: { ...mountFlag, ...paging('name'), '--after <name>': 'start after this name' },
-    operation: 'kv.list',
-    request: folderOf,
-    pages: 'names',
-    print: printFolder,
+    run: listFolder,
     vault: vaultForm({
       flags: { ...mounted, format: printed.format },
       run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'list' }),
@@ -263,6 +261,29 @@ async function readAndWrite(cli: Cli, secret: SecretPath, changes: JsonObject): 
 function folderOf({ options }: Cli, argument = '') {
   const { mount, path } = folderPath(argument, options.text('mount'));
   return { mount, path: path === '' || path.endsWith('/') ? path : `${path}/` };
+}
+
+/** Lists a folder. Callers who may not list it see the names in it that lead to their own secrets, as in the console. */
+async function listFolder(cli: Cli, argument?: string): Promise<void> {
+  const folder = folderOf(cli, argument);
+  try {
+    printFolder(cli, await listAll(cli, 'kv.list', folder, 'names'), argument);
+  } catch (refusal) {
+    if (!hasCode(refusal, 'auth.permission-denied')) throw refusal;
+    const path = `${folder.mount}/${folder.path}`;
+    const found = await cli.call('search.browse', { path }).catch(() => undefined);
+    if (found === undefined || found.names.length === 0) throw refusal;
+    const after = cli.options.text('after') ?? '';
+    const rest = found.names.filter((name) => name > after);
+    const names = rest.slice(0, cli.options.number('limit') || undefined);
+    const more = found.more || names.length < rest.length;
+    const warnings = [
+      `You may not list ${path}, so only ${found.more ? 'the first ' : ''}names that you have access to are shown`,
+    ];
+    const response = { revision: found.revision, names, more, warnings };
+    printNames('names')(cli, response);
+    cli.warn(response);
+  }
 }
 
 function printFolder(cli: Cli, response: ResponseOf<'kv.list'>, argument?: string): void {

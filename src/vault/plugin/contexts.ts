@@ -66,7 +66,10 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
   readonly mount: MountRef;
 }
 
-export type ReadContext = AuthorisedContext<StorageView>;
+export interface ReadContext extends AuthorisedContext<StorageView> {
+  /** For operations with `filtersNames`: the filter that the caller's policies put on this list, if any. */
+  readonly isShown?: ((name: string) => boolean) | undefined;
+}
 
 export interface WriteContext extends AuthorisedContext<StorageTransaction> {
   /** Runs on this node after the commit and before the response, for example to wake a duty. */

@@ -61,6 +61,11 @@ export interface OperationOptions<
     accepts(request: MessageOf<Request>): boolean;
     limit(response: ResponseFields<Response>, fields: readonly string[]): ResponseFields<Response>;
   };
+  /**
+   * For a list: the handler leaves out the names that `isShown` of its context rejects. Without this, a rule with
+   * `list_scan_response_keys_filter_path` doesn't allow the operation.
+   */
+  readonly filtersNames?: true;
   /** Fields that are part of the path, in addition to those of the template. */
   readonly alsoInPath?: readonly (keyof Request & string)[];
   /** For `create-or-update`: whether the request's target exists already. */
@@ -152,6 +157,8 @@ export interface Operation extends OperationFace {
         limit(response: Payload, fields: readonly string[]): Payload;
       }
     | undefined;
+  /** Whether the handler applies the filter that policies put on a list. */
+  readonly filtersNames: boolean;
   /** The request's fields, by the names that policies use. */
   parameters(request: Payload): Payload;
   readonly parameterFields: ParameterFields;
@@ -242,6 +249,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       options.alsoNeeds &&
       ((request, scope) => options.alsoNeeds?.(typed(request), scope) ?? { access: [] }),
     byFields: options.byFields as Operation['byFields'],
+    filtersNames: options.filtersNames ?? false,
     parameters: (request) => providedParameters(options.request, request),
     parameterFields: parameterFields(
       options.request,

@@ -301,6 +301,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       summary: `Lists ${plural(this.#noun)}`,
       pathTemplate: folderOf(path),
       capability: 'list',
+      filtersNames: true,
       ...(isReadAt === undefined ? {} : { isReadAt }),
       request: { ...above, ...longPageFields } as typeof longPageFields,
       response: {
@@ -312,7 +313,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       run: {
         kind: 'read',
         handle: async (c, payload) => {
-          const { names, more } = await this.#page(c, pageOf(payload));
+          const { names, more } = await this.#page(c, { ...pageOf(payload), isShown: c.isShown });
           if (listed === undefined) return { [listedAs]: names, more };
           const fields = names.map(async (name) => {
             const one = await describe(this.require(this.#in(c), name), c, name);
@@ -330,7 +331,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const stored = await this.#options.store.list(this.#in(c), page);
     const { after = '', limit } = page;
     const last = stored.more ? (stored.names.at(-1) ?? '') : undefined;
-    const others = [...this.#builtIn.keys()].filter(
+    const others = this.#builtInOn(page).filter(
       (name) => name > after && (last === undefined || name < last) && !stored.names.includes(name),
     );
     if (others.length === 0) return stored;
@@ -339,12 +340,14 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   }
 
   /** Lists one page in the order of the store. The built-in names come first, whether they are stored or not. */
-  async #unsortedPage(c: ReadContext, { after, limit }: ListedPage) {
-    const builtIn = [...this.#builtIn.keys()];
+  async #unsortedPage(c: ReadContext, page: ListedPage) {
+    const { after, limit, isShown } = page;
+    const builtIn = this.#builtInOn(page);
     const isPast = after !== undefined && !this.#builtIn.has(after);
     const stored = await this.#options.store.list(this.#in(c), {
       limit: limit + builtIn.length,
       anyOrder: true,
+      isShown,
       ...(isPast && { after }),
     });
     const names = [
@@ -352,6 +355,10 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       ...stored.names.filter((name) => !this.#builtIn.has(name)),
     ];
     return { names: names.slice(0, limit), more: stored.more || names.length > limit };
+  }
+
+  #builtInOn({ isShown }: ListedPage): readonly string[] {
+    return [...this.#builtIn.keys()].filter((name) => isShown?.(name) !== false);
   }
 
   #putFace(summary: string, addsData = true) {

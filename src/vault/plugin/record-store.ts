@@ -61,8 +61,10 @@ export function allTogether<Stored, Kind extends OwnerKind>(store: {
       const { [name]: _, ...others } = store.read(c);
       store.write(c, others);
     },
-    list(c, { after = '', limit }) {
-      const names = Object.keys(store.read(c)).filter((name) => name > after);
+    list(c, { after = '', limit, isShown }) {
+      const names = Object.keys(store.read(c)).filter(
+        (name) => name > after && isShown?.(name) !== false,
+      );
       return Promise.resolve({ names: names.sort().slice(0, limit), more: names.length > limit });
     },
   };

@@ -350,7 +350,7 @@ export function allowsAnything(grant: Grant): boolean {
   return !isEmpty(grant) && !grant.capabilities.has('deny');
 }
 
-/** Whether a capability shows only a part. Fields don't limit a `read` that another policy allows for the same path. */
+/** Whether a capability shows only a part. It doesn't if another policy allows all of it for the same path. */
 export function isPartial(grant: Grant, capability: Capability): boolean {
   return grant.partial?.capabilities.includes(capability) === true && !isWithin(grant, capability);
 }
@@ -494,6 +494,7 @@ function mergedPartial(
     partial: {
       capabilities: union(a.capabilities, b.capabilities),
       fields: union(a.fields, b.fields),
+      filters: [...new Map([...a.filters, ...b.filters].map((one) => [one.text, one])).values()],
     },
   };
 }

@@ -21,7 +21,7 @@ export function couldAllow(
   path: string,
   capability: Capability,
   uses: readonly PathUse[],
-  { isPartEnough = false } = {},
+  { isPartEnough = isOfFolder(capability) } = {},
 ): boolean {
   const question = {
     isPartEnough,

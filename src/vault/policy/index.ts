@@ -9,7 +9,7 @@ export { parsePolicy } from './parse-policy.ts';
 export { allowable, everyCapability, folderPath, isOfFolder } from './policy-rule.ts';
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
-export { readableFields } from './response-part.ts';
+export { listFilter, type NameFilter, readableFields } from './response-part.ts';
 export { smallestChange } from './smallest-change.ts';
 export type { PolicyVerdict } from './test-policy.ts';
 export { testsInPolicy } from './tests-in-policy.ts';

@@ -1,8 +1,10 @@
 import type { HclValue } from '../../formats/hcl/index.ts';
+import { parseFilterPath } from './filter-path.ts';
 import { invalid, strings } from './hcl-values.ts';
-import type { Capability, PartialRights } from './policy-rule.ts';
+import { type Capability, type FilterPath, isOfFolder, type PartialRights } from './policy-rule.ts';
 
 const FIELDS_MAX = 256;
+const FILTER = 'list_scan_response_keys_filter_path';
 
 /**
  * Parses the settings of a rule that limit a response to a part.
@@ -15,11 +17,22 @@ export function partialRightsOf(
   allowed: ReadonlySet<Capability>,
 ): PartialRights | undefined {
   const input = settings.get('readable_fields');
-  if (input === undefined) return undefined;
-  const fields = fieldsOf(input, `${where}: readable_fields`, allowed);
-  if (settings.has('min_wrapping_ttl') || settings.has('max_wrapping_ttl'))
+  const filter = settings.get(FILTER);
+  if (input === undefined && filter === undefined) return undefined;
+  const fields = input === undefined ? [] : fieldsOf(input, `${where}: readable_fields`, allowed);
+  if (input !== undefined && (settings.has('min_wrapping_ttl') || settings.has('max_wrapping_ttl')))
     throw invalid(`${where}: readable_fields cannot be combined with response wrapping`);
-  return { capabilities: ['read'], fields };
+  const filters = filter === undefined ? [] : [filterOf(filter, `${where}: ${FILTER}`, allowed)];
+  const capabilities = [...allowed].filter((capability) =>
+    isOfFolder(capability) ? filter !== undefined : capability === 'read' && input !== undefined,
+  );
+  return { capabilities: capabilities.sort(), fields, filters };
+}
+
+function filterOf(input: HclValue, where: string, allowed: ReadonlySet<Capability>): FilterPath {
+  if (typeof input !== 'string') throw invalid(`${where} must be a string`);
+  if (!allowed.has('list')) throw invalid(`${where} needs the capability "list" or "scan"`);
+  return parseFilterPath(input, where);
 }
 
 function fieldsOf(

@@ -121,6 +121,7 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
         control = value;
         break;
       case 'readable_fields':
+      case 'list_scan_response_keys_filter_path':
       case 'comment':
         break;
       default:
@@ -170,6 +171,7 @@ const KEYS = [
   'max_wrapping_ttl',
   'control_group',
   'readable_fields',
+  'list_scan_response_keys_filter_path',
   'comment',
 ];
 
@@ -179,8 +181,6 @@ const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
     'is not supported: require a second factor at the login, with identity/mfa/login-enforcement',
   expiration: 'is not supported: give tokens a TTL, or grant temporary access by approval',
   pagination_limit: 'is not supported: responses are limited for everybody',
-  list_scan_response_keys_filter_path:
-    'is not supported: "strongroom search" shows what the caller may list, and nothing else',
 };
 
 function unknownKey(key: string): string {

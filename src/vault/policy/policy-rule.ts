@@ -60,6 +60,21 @@ export interface PartialRights {
   readonly capabilities: readonly Capability[];
   /** The fields of a secret that `read` shows. */
   readonly fields: readonly string[];
+  /** Where the caller needs a right for `list` and `scan` to show a name. One of them is enough. */
+  readonly filters: readonly FilterPath[];
+}
+
+/** A template for the path that belongs to a name in a list. */
+export interface FilterPath {
+  /** The template as written. */
+  readonly text: string;
+  readonly parts: readonly (
+    | string
+    | {
+        readonly of: 'path' | 'key';
+        readonly replace: readonly { readonly from: string; readonly to: string }[];
+      }
+  )[];
 }
 
 /** The people who can approve something, and how many of them must do so. */

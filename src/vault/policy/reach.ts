@@ -1,6 +1,6 @@
 import { partitionPoint } from '../../lib/index.ts';
-import type { Acl } from './acl.ts';
-import { type Capability, pathForm } from './policy-rule.ts';
+import { type Acl, isPartial } from './acl.ts';
+import { type Capability, isOfFolder, pathForm } from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
 
 /**
@@ -24,8 +24,13 @@ export class Reach {
     const { sides } = acl;
     this.#sides =
       sides.length === 1 ? undefined : sides.map((side) => new Reach(side.acl, capability));
+    // A filtered list reaches some names.
+    const isPartEnough = isOfFolder(capability);
     const paths = acl.grants
-      .filter(({ capabilities }) => capabilities.has(capability) && !capabilities.has('deny'))
+      .filter(
+        (one) => one.capabilities.has(capability) || (isPartEnough && isPartial(one, capability)),
+      )
+      .filter(({ capabilities }) => !capabilities.has('deny'))
       .map(({ path }) => path);
     const prefixes = paths
       .filter((path) => pathForm(path) === 'prefix')
@@ -37,7 +42,8 @@ export class Reach {
     this.#segments = treeOf(paths);
     this.#others = treeOf(acl.grants.map(({ path }) => path));
     this.#allows = (path) =>
-      acl.refusesUnknown || acl.allows({ path, capability, sudo: false, parameters: () => ({}) });
+      acl.refusesUnknown ||
+      acl.allows({ path, capability, sudo: false, isPartEnough, parameters: () => ({}) });
   }
 
   /** Whether anything may be allowed at paths with this beginning, which may end inside a segment. */

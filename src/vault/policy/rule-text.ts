@@ -6,6 +6,8 @@ export function ruleText(rule: PolicyRule): string {
   const lines = [`  capabilities = ${literal(everyCapability(rule))}`];
   if (partial !== undefined && partial.fields.length > 0)
     lines.push(`  readable_fields = ${literal(partial.fields)}`);
+  for (const { text } of partial?.filters ?? [])
+    lines.push(`  list_scan_response_keys_filter_path = ${literal(text)}`);
   if (controlled !== undefined) lines.push(...controlText(controlled));
   if (rule.requiredParameters !== undefined && rule.requiredParameters.length > 0) {
     lines.push(`  required_parameters = ${literal(rule.requiredParameters)}`);

@@ -30,6 +30,8 @@ export function smallestChange(refused: RefusedQuestion): SmallestChange | undef
   if (pathForm(path) !== 'exact') return undefined;
   // The rule requires wrapping or approval, or shows only a part, on purpose, so it shouldn't be changed.
   if (because === 'wrapping' || because === 'approval' || because === 'partial') return undefined;
+  // One rule can't have the filters of several.
+  if ((grant?.partial?.filters.length ?? 0) > 1) return undefined;
   const decides = grant !== undefined && (grant.path === path || `${grant.path}/` === path);
   const isForbidden = because === 'deny' || isAny(fields);
   const rule: PolicyRule = {
@@ -43,9 +45,13 @@ export function smallestChange(refused: RefusedQuestion): SmallestChange | undef
   return { rule, text: ruleText(rule), how: decides && isForbidden ? 'replace' : 'add' };
 }
 
-/** Drops the fields if another policy allows the whole secret, because in one rule they would limit it. */
+/** Drops the limits on what another policy allows in full, because in one rule they would apply. */
 function stillPartial(grant: Grant, partial: PartialRights): PartialRights {
-  return isPartial(grant, 'read') ? partial : { ...partial, fields: [] };
+  return {
+    ...partial,
+    fields: isPartial(grant, 'read') ? partial.fields : [],
+    filters: isPartial(grant, 'list') || isPartial(grant, 'scan') ? partial.filters : [],
+  };
 }
 
 function isAny({ lacking, refused }: RefusedQuestion['fields']): boolean {

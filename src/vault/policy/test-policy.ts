@@ -39,7 +39,14 @@ export function testPolicy(
   const warnings = rules.flatMap((rule) => warningsOf(rule));
   const bare = path.replace(/^\//, '');
   const requestedPath = isOfFolder(capability) ? folderPath(bare) : bare;
-  const question = { path: requestedPath, capability, sudo, parameters: () => parameters };
+  // A part counts as allowed, so that a test for `deny` never passes while some fields or names can be seen.
+  const question = {
+    path: requestedPath,
+    capability,
+    sudo,
+    isPartEnough: true,
+    parameters: () => parameters,
+  };
   const refused = refusedQuestion(acl, question);
   const deciding = acl.decidingGrant(requestedPath, capability);
   return {

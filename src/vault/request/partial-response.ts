@@ -3,7 +3,7 @@ import type { ReadContext } from '../plugin/contexts.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { type BoundRun, NEEDS_WRITE } from '../plugin/operation-run.ts';
 import type { AclQuestion } from '../policy/acl.ts';
-import { readableFields } from '../policy/response-part.ts';
+import { listFilter, type NameFilter, readableFields } from '../policy/response-part.ts';
 import type { Caller } from '../records/caller.ts';
 
 type Read = Extract<BoundRun, { readonly kind: 'read' }>;
@@ -14,6 +14,8 @@ export interface ResponsePart {
   read(read: Read, c: ReadContext, payload: Payload): Promise<Payload | typeof NEEDS_WRITE>;
   /** Limits the response of a read that ran as a write. */
   limit(response: Payload): Payload;
+  /** For a list: the filter that its handler applies, so that pages are full and `more` reveals nothing. */
+  readonly isShown?: NameFilter | undefined;
 }
 
 interface Requested {
@@ -25,9 +27,15 @@ interface Requested {
 
 /** Returns how a response is limited by rules that allow a part; undefined if this request can't be limited. */
 export function responsePart(
-  { operation: { byFields }, caller, request, wrapMs }: Requested,
+  { operation: { byFields, filtersNames }, caller, request, wrapMs }: Requested,
   question: AclQuestion,
 ): ResponsePart | undefined {
+  if (filtersNames)
+    return {
+      isShown: listFilter(caller.acl, question, question.capability),
+      limit: (response) => response,
+      read: async (read, c, payload) => await read.handle(c, payload),
+    };
   // A wrapped response goes to somebody else, who would take it for the whole secret.
   if (byFields?.accepts(request) !== true || wrapMs !== undefined) return undefined;
   const fields = readableFields(caller.acl, question) ?? [];

@@ -53,6 +53,7 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
   readonly wrapMs: number | undefined;
   readonly remoteAddress: string;
   readonly random: Random;
+  readonly isShown: ResponsePart['isShown'];
   readonly #claimed: string | undefined;
   readonly #caller: Caller | undefined;
   readonly #mount: MountRef | undefined;
@@ -67,6 +68,7 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     this.wrapMs = resolved.request.wrapMs;
     this.remoteAddress = resolved.request.remoteAddress;
     this.random = deps.random;
+    this.isShown = 'part' in resolved ? resolved.part?.isShown : undefined;
     this.#claimed = resolved.request.consumer;
     this.#caller = resolved.caller;
     this.#mount = resolved.mount;

@@ -1,7 +1,7 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
 import { concatBytes } from '../../lib/index.ts';
 import type { View } from '../../store/index.ts';
-import type { Listing, RecordArea } from './storage.ts';
+import type { ListedPage, Listing, RecordArea } from './storage.ts';
 
 /** Keys read at once. The number falls while subtrees are skipped, and grows along a flat folder. */
 const CHUNK_KEYS = { min: 16, max: 512 } as const;
@@ -65,10 +65,11 @@ function startAfter(barrier: Barrier, folder: Location, shown: string): Uint8Arr
 /** One page of names in the order of the store. It reads only these names. */
 export async function storedPage(
   children: AsyncIterable<FolderChild>,
-  limit: number,
+  { limit, isShown }: ListedPage,
 ): Promise<Listing> {
   const names: string[] = [];
   for await (const child of children) {
+    if (isShown?.(shownName(child)) === false) continue;
     if (names.length === limit) return { names, more: true };
     names.push(shownName(child));
   }
@@ -83,10 +84,12 @@ function shownName({ name, isFolder }: FolderChild): string {
 export class ListingPage {
   readonly #after: string | undefined;
   readonly #limit: number;
+  readonly #isShown: ListedPage['isShown'];
   #names = new Set<string>();
   #dropped = false;
 
-  constructor(page: { readonly after?: string; readonly limit: number }) {
+  constructor(page: ListedPage) {
+    this.#isShown = page.isShown;
     this.#after = page.after;
     this.#limit = page.limit;
   }
@@ -94,6 +97,7 @@ export class ListingPage {
   add(child: FolderChild): void {
     const shown = shownName(child);
     if (this.#after !== undefined && shown <= this.#after) return;
+    if (this.#isShown?.(shown) === false) return;
     this.#names.add(shown);
     if (this.#names.size > this.#limit + SLACK_NAMES) this.#prune();
   }

@@ -102,7 +102,7 @@ class SealedView implements SoundView {
     return listedPastDamage(this.#namesOf(area), folder, async (isDamaged) => {
       const from = page.anyOrder === true ? page.after : undefined;
       const children = storedChildren(this.#view, this.#barrier, area, folder, isDamaged, from);
-      if (page.anyOrder === true) return await storedPage(children, page.limit);
+      if (page.anyOrder === true) return await storedPage(children, page);
       const wanted = new ListingPage(page);
       for await (const child of children) wanted.add(child);
       return wanted.listing();

@@ -32,6 +32,8 @@ export interface ListedPage {
   readonly limit: number;
   /** Returns names in the order of the store, so that only those of the page are read. Transactions still sort them. */
   readonly anyOrder?: boolean;
+  /** Leaves out the names for which it returns false. They don't count towards `limit` or `more`. */
+  readonly isShown?: ((name: string) => boolean) | undefined;
 }
 
 /** Reads plaintext at one revision. */

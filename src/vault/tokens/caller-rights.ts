@@ -2,7 +2,7 @@ import { relativePath } from '../namespaces/namespace-registry.ts';
 import { type AclQuestion, isPartial, isWithin } from '../policy/acl.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
-import { readableFields } from '../policy/response-part.ts';
+import { listFilter, type NameFilter, readableFields } from '../policy/response-part.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { permissionDenied } from './authenticator.ts';
@@ -31,9 +31,18 @@ export class CallerRights {
     this.#before = below === '' ? '' : `${below}/`;
   }
 
-  /** Whether the caller has the whole right. One who may read only some fields of a secret may not `read` it. */
+  /** Whether the caller has the whole right. Some fields of a secret aren't `read`, and a filtered list isn't `list`. */
   may(path: string, capability: Capability, sudo = false): boolean {
     return this.#caller.acl.allows(this.#question(path, capability, sudo));
+  }
+
+  /** Which names a list of the folder shows to the caller; undefined if they may not list it. */
+  listed(folder: string, capability: 'list' | 'scan' = 'list'): NameFilter | undefined {
+    const { acl } = this.#caller;
+    const question = { ...this.#question(folder, capability, false), isPartEnough: true };
+    return acl.allows(question)
+      ? (listFilter(acl, question, capability) ?? (() => true))
+      : undefined;
   }
 
   /** Requires a capability at a path. @throws StrongroomError `auth.permission-denied` */

@@ -1,7 +1,8 @@
 import { PAGE_LIMIT_MAX, pageOf } from '../plugin/common-fields.ts';
 import type { ReadContext } from '../plugin/contexts.ts';
 import { folderPath } from '../policy/policy-rule.ts';
-import type { Listing, RecordArea } from '../storage/storage.ts';
+import type { NameFilter } from '../policy/response-part.ts';
+import type { ListedPage, Listing, RecordArea } from '../storage/storage.ts';
 import { CallerRights } from './caller-rights.ts';
 
 /** A folder that is listed with everything below it. */
@@ -33,12 +34,19 @@ interface Open {
 
 /**
  * Returns all records below a folder, at any depth, without the folders themselves. Skips folders that the caller may
- * not scan. Sorted folder by folder, so a page costs one list for each folder that it passes.
+ * not scan, and names that a filter hides. Sorted folder by folder, so a page costs one list for each folder that it passes.
  */
 export async function scanBelow(c: ReadContext, at: Scanned, page: Page): Promise<Listing> {
   const rights = new CallerRights(c);
   const top = folderPath(at.policyPath);
-  const maySee = ({ inside }: Open) => inside === '' || rights.may(`${top}${inside}`, 'scan');
+  const maySee = ({ inside }: Open) =>
+    inside === '' || rights.listed(`${top}${inside}`, 'scan') !== undefined;
+  // The filter of the requested folder applies to the secrets at any depth, and that of a folder to its own.
+  const filterOf = ({ inside }: Open): NameFilter => {
+    const own = inside === '' ? undefined : rights.listed(`${top}${inside}`, 'scan');
+    return (name) =>
+      name.endsWith('/') || (c.isShown?.(`${inside}${name}`) !== false && own?.(name) !== false);
+  };
   const { limit } = pageOf(page);
   const open = reopened(page.after);
   const hidden = open.findIndex((one) => !maySee(one));
@@ -47,7 +55,8 @@ export async function scanBelow(c: ReadContext, at: Scanned, page: Page): Promis
   for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
     const name = last.names[last.passed++];
     if (name === undefined) {
-      if (last.more) await readOn(c, at, last, page.anyOrder);
+      if (last.more)
+        await readOn(c, at, last, { anyOrder: page.anyOrder, isShown: filterOf(last) });
       else open.pop();
     } else if (name.endsWith('/')) {
       const folder = opened(`${last.inside}${name}`);
@@ -77,13 +86,13 @@ async function readOn(
   c: ReadContext,
   { area, folder }: Scanned,
   open: Open,
-  anyOrder: boolean,
+  how: Pick<ListedPage, 'anyOrder' | 'isShown'>,
 ): Promise<void> {
   c.signal.throwIfAborted();
   const below = open.inside.split('/').slice(0, -1);
   const page = {
     limit: PAGE_LIMIT_MAX,
-    anyOrder,
+    ...how,
     ...(open.after === '' ? {} : { after: open.after }),
   };
   const { names, more } = await c.storage.list(area, [...folder, ...below], page);

@@ -9,7 +9,7 @@ import { onlyFields } from './merge-patch.ts';
 import type { getResponse, readRequest } from './messages.ts';
 import { Secret } from './secret.ts';
 
-type Read = ResponseFields<typeof getResponse>;
+type Read = ResponseFields<typeof getResponse> & { readonly revision?: unknown };
 
 /** Limits the read of a secret to the `readable_fields` of the caller's policies. */
 export const byFields = {

@@ -143,6 +143,7 @@ function list(): Operation {
     summary: 'Lists the names in a folder',
     pathTemplate: PATH,
     capability: 'list',
+    filtersNames: true,
     engine,
     request: {
       ...pathFields,
@@ -161,9 +162,10 @@ function list(): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, mount: at }, request) {
+      async handle({ storage, mount: at, isShown }, request) {
         const folder = folderSegments(request.path, 'path');
-        const { names, more } = await storage.list(at.area(SECRET), folder, pageOf(request));
+        const page = { ...pageOf(request), isShown };
+        const { names, more } = await storage.list(at.area(SECRET), folder, page);
         return { names, more };
       },
     },
@@ -177,6 +179,7 @@ function scan(): Operation {
       'Lists all secrets below a folder at any depth, without folders that the caller may not scan',
     pathTemplate: PATH,
     capability: 'scan',
+    filtersNames: true,
     engine,
     request: scanRequest,
     response: scanResponse,

@@ -80,6 +80,8 @@ function ownReason(
     case 'approval':
       return `${rule}, and allows it only when others have approved it`;
     case 'partial':
+      if (capability !== 'read')
+        return `${rule}, and allows only filtered lists, but this request cannot be filtered`;
       return `${rule}, and allows reading only the fields ${grant.partial?.fields.join(', ')}, but this request needs the whole secret`;
     case 'sudo':
     case 'capability':

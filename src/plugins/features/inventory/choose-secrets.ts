@@ -134,7 +134,7 @@ class Choice {
     sight: VisibleNames,
   ): AsyncGenerator<void> {
     const { folder, after } = from;
-    const isListed = sight.isListed(folder);
+    const isListed = sight.isFolderListed(folder);
     const most = (beginning: string) => (isListed ? 'all' : sight.most(beginning));
     const passing: Passing = {};
     let count = 0;
@@ -146,7 +146,7 @@ class Choice {
       } else if (name !== undefined) {
         const path = name.path.slice(0, end + 1);
         // A folder is listed with the one above, and also for callers who may list something in it.
-        const seen = isListed ? 'seen' : sight.of(name);
+        const seen = sight.isListed(path) ? 'seen' : sight.of(name);
         if (seen !== 'seen') Object.assign(passing, seen);
         else {
           passing.below = path;

@@ -319,7 +319,8 @@ function mayList(
   path: string,
 ): boolean {
   const known = policyPathOf(c, storage, engines, path);
-  return new CallerRights(c).may(folderPath(known.slice(0, known.lastIndexOf('/') + 1)), 'list');
+  const end = known.lastIndexOf('/') + 1;
+  return new CallerRights(c).listed(folderPath(known.slice(0, end)))?.(known.slice(end)) === true;
 }
 
 /** Whether the caller may see more of a secret than its name. */

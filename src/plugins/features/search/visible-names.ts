@@ -1,6 +1,12 @@
 import type { Capability, MountRef } from '../../../vault/index.ts';
 import type { Searching } from '../../../vault/plugin/index.ts';
-import { type Acl, folderPath, Reach } from '../../../vault/policy/index.ts';
+import {
+  type Acl,
+  folderPath,
+  listFilter,
+  type NameFilter,
+  Reach,
+} from '../../../vault/policy/index.ts';
 import type { FoundName, Passing, Seen } from './name-index.ts';
 
 /** Decides which secrets of one mount a caller may see. The latest folder is cached, because names come in order. */
@@ -16,6 +22,7 @@ export class VisibleNames {
   #unread: string | undefined;
   #folder: string | undefined;
   #isFolderListed = false;
+  #filter: NameFilter | undefined;
 
   /** @param inside path of the namespace in the caller's policies; "" for their own. */
   constructor(acl: Acl, mount: MountRef, searching: Searching, inside: string) {
@@ -31,7 +38,7 @@ export class VisibleNames {
   most(beginning: string): Seen {
     const at = this.#before + this.#searching.policyPath(this.#mount, beginning);
     // Such a secret is in the folder where the prefix ends, or in a deeper one.
-    if (!this.#listing.mayBeBelow(at) && !this.isListed(beginning)) return 'nothing';
+    if (!this.#listing.mayBeBelow(at) && !this.isFolderListed(beginning)) return 'nothing';
     return this.#reading.mayBeBelow(at) ? 'all' : 'names';
   }
 
@@ -59,8 +66,14 @@ export class VisibleNames {
     return isOut(this.#listing) && !this.#may(folderPath(at.slice(this.#before.length)), 'list');
   }
 
-  /** Whether a list of its folder would show this name to the caller. */
+  /** Whether a list of its folder would show this name to the caller. The name of a folder ends with "/". */
   isListed(path: string): boolean {
+    const start = path.slice(0, -1).lastIndexOf('/') + 1;
+    return this.isFolderListed(path.slice(0, start)) && this.#filter?.(path.slice(start)) !== false;
+  }
+
+  /** Whether the caller may list the folder in which this path ends, at least with a filter. */
+  isFolderListed(path: string): boolean {
     this.#enter(path);
     return this.#isFolderListed;
   }
@@ -76,10 +89,16 @@ export class VisibleNames {
     this.#folder = folder;
     const policyPath = folderPath(this.#searching.policyPath(this.#mount, folder));
     this.#isFolderListed = this.#may(policyPath, 'list');
+    this.#filter = listFilter(this.#acl, { path: this.#before + policyPath });
   }
 
   #may(path: string, capability: Capability): boolean {
-    const fullPath = this.#before + path;
-    return this.#acl.allows({ path: fullPath, capability, sudo: false, parameters: () => ({}) });
+    return this.#acl.allows({
+      path: this.#before + path,
+      capability,
+      sudo: false,
+      isPartEnough: capability === 'list',
+      parameters: () => ({}),
+    });
   }
 }

@@ -67,11 +67,14 @@ export async function namesIn(
   inside = '',
 ): Promise<readonly string[] | undefined> {
   const folder = path + inside;
-  if (mount === undefined || !new CallerRights(c).may(`${mount.path}/metadata/${folder}`, 'list'))
-    return undefined;
+  const isShown = mount && new CallerRights(c).listed(`${mount.path}/metadata/${folder}`);
+  if (mount === undefined || isShown === undefined) return undefined;
   c.signal.throwIfAborted();
   const area = mount.area(kinds.metadata);
-  const listed = await c.storage.list(area, folderSegments(folder, 'path'), { limit: NAMES_MAX });
+  const listed = await c.storage.list(area, folderSegments(folder, 'path'), {
+    limit: NAMES_MAX,
+    isShown,
+  });
   if (listed.more) throw tooLarge(`${NAMES_MAX} secrets and folders`);
   return listed.names;
 }
@@ -91,7 +94,10 @@ export async function secretsIn(
   // The loop also visits the folders that it appends.
   for (const inside of folders) {
     const listed = await namesIn(c, environment, inside);
-    if (listed === undefined) unlisted.push(environment.whole + inside);
+    // A filtered list may lack secrets, so the comparison is incomplete.
+    const policyPath = `${environment.mount?.path}/metadata/${environment.path}${inside}`;
+    if (listed === undefined || !new CallerRights(c).may(policyPath, 'list'))
+      unlisted.push(environment.whole + inside);
     for (const name of listed ?? []) (name.endsWith('/') ? folders : names).push(inside + name);
     if (names.length + folders.length - 1 > NAMES_MAX)
       throw tooLarge(`${NAMES_MAX} secrets and folders`);

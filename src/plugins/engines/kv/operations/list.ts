@@ -7,18 +7,18 @@ export const list = defineOperation({
   summary: 'Lists the names in a folder',
   pathTemplate: '{mount}/metadata/{path}',
   capability: 'list',
+  filtersNames: true,
   engine: 'kv',
   request: messages.listRequest,
   response: messages.listResponse,
   run: {
     kind: 'read',
-    async handle({ storage, mount }, request) {
+    async handle({ storage, mount, isShown }, request) {
       const folder = folderSegments(request.path, 'path');
-      const { names, more } = await storage.list(
-        mount.area(kinds.metadata),
-        folder,
-        pageOf(request),
-      );
+      const { names, more } = await storage.list(mount.area(kinds.metadata), folder, {
+        ...pageOf(request),
+        isShown,
+      });
       return { names, more };
     },
   },

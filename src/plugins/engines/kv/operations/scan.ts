@@ -8,6 +8,7 @@ export const scan = defineOperation({
     'Lists all secrets below a folder at any depth, without folders that the caller may not scan',
   pathTemplate: '{mount}/metadata/{path}',
   capability: 'scan',
+  filtersNames: true,
   engine: 'kv',
   request: messages.scanRequest,
   response: messages.scanResponse,
