@@ -50,8 +50,16 @@ describe('a command for one secret', { timeout }, () => {
     expect(err).toMatch(/ (\w+\/shop) is a folder, not a secret\n.*\n.*"strongroom kv list \1"/);
   });
 
-  it('does not reveal a folder that the caller may not list', async () => {
-    const token = await s.login('blind', 'path "secret/*" { capabilities = ["read", "delete"] }');
+  const filtered = `path "secret/metadata/*" {
+    capabilities = ["list"]
+    list_scan_response_keys_filter_path = "granted/{{ .key }}"
+  }`;
+  it.each([
+    ['may not list', ''],
+    ['sees nothing in', filtered],
+  ])('does not reveal a folder that the caller %s', async (_, more) => {
+    const rule = 'path "secret/data/*" { capabilities = ["read", "delete"] }';
+    const token = await s.login('blind', `${rule}\n${more}`);
     for (const verb of ['get', 'delete']) {
       const answer = async (name: string) =>
         JSON.stringify(

@@ -475,7 +475,9 @@ describe('kv metadata get', () => {
     const out = await get({ inForce });
     expect(out).toMatch(/^max_versions +20 \(of the mount\)$/m);
     expect(out).toMatch(/^delete_version_after +5s$/m);
-    expect(out).toMatch(/^1 +1970-01-01T00:00:00.001Z +n\/a +false +1970-01-01T00:00:05.000Z$/m);
+    expect(out).toMatch(
+      /^1 +1970-01-01T00:00:00.001Z +n\/a +false +1970-01-01T00:00:05.000Z +n\/a$/m,
+    );
     expect(out).not.toContain('offline_ttl');
     expect(await get({ inForce: { ...inForce, offlineTtlMs: 28_800_000 } })).toMatch(
       /^offline_ttl +8h \(of the mount\)$/m,

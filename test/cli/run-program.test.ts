@@ -68,7 +68,8 @@ describe('strongroom run', () => {
     const rule = 'path "secret/*" { capabilities = ["read", "list"] }';
     const env = { STRONGROOM_TOKEN: await vault.vault.tokenWith(rule, { numUses: 2 }) };
     const { err } = await strongroom(['--from', 'secret/shop', '--', 'true'], env);
-    expect(err).toContain('if it is a folder, list it: "strongroom kv list secret/shop"');
+    expect(err).toContain('secret/shop is a folder');
+    expect(err).toContain('list it: "strongroom kv list secret/shop"');
     const next = await strongroom(['--from', 'secret/shop/db', '--', 'true'], env);
     expect(next).toEqual({ status: 0, err: '' });
   });

@@ -82,7 +82,7 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
         identity { group_names = ["leads"] } } } }`;
     await client.call('policy.put', { name: 'shop', policy });
     await client.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
-    const bea = { mount: 'people', name: 'bea', password: 'a horse in the rain' };
+    const bea = { mount: 'people', user: 'bea', password: 'a horse in the rain' };
     await client.call('userpass.putUser', bea);
     const { token, entityId } = await client.call('userpass.login', bea);
     await client.call('identity.putEntityById', {
@@ -111,7 +111,6 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     await page.getByRole('button', { name: 'Offboard bea' }).click();
     await page.getByRole('button', { name: 'Rotate 1 secret' }).click();
     await row(/secret\/shop\/prod\/db.*Rotated/);
-    await page.screenshot({ path: '/tmp/w/people-shot.png' }); // TEMP
     expect((await client.call('kv.getMetadata', db)).currentVersion).toBe(2);
     expect(await visitor.faults()).toEqual([]);
     expect(visitor.complaints).toEqual([]);

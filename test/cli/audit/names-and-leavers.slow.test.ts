@@ -98,6 +98,10 @@ describe('names in audit search', { timeout: 120_000 }, () => {
     ['may read but not list', 'path "secret/*" { capabilities = ["read"] }'],
     ['may list only the top', 'path "secret/metadata/" { capabilities = ["list"] }'],
     ['is denied the folder', `${all}\npath "secret/metadata/bank/*" { capabilities = ["deny"] }`],
+    [
+      'has a filtered list',
+      'path "secret/metadata/*" {\ncapabilities = ["list"]\nlist_scan_response_keys_filter_path = "granted/{{ .key }}"\n}',
+    ],
     ['needs approval to list', `path "secret/*" {\ncapabilities = ["list"]\n${control}\n}`],
   ])('stay hidden from a caller who %s', async (_, rule) => {
     const token = await s.login('limited', `${AUDITOR}\n${rule}`);

@@ -50,7 +50,7 @@ export function reportingFound(names: SecretNames, operation: Operation): Operat
   });
 }
 
-/** What is at a path. A folder is "nothing" to a caller who may not list it. */
+/** What is at a path. A folder is "nothing" unless a list of it would show the caller a name. */
 export async function foundAt(
   { kind, policyPath }: SecretNames,
   c: Context,
@@ -60,10 +60,12 @@ export async function foundAt(
   const [area, segments] = [c.mount.area(kind), pathSegments(path, 'path')];
   if (storage.has(area, segments)) return 'secret';
   const [rights, folder] = [new CallerRights(c), policyPath(c.mount, `${path}/`)];
-  // `may` counts as a use of the rule, so it is only asked about folders that exist.
-  if (!rights.could(folder, 'list')) return 'nothing';
-  const { names } = await storage.list(area, segments, { limit: 1, anyOrder: true });
-  return names.length > 0 && rights.may(folder, 'list') ? 'folder' : 'nothing';
+  const hasName = async (isShown?: (name: string) => boolean) =>
+    (await storage.list(area, segments, { limit: 1, anyOrder: true, isShown })).names.length > 0;
+  // `listed` counts as a use of the rule, so it is only asked about folders that exist.
+  if (!rights.could(folder, 'list') || !(await hasName())) return 'nothing';
+  const isShown = rights.listed(folder);
+  return isShown !== undefined && (await hasName(isShown)) ? 'folder' : 'nothing';
 }
 
 function around(
