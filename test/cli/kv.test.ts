@@ -390,6 +390,19 @@ describe('kv list', () => {
     expect(JSON.parse(json.err)).toMatchObject({ error: { code: 'kv.not-found' } });
   });
 
+  it('of a folder that may not be listed shows the way to what may be used', async () => {
+    const denied = new StrongroomError('auth.permission-denied', 'Permission denied');
+    const answers = (names: readonly string[]) => ({
+      'kv.list': denied,
+      'namespace.findMount': { type: 'kv' },
+      'search.browse': { names },
+    });
+    const { status, out, err } = await run(['kv', 'list', 'secret/'], answers(['shop/']));
+    expect({ status, out }).toEqual({ status: 0, out: 'Keys\n----\nshop/\n' });
+    expect(err).toContain('You may not list secret/');
+    expect((await run(['kv', 'list', 'secret/'], answers([]))).err).toContain(denied.code);
+  });
+
   it('treats --limit 0 as no limit, and not as one page', async () => {
     const { out } = await run(['kv', 'list', 'secret', '--limit', '0'], {
       'kv.list': ({ after }) => ({ names: [after === '' ? 'a' : 'b'], more: after === '' }),
@@ -462,7 +475,9 @@ describe('kv metadata get', () => {
     const out = await get({ inForce });
     expect(out).toMatch(/^max_versions +20 \(of the mount\)$/m);
     expect(out).toMatch(/^delete_version_after +5s$/m);
-    expect(out).toMatch(/^1 +1970-01-01T00:00:00.001Z +n\/a +false +1970-01-01T00:00:05.000Z$/m);
+    expect(out).toMatch(
+      /^1 +1970-01-01T00:00:00.001Z +n\/a +false +1970-01-01T00:00:05.000Z +n\/a$/m,
+    );
     expect(out).not.toContain('offline_ttl');
     expect(await get({ inForce: { ...inForce, offlineTtlMs: 28_800_000 } })).toMatch(
       /^offline_ttl +8h \(of the mount\)$/m,

@@ -1,4 +1,5 @@
 import {
+  hasCode,
   type Payload,
   parseExactly,
   plainNumber,
@@ -10,6 +11,7 @@ import {
 import type { RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { isFolder } from '../errors/kv-refusals.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseVersions } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
@@ -20,7 +22,7 @@ import { printNames } from '../output/print-items.ts';
 import { printValue } from '../output/print-value.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
-import { paging } from '../requests/list-all.ts';
+import { listAll, paging } from '../requests/list-all.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
 import {
@@ -40,7 +42,15 @@ import { kvFileCommands, printVariables } from './kv-files.ts';
 import { kvLinkCommands } from './kv-links.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
-import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
+import {
+  mountFlag,
+  pathOfVersion,
+  printDeletion,
+  secretArg,
+  secretOf,
+  secretToDelete,
+  secretToWrite,
+} from './kv-path.ts';
 import { kvPromoteCommand } from './kv-promote.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
 
@@ -67,7 +77,7 @@ export const kvCommands: CommandTable = {
     },
     operation: 'kv.put',
     request: async (cli, path, ...data) => ({
-      ...secretOf(cli, path),
+      ...secretToWrite(cli, path),
       ...encoded(await readSecretData(data, cli.io), cli),
     }),
     print: printWritten,
@@ -139,10 +149,7 @@ export const kvCommands: CommandTable = {
     about: 'list the names in a folder',
     args: { '[path]': `${secretArg['<path>']}; can be empty with --mount` },
     flags: { ...mountFlag, ...paging('name'), '--after <name>': 'start after this name' },
-    operation: 'kv.list',
-    request: folderOf,
-    pages: 'names',
-    print: printFolder,
+    run: listFolder,
     vault: vaultForm({
       flags: { ...mounted, format: printed.format },
       run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'list' }),
@@ -163,9 +170,8 @@ export const kvCommands: CommandTable = {
       if (cli.options.has('versions')) {
         return changeVersions(cli, 'kv.deleteVersions', path, 'Deleted');
       }
-      const response = await cli.call('kv.delete', secretOf(cli, path));
-      cli.warn(response);
-      cli.printDone('Deleted, if it existed', response);
+      const secret = secretToDelete(cli, path);
+      printDeletion(cli, secret, await cli.call('kv.delete', secret), 'Deleted');
     },
     vault: vaultForm({
       about: 'delete the latest version, or specific ones; "kv undelete" restores them',
@@ -270,6 +276,29 @@ function folderOf({ options }: Cli, argument = '') {
   return { mount, path: path === '' || path.endsWith('/') ? path : `${path}/` };
 }
 
+/** Lists a folder. Callers who may not list it see the names in it that lead to their own secrets, as in the console. */
+async function listFolder(cli: Cli, argument?: string): Promise<void> {
+  const folder = folderOf(cli, argument);
+  try {
+    printFolder(cli, await listAll(cli, 'kv.list', folder, 'names'), argument);
+  } catch (refusal) {
+    if (!hasCode(refusal, 'auth.permission-denied')) throw refusal;
+    const path = `${folder.mount}/${folder.path}`;
+    const found = await cli.call('search.browse', { path }).catch(() => undefined);
+    if (found === undefined || found.names.length === 0) throw refusal;
+    const after = cli.options.text('after') ?? '';
+    const rest = found.names.filter((name) => name > after);
+    const names = rest.slice(0, cli.options.number('limit') || undefined);
+    const more = found.more || names.length < rest.length;
+    const warnings = [
+      `You may not list ${path}, so only ${found.more ? 'the first ' : ''}names that you have access to are shown`,
+    ];
+    const response = { revision: found.revision, names, more, warnings };
+    printNames('names')(cli, response);
+    cli.warn(response);
+  }
+}
+
 function printFolder(cli: Cli, response: ResponseOf<'kv.list'>, argument?: string): void {
   // An empty folder is reported like a missing secret. An empty page after the last name is not a failure.
   if (response.names.length === 0 && !cli.options.has('after')) {
@@ -289,17 +318,23 @@ async function changeVersions(
   path: string,
   done: string,
 ): Promise<void> {
-  const secret = secretOf(cli, path);
+  const secret = (operation === 'kv.undelete' ? secretOf : secretToDelete)(cli, path);
   const versions = cli.options.list('versions').map(Number);
   const response = await cli.call(operation, { ...secret, versions });
   cli.warn(response);
   const { passedOver } = response;
   if (passedOver.length > 0) {
+    const whole = `${secret.mount}/${secret.path}`;
+    if (response.found === 'folder') throw isFolder(whole);
     const changed = versions.filter((version) => !passedOver.includes(version));
     const rest = changed.length === 0 ? '' : `; ${done.toLowerCase()}: ${changed.join(', ')}`;
+    const why =
+      response.found === 'nothing'
+        ? 'there is no such secret'
+        : 'it never existed, or was removed permanently';
     throw new StrongroomError(
       'kv.version-not-found',
-      `No version ${passedOver.join(', ')} at ${secret.mount}/${secret.path}: it never existed, or was removed permanently${rest}`,
+      `No version ${passedOver.join(', ')} at ${whole}: ${why}${rest}`,
       withPath(secret),
     );
   }

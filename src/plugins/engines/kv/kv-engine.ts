@@ -13,6 +13,7 @@ import { linkOperations } from './links/link-operations.ts';
 import { linkingPaths } from './links/permissions.ts';
 import { refreshKind } from './links/refresh.ts';
 import type { PrepareLinks } from './links/write-linked.ts';
+import { secretNames as names, namingFolders, reportingFound } from './missing-secrets.ts';
 import { deleteCurrent } from './operations/delete.ts';
 import { deleteMetadata } from './operations/delete-metadata.ts';
 import { deleteVersions } from './operations/delete-versions.ts';
@@ -82,19 +83,17 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
     operations: [
       put(prepareLinks),
-      patch(prepareLinks),
-      getSecret(rotating.rotator),
+      namingFolders(names, patch(prepareLinks)),
+      namingFolders(names, getSecret(rotating.rotator)),
       list,
       scan,
-      rollback,
-      deleteCurrent,
-      deleteVersions,
-      undelete,
+      namingFolders(names, rollback),
+      ...[deleteCurrent, deleteVersions, undelete].map((one) => reportingFound(names, one)),
       destroy,
-      getSubkeys,
-      getMetadata,
+      namingFolders(names, getSubkeys),
+      namingFolders(names, getMetadata),
       putMetadata,
-      patchMetadata,
+      namingFolders(names, patchMetadata),
       deleteMetadata(order),
       getConfig,
       putConfig,
@@ -111,8 +110,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     copied: syncedSecrets,
     alsoReadAt: linkingPaths,
     searching: {
-      kind: kinds.metadata,
-      policyPath: (mount, path) => `${mount.path}/metadata/${path}`,
+      ...names,
       valuePath: (mount, path) => `${mount.path}/data/${path}`,
       tags: (value) => decodeSecret(value).customMetadata,
       facts: secretFacts,

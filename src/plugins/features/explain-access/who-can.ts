@@ -14,6 +14,7 @@ import {
   allowable,
   couldAllow,
   folderPath,
+  needsApproval,
   readableFields,
 } from '../../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
@@ -32,6 +33,7 @@ const holder = message('WhoCanHolder', {
   },
   name: { type: 'string', about: 'The username' },
   policies: { type: { list: 'string' }, about: 'All policies that apply to it' },
+  needsApproval: { type: 'bool', about: 'Whether others have to approve its requests' },
   readableFields: {
     type: { list: 'string' },
     sensitive: true,
@@ -40,7 +42,8 @@ const holder = message('WhoCanHolder', {
   through: {
     type: { list: 'string' },
     sensitive: true,
-    about: 'Unless it may read everything itself: the linking secrets that it may read',
+    about:
+      'Unless it may read everything itself, without approval: the linking secrets that it may read',
   },
 });
 
@@ -49,11 +52,12 @@ interface Holder {
   readonly id: string;
   readonly name: string;
   readonly policies: readonly string[];
+  readonly needsApproval?: boolean;
   readonly readableFields?: readonly string[];
   readonly through?: readonly string[];
 }
 
-type Access = Pick<Holder, 'readableFields' | 'through'>;
+type Access = Pick<Holder, 'readableFields' | 'needsApproval' | 'through'>;
 
 export interface WhoCanDeps extends HolderDeps {
   readonly paths: OperationPaths;
@@ -98,9 +102,17 @@ export function whoCan(deps: WhoCanDeps): Operation {
             );
             if (!holds) return undefined;
             const fields = wanted === 'read' ? readableFields(acl, { path: at }) : undefined;
-            if (fields === undefined) return {};
             // An agent and its person may have no field in common.
-            return fields.length === 0 ? undefined : { readableFields: fields };
+            if (fields?.length === 0) return undefined;
+            const isControlled = acl.sides.some((side) =>
+              enough
+                .filter((one) => couldAllow(side.acl, at, one, uses, part))
+                .every((one) => needsApproval(side.acl, at, one, uses)),
+            );
+            return {
+              ...(fields && { readableFields: fields }),
+              ...(isControlled && { needsApproval: true }),
+            };
           };
         };
         const direct = accessAt(policyPath);
@@ -109,7 +121,7 @@ export function whoCan(deps: WhoCanDeps): Operation {
         ).map((at) => ({ at, access: accessAt(at) }));
         const accessOf = (acl: Acl): Access | undefined => {
           const own = direct(acl);
-          if (own !== undefined && own.readableFields === undefined) return own;
+          if (own !== undefined && !own.readableFields && !own.needsApproval) return own;
           const through = linking.flatMap(({ at, access }) => (access(acl) ? [at] : []));
           return through.length === 0 ? own : { ...own, through };
         };
