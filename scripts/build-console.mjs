@@ -3,7 +3,7 @@
 //
 //   node scripts/build-console.mjs [FOLDER]     dist/console when absent
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
@@ -27,6 +27,25 @@ const logos = {
   },
 };
 
+/**
+ * Makes everything that is loaded on demand import the shell, which is loaded anyway. esbuild writes a file for each set of
+ * pages that share some code, so the shell would otherwise be a dozen files, which compress badly.
+ */
+const wholeShell = {
+  name: 'whole-shell',
+  setup(builder) {
+    builder.onResolve({ filter: /\.tsx$/ }, ({ kind, path, resolveDir }) =>
+      kind === 'dynamic-import'
+        ? { path: relative(root, join(resolveDir, path)), namespace: 'on-demand' }
+        : undefined,
+    );
+    builder.onLoad({ filter: /./, namespace: 'on-demand' }, ({ path }) => ({
+      contents: `import './console/src/app/app.tsx'; export * from ${JSON.stringify(`./${path}`)};`,
+      resolveDir: root,
+    }));
+  },
+};
+
 /** @param folder is deleted and created again. @returns the source files in the bundle. */
 export async function buildConsole(folder) {
   const { metafile, outputFiles } = await build({
@@ -45,7 +64,7 @@ export async function buildConsole(folder) {
     jsx: 'automatic',
     jsxImportSource: 'preact',
     loader: { '.svg': 'copy', '.woff2': 'file' },
-    plugins: [logos],
+    plugins: [logos, wholeShell],
     minify: true,
     metafile: true,
     logLevel: 'warning',

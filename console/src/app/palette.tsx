@@ -5,8 +5,8 @@ import { allowedOf, call } from '../components/call.ts';
 import { Icon, type IconName } from '../components/icon.tsx';
 import { useDebounced } from '../components/use-debounced.ts';
 import { useResponse } from '../components/use-response.ts';
-import { mayCreateSecrets } from '../secret/folder-actions.tsx';
 import { splitPath } from '../secret/location.ts';
+import { mayCreateSecrets } from '../secret/new-secret.tsx';
 import { pageOf } from '../secret/search-box.tsx';
 import { means, usablePages } from './found-pages.ts';
 

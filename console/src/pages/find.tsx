@@ -4,7 +4,7 @@ import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import { Browse } from '../home/browse.tsx';
 import { Home } from '../home/home.tsx';
-import { NewSecret } from '../secret/folder-actions.tsx';
+import { NewSecret } from '../secret/new-secret.tsx';
 import { SearchBox } from '../secret/search-box.tsx';
 
 /** Delay before a search goes into the address, because browsers limit how often a page may change it. */

@@ -10,8 +10,8 @@ import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
-import { NewSecret } from '../secret/folder-actions.tsx';
 import { filterIn, filters, listSecrets } from '../secret/listed-secrets.ts';
+import { NewSecret } from '../secret/new-secret.tsx';
 import { SecretTable } from '../secret/secret-table.tsx';
 
 /** Shows the owner, the age and the readers of each secret, and what expires next. */
