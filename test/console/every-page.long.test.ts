@@ -23,10 +23,10 @@ const addresses = `
   .split(/\s+/)
   .map((name) => `/ui/${name}`);
 
-/** The tests of single pages check the light colours. */
 const looks = [
-  { width: 1280, isDark: false, isChecked: false },
-  { width: 400, isDark: true, isChecked: true },
+  { width: 1280, isDark: false },
+  { width: 1280, isDark: true },
+  { width: 400, isDark: true },
 ];
 
 let fixture: ConsoleFixture;
@@ -85,12 +85,11 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', { timeo
         'document.documentElement.scrollWidth - document.documentElement.clientWidth',
       );
       if (wide > 0) found.push(`${address} is ${wide} pixels too wide`);
-      if (look.isChecked)
-        found.push(...(await visitor.faults()).map((fault) => `${address}: ${fault}`));
+      found.push(...(await visitor.faults()).map((fault) => `${address}: ${fault}`));
       const folder = process.env['SCREENSHOTS'];
       if (folder !== undefined)
         await visitor.page.screenshot({
-          path: `${folder}/${address.replace(/\W+/g, '-')}-${look.width}.png`,
+          path: `${folder}/${address.replace(/\W+/g, '-')}-${look.width}-${look.isDark ? 'dark' : 'light'}.png`,
         });
     }
     expect([...found, ...visitor.complaints]).toEqual([]);

@@ -55,6 +55,8 @@ test('every bundled package is in the SBOM, has a licence text, and is seen by "
   }
   for (const name of ['node', 'leveldb', 'snappy', 'openpgp', 'preact', 'pkcs11js'])
     expectListed(name);
+  // The console's typeface and logos.
+  for (const name of ['@fontsource-variable/geist', '@iconify-json/devicon']) expectListed(name);
   expect(names).toContain('openssl');
   expect(names.filter((name: string) => name === 'protobufjs')).toHaveLength(1);
 });
