@@ -13,7 +13,6 @@ import { CheckField, SelectField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
 import { saveFile } from '../components/save-file.ts';
 import { showToast } from '../components/toast.tsx';
-import type { FileDialogProps } from './file-buttons.tsx';
 import { type SecretLocation, splitPath } from './location.ts';
 import { below, isFolder, nameOf, readStored, withFile } from './stored-secrets.ts';
 
@@ -25,7 +24,11 @@ const FORMATS = [
 ] as const;
 
 /** Saves the current version of a secret, or of all secrets below a folder, as a file. */
-export function DownloadDialog({ location, onClose }: FileDialogProps) {
+export function DownloadDialog(props: {
+  readonly location: SecretLocation;
+  readonly onClose: () => void;
+}) {
+  const { location, onClose } = props;
   const [format, setFormat] = useState<WriteFormat>(isFolder(location) ? 'json' : 'env');
   const [isSkipping, setSkipping] = useState(false);
   const name = nameOf(location);

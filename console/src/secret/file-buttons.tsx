@@ -3,7 +3,7 @@ import { Problem } from '../components/notice.tsx';
 import { useResponse } from '../components/use-response.ts';
 import type { SecretLocation } from './location.ts';
 
-export interface FileDialogProps {
+interface FileDialogProps {
   /** A secret or a folder. */
   readonly location: SecretLocation;
   readonly onClose: () => void;

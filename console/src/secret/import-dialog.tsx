@@ -13,7 +13,6 @@ import { Form } from '../components/form.tsx';
 import { Notice } from '../components/notice.tsx';
 import { showToast } from '../components/toast.tsx';
 import { readChosenFile } from './chosen-file.ts';
-import type { FileDialogProps } from './file-buttons.tsx';
 import type { SecretLocation } from './location.ts';
 import { below, isFolder, nameOf, readStored, withFile, writeStored } from './stored-secrets.ts';
 
@@ -39,7 +38,11 @@ interface Preview {
 }
 
 /** Imports a file into a secret or a folder. It writes exactly what its preview has shown, which has no values. */
-export function ImportDialog(props: FileDialogProps & { readonly onChange: () => void }) {
+export function ImportDialog(props: {
+  readonly location: SecretLocation;
+  readonly onChange: () => void;
+  readonly onClose: () => void;
+}) {
   const { location, onClose, onChange } = props;
   const [choice, setChoice] = useState<Choice>({ name: '', isReplacing: false });
   const [latest, setLatest] = useState<Preview>();
@@ -128,6 +131,11 @@ function FileField({ onFile }: { readonly onFile: (file: File | undefined) => vo
         id={id}
         type="file"
         aria-describedby={`${id}-hint`}
+        // Browsers report no change if the same file is chosen again, such as after it was corrected.
+        onClick={(event) => {
+          event.currentTarget.value = '';
+          onFile(undefined);
+        }}
         onChange={(event) => onFile(event.currentTarget.files?.[0])}
       />
       <FieldNotes id={id} hint="A .env, JSON or YAML file." problem={undefined} />
