@@ -96,10 +96,24 @@ describe('kv promote', { timeout: 120_000 }, () => {
       expect(err).toContain(`strongroom kv promote ${both}`);
       expect(err).not.toContain('metadata');
     }
-    await run(`kv promote ${secrets} --yes`);
+    const { out } = await run(`kv promote ${secrets} --yes`);
+    expect(out).toContain('secret/copy/prod/app is now version 2');
     expect(await stored('copy/prod/app')).toEqual(PROMOTED);
     expect((await run('kv rollback secret/copy/prod/app')).status).toBe(0);
     expect(await stored('copy/prod/app')).toEqual(PROD);
+  });
+
+  it('writes 500 secrets at once, and says what helps with more', async () => {
+    const fields = Array.from({ length: 10 }, (_, n) => [`SETTING_${n}`, 'x'.repeat(40)] as const);
+    const add = (n: number) => put(`wide/staging/app-${n}`, Object.fromEntries(fields));
+    for (let n = 0; n < 500; n += 50)
+      await Promise.all(Array.from({ length: 50 }, (_, more) => add(n + more)));
+    const both = 'secret/wide/staging/ secret/wide/prod/';
+    expect(await run(`kv promote ${both} --yes`)).toMatchObject({ status: 0, err: '' });
+    expect((await run(`kv diff ${both}`)).status).toBe(0);
+    await add(500);
+    const { status, err } = await run('kv promote secret/wide/staging/ secret/wide/new/ --yes');
+    expect([status, err]).toEqual([2, expect.stringContaining('promote smaller folders')]);
   });
 
   it("works over Vault's HTTP API", async () => {

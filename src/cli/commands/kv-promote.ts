@@ -28,9 +28,6 @@ export const kvPromoteCommand: CommandTable = {
   },
 };
 
-/** The largest request that `approval.ask` accepts. Its own refusal would not say what helps. */
-const APPROVAL_BYTES_MAX = 256 * 1024;
-
 const ACTIONS: Readonly<Record<string, string>> = {
   overwrite: 'overwrite (you may not read the target)',
   keep: 'keep (belongs to one environment)',
@@ -62,7 +59,9 @@ async function promote(cli: Cli, from: string, to: string): Promise<number> {
       return exitStatus.local;
     }
   }
-  const outcome = await send(cli, { ...folderPath(to, undefined), from, secrets });
+  const outcome = await send(cli, to, { ...folderPath(to, undefined), from, secrets }).catch(
+    explainSize,
+  );
   finish((isAsked ? '' : table) + outcomeText(outcome), outcome);
   return 'approval' in outcome ? exitStatus.failedCheck : exitStatus.ok;
 }
@@ -113,9 +112,15 @@ function tableOf(to: string, secrets: readonly Planned[]): string {
 }
 
 /** Promotes, or submits the same request for approval. */
-async function send(cli: Cli, request: RequestOf<'kv.promote'>) {
+async function send(
+  cli: Cli,
+  to: string,
+  request: RequestOf<'kv.promote'> & { readonly secrets: readonly Planned[] },
+) {
   try {
-    return { promoted: (await cli.call('kv.promote', request)).promoted };
+    await cli.call('kv.promote', request);
+    const written = ({ name, toVersion }: Planned) => ({ path: to + name, version: toVersion + 1 });
+    return { promoted: request.secrets.map(written) };
   } catch (error) {
     if (!hasCode(error, 'auth.approval-needed')) throw error;
     const reason = cli.options.text('reason');
@@ -125,16 +130,23 @@ async function send(cli: Cli, request: RequestOf<'kv.promote'>) {
         cause: error,
       });
     }
-    if (Buffer.byteLength(JSON.stringify(request)) > APPROVAL_BYTES_MAX) {
-      throw new StrongroomError(
-        'request.too-large',
-        'Cannot request approval for so many changes at once: promote smaller folders, or fewer fields with --field',
-      );
-    }
     const submitted = { operation: 'kv.promote', request: JSON.stringify(request), reason };
     const { token, accessor, ttlMs } = await cli.call('approval.ask', submitted);
     return { approval: { token, accessor, ttl: Math.round(ttlMs / 1000) } };
   }
+}
+
+/** A promotion, its transaction and its request for approval each have a limit, and the same thing helps for all. */
+function explainSize(error: unknown): never {
+  if (
+    !hasCode(error, 'request.too-large', 'store.transaction-too-large', 'raft.proposal-too-large')
+  )
+    throw error;
+  throw new StrongroomError(
+    error.code,
+    `Too much to promote at once; promote smaller folders, or fewer fields with --field. ${error.message}`,
+    { cause: error },
+  );
 }
 
 function outcomeText(outcome: Awaited<ReturnType<typeof send>>): string {

@@ -1,9 +1,9 @@
 import { type MessageSpec, message, revision } from '../../../../vault/index.ts';
-import { pathRequest, version } from '../messages.ts';
+import { pathRequest } from '../messages.ts';
 
 export const ENVIRONMENTS_MAX = 8;
-/** The most secrets that a promotion writes. All are in one transaction. */
-const PROMOTED_MAX = 1_000;
+/** The most secrets that a promotion writes. All are in one Raft entry of 1.5 MiB, and a small one takes 2 KiB. */
+const PROMOTED_MAX = 500;
 
 const wholePath = pathRequest.path;
 const paths = { type: { list: 'string' }, sensitive: true, itemMax: wholePath.max } as const;
@@ -120,12 +120,8 @@ export const promoteRequest = {
   },
 } as const satisfies MessageSpec;
 
-const writtenSecret = message('KvWrittenSecret', {
-  path: { ...wholePath, about: 'The secret, with its mount' },
-  version: { ...version.version, about: 'The new version' },
-});
-
+// A response is stored for retries, in at most 16 KiB, so it can't list the secrets.
 export const promoteResponse = {
   revision,
-  promoted: { type: { list: { message: writtenSecret } }, about: 'What was written' },
+  promoted: { type: 'uint32', about: 'How many secrets were written, each as `toVersion` + 1' },
 } as const satisfies MessageSpec;

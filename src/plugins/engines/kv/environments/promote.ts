@@ -22,8 +22,6 @@ import { isWrite, type Plan, planPromotion } from './plan-promotion.ts';
 type Request = MessageOf<typeof promoteRequest>;
 type Previewed = Request['secrets'][number];
 
-/** The most data that a promotion writes. It is one transaction, which is limited to 4 MiB. */
-const PROMOTED_BYTES_MAX = 3 * 1024 * 1024;
 /** Retaining the target's other fields takes more than `update`: by hand, one would have to read them, or patch. */
 const TO_CHANGE_FIELDS = [['update'], ['read', 'patch']] as const;
 
@@ -68,18 +66,15 @@ export const promote = defineOperation({
       if (request.secrets.length === 0)
         throw invalidRequest('Nothing to promote: send the secrets of a preview');
       const context = { storage, nowMs, mount, caller, retainsAll: true };
-      const promoted = [];
       let bytes = 0;
       for await (const some of inTurns(request.secrets, SECRETS_A_TURN))
         for (const secret of some) {
           const data = dataOf(await confirmedPlan(c, { from, to }, secret), secret);
           bytes += data.length;
-          if (bytes > PROMOTED_BYTES_MAX)
-            throw tooLarge('the secrets together would exceed 3 MiB; promote smaller folders');
-          const { version } = writeVersion(context, path + secret.name, data, secret.toVersion);
-          promoted.push({ path: to.whole + secret.name, version: version.version });
+          if (bytes > DATA_BYTES_MAX) throw tooLarge();
+          writeVersion(context, path + secret.name, data, secret.toVersion);
         }
-      return { promoted };
+      return { promoted: request.secrets.length };
     },
   },
 });
@@ -130,11 +125,13 @@ function dataOf({ source, target }: Plan, { fields }: Previewed): Uint8Array {
   for (const { name, action } of fields)
     if (action === 'remove') merged.delete(name);
     else merged.set(name, source.fields.get(name));
-  const data = utf8Bytes(stringifyExactly(Object.fromEntries(merged)));
-  if (data.length <= DATA_BYTES_MAX) return data;
-  throw tooLarge(`a secret would exceed ${DATA_BYTES_MAX} bytes`);
+  return utf8Bytes(stringifyExactly(Object.fromEntries(merged)));
 }
 
-function tooLarge(why: string): StrongroomError {
-  return new StrongroomError('request.too-large', `Cannot promote: ${why}`);
+/** A promotion is one transaction, so all its secrets together have the limit of a single write. */
+function tooLarge(): StrongroomError {
+  return new StrongroomError(
+    'request.too-large',
+    `Cannot promote: the new versions would exceed ${DATA_BYTES_MAX} bytes together`,
+  );
 }

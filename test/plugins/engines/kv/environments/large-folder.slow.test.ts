@@ -3,9 +3,9 @@ import { processorMs } from '../../../../harness/processor-ms.ts';
 import { startVault } from '../../../../harness/vault.ts';
 import { rule, secretsOf } from './shop.ts';
 
-it('1,000 secrets in three environments are compared within a second, and promoted at once', async () => {
+it('1,000 secrets in three environments are compared within a second', async () => {
   await using v = await startVault();
-  const { put, diff, planned } = secretsOf(() => v);
+  const { put, diff } = secretsOf(() => v);
   const same = Array.from({ length: 9 }, (_, n) => [`SETTING_${n}`, 'x'.repeat(40)] as const);
   for (const name of ['dev', 'staging', 'prod'])
     for (let n = 0; n < 1000; n++)
@@ -21,6 +21,4 @@ it('1,000 secrets in three environments are compared within a second, and promot
     );
   // Processor time and the best of three, because other tests use the machine, too.
   expect(Math.min(...times)).toBeLessThan(1000);
-  await v.call('kv.promote', await planned('shop/staging/', 'shop/prod/'));
-  expect((await diff('shop/staging/ shop/prod/')).differs).toBe(false);
 }, 180_000);

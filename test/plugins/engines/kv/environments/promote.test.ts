@@ -24,10 +24,8 @@ describe('kv.promote', () => {
     await put('a/prod/app', { SAME: 1, LOG: 'warn', OLD: 'x' });
     await put('a/prod/extra', { ONLY: 'here' });
     expect(await actions('a/staging/', 'a/prod/')).toEqual(['change LOG', 'add NEW', 'add KEY']);
-    expect((await promote('a/staging/', 'a/prod/')).promoted).toEqual([
-      { path: 'secret/a/prod/app', version: 2 },
-      { path: 'secret/a/prod/jobs/mail', version: 1 },
-    ]);
+    expect((await promote('a/staging/', 'a/prod/')).promoted).toBe(2);
+    expect(await data('a/prod/jobs/mail')).toEqual({ KEY: 'k' });
     expect(await data('a/prod/app')).toEqual({ SAME: 1, LOG: 'info', NEW: 'on', OLD: 'x' });
     expect(await actions('a/staging/', 'a/prod/')).toEqual([]);
     await promote('a/staging/', 'a/prod/', undefined, true);
