@@ -9,7 +9,7 @@ test('links work at every node, after a change of leader and after each kind of 
   await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
   const run = async (line: string) => {
     const { status, out, err } = await strongroom(cluster, line.split(' '));
-    expect(status, err).toBe(0);
+    expect({ line, status, err }).toMatchObject({ status: 0 });
     return out;
   };
   const client = await cluster.client();

@@ -173,7 +173,7 @@ class World {
           ({ source, fields }) =>
             fields.length === 0 || fields.includes(name) || this.shown.has(`${source}#${name}`),
         );
-        expect(covering, `${name} at ${at}`).not.toEqual([]);
+        expect({ name, at, covering }).not.toMatchObject({ covering: [] });
         this.linkedReads++;
       }
     }
