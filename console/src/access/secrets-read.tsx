@@ -31,7 +31,7 @@ export function SecretsRead(person: Person) {
   const [days, setDays] = useState('');
   const [loaded] = useResponse(() => findExposure(entityIds, daysIn({ days })), [days]);
   return (
-    <section>
+    <>
       <h3>Secrets that {name} read</h3>
       <SelectField label="When" value={days} options={TIMES} onValue={setDays} />
       {loaded.kind === 'waiting' && <p class="soft">Searching the audit log</p>}
@@ -44,7 +44,7 @@ export function SecretsRead(person: Person) {
         </Notice>
       )}
       {loaded.kind === 'here' && <Found key={days} {...person} {...loaded.value} />}
-    </section>
+    </>
   );
 }
 

@@ -2,7 +2,8 @@ import type { messages } from '../../lib/wire/index.ts';
 import { renderTable, textOf } from './table.ts';
 
 /** Only `who-can` reports limits. */
-type Holder = messages.BreadthHolder & Partial<messages.WhoCanHolder>;
+type Holder = Pick<messages.WhoCanHolder, 'kind' | 'id' | 'name' | 'policies'> &
+  Partial<messages.WhoCanHolder>;
 
 /** Maximum number of names in a row. The others are only counted. */
 const NAMES_MAX = 5;

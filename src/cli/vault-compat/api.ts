@@ -171,7 +171,9 @@ export class Api {
     if (this.#printRequest === undefined) return;
     const url = this.#urlOf(unsent.path);
     const isOwnToken = !('x-vault-token' in (unsent.headers ?? {}));
-    const program = this.token === vaultToken(this.#io) ? 'vault' : 'strongroom';
+    const isOfVault =
+      this.tokenVariable !== 'STRONGROOM_TOKEN' && vaultToken(this.#io) !== undefined;
+    const program = isOfVault ? 'vault' : 'strongroom';
     const tokenCommand = isOwnToken ? `${program} print token` : undefined;
     const headers = { ...this.#headers, ...this.#ownToken(), ...unsent.headers };
     throw new NotSent(await this.#printRequest({ ...unsent, url, headers, tokenCommand }));

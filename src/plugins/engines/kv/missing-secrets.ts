@@ -2,15 +2,15 @@ import { hasCode, invariant, type Payload, StrongroomError } from '../../../lib/
 import {
   CallerRights,
   type Operation,
+  type Plugin,
   pathSegments,
   type ReadContext,
   type StorageView,
 } from '../../../vault/index.ts';
-import type { Searching } from '../../../vault/plugin/index.ts';
 import { kinds } from './secret.ts';
 
 /** Where an engine stores the names of its secrets, and the path at which policies allow listing them. */
-export type SecretNames = Pick<Searching, 'kind' | 'policyPath'>;
+export type SecretNames = Pick<NonNullable<Plugin['searching']>, 'kind' | 'policyPath'>;
 type Context = Pick<ReadContext, 'caller' | 'namespace' | 'wrapMs' | 'mount'>;
 
 /** The names of secrets with versions. */
