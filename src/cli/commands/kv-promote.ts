@@ -43,7 +43,12 @@ async function promote(cli: Cli, from: string, to: string): Promise<number> {
   const secrets = withFields(chosen, ({ action }) => action !== 'keep' && action !== 'omit');
   const table = chosen.length === 0 ? '' : `${tableOf(to, chosen)}\n`;
   // The digest stays out of the output, because guesses at the values could be tested against it.
-  const planned = chosen.map(({ check: _, ...secret }) => secret);
+  const planned = chosen.map(({ name, fromVersion, toVersion, fields }) => ({
+    name,
+    fromVersion,
+    toVersion,
+    fields,
+  }));
   const finish = (text: string, more = {}) =>
     cli.print({ document: { secrets: planned, promoted: [], ...more }, table: () => text });
   if (secrets.length === 0 || options.flag('dry-run')) {

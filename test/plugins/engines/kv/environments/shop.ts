@@ -44,7 +44,7 @@ export function secretsOf(vault: () => VaultFixture) {
         by(token),
       ),
     /** The request that promotes everything that a preview would write. */
-    async planned(from: string, to: string, token?: string, prune = false) {
+    planned: async (from: string, to: string, token?: string, prune = false) => {
       const secrets = (await preview(from, to, token, prune)).secrets.map((secret) => ({
         ...secret,
         fields: secret.fields.filter(({ action }) => action !== 'keep' && action !== 'omit'),
