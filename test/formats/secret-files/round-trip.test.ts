@@ -17,7 +17,7 @@ import {
 } from '../../../src/formats/secret-files/index.ts';
 
 const MARKS = [
-  ...'aZ0 \t\n"\'`\\$#=:{}[]!&*-~%,;nré\u{1F511}\u00a0\u0085\u2028\ufeff',
+  ...Array.from('aZ0 \t\n"\'`\\$#=:{}[]!&*-~%,;nré\u{1F511}\u00a0\u0085\u2028\ufeff'),
   '\\n',
   '$(x)',
 ];
