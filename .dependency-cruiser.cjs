@@ -288,8 +288,12 @@ for (const folder of folders) {
     from: { pathNot: [own(folder), '^(test|chaos|bench|scripts)/'] },
     to: {
       path: own(folder),
-      // The console takes the types of operations past the index, which needs Node.
-      pathNot: [`^src/${folder}/index\\.ts$`, '^src/lib/wire/(generated|operations\\.ts$)'],
+      // The console takes the types of operations past the index, which needs Node, and members without the parsers.
+      pathNot: [
+        `^src/${folder}/index\\.ts$`,
+        '^src/lib/wire/(generated|operations\\.ts$)',
+        '^src/formats/secret-files/members\\.ts$',
+      ],
     },
   });
 }

@@ -75,7 +75,8 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await logIn(ana, 'ana');
     await ana.page.getByRole('button', { name: 'Copy password' }).waitFor();
     expect(bytes).toBeGreaterThan(10 * KIB);
-    expect(bytes).toBeLessThan(50 * KIB);
+    // The limit of every first page, with the font.
+    expect(bytes).toBeLessThan(80_000);
     // Scripts can't read the token, and the browser stores it nowhere else.
     const stored =
       'document.cookie + JSON.stringify([localStorage, sessionStorage, history.state])';

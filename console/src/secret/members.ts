@@ -1,4 +1,5 @@
-import { isText, type Member } from '../../../src/formats/secret-files/index.ts';
+// Not through index.ts, because each page that shows a secret would then load the parsers of files.
+import { isText, type Member } from '../../../src/formats/secret-files/members.ts';
 
 export {
   isText,
@@ -7,7 +8,7 @@ export {
   type Member,
   membersOf,
   plainValue,
-} from '../../../src/formats/secret-files/index.ts';
+} from '../../../src/formats/secret-files/members.ts';
 
 /**
  * The member with another value. If the old value wasn't a string, the new one is JSON.

@@ -6,7 +6,7 @@
  */
 export { type CollectedFolder, collectFolder, inBatches, namedSome } from './collect-folder.ts';
 export { faultInJson, type JsonFault } from './json-fault.ts';
-export { isText, jsonOf, type Member, membersOf, plainValue } from './members.ts';
+export { jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';
 export { readEnv } from './read-env.ts';
 export {
@@ -28,4 +28,4 @@ export {
   type WriteFormat,
 } from './secret-file.ts';
 export { envValue } from './write-env.ts';
-export { jsonText, secretFileText } from './write-file.ts';
+export { secretFileText } from './write-file.ts';

@@ -81,6 +81,13 @@ export function jsonOf(members: readonly Member[]): string {
   return `{${members.map(({ name, raw }) => `${JSON.stringify(name)}:${raw}`).join(',')}}`;
 }
 
+/** Formats members for people: one per line, with unchanged values. */
+export function jsonText(members: readonly Member[], indent = ''): string {
+  if (members.length === 0) return '{}';
+  const lines = members.map(({ name, raw }) => `${indent}  ${JSON.stringify(name)}: ${raw}`);
+  return `{\n${lines.join(',\n')}\n${indent}}`;
+}
+
 export function isText({ raw }: Member): boolean {
   return raw.startsWith('"');
 }

@@ -1,4 +1,4 @@
-import { compactJson, type Member, plainValue } from './members.ts';
+import { compactJson, jsonText, plainValue } from './members.ts';
 import {
   byteLength,
   FILE_BYTES_MAX,
@@ -46,13 +46,6 @@ function textOf(secrets: readonly FileSecret[], format: WriteFormat): string {
     case 'json':
       return `${jsonText(single ?? secrets.map(({ path, fields }) => ({ name: path, raw: jsonText(fields, '  ') })))}\n`;
   }
-}
-
-/** Formats members for people: one per line, with unchanged values. */
-export function jsonText(members: readonly Member[], indent = ''): string {
-  if (members.length === 0) return '{}';
-  const lines = members.map(({ name, raw }) => `${indent}  ${JSON.stringify(name)}: ${raw}`);
-  return `{\n${lines.join(',\n')}\n${indent}}`;
 }
 
 /** Writes each secret, and names it in an error. */
