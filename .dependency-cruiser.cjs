@@ -133,6 +133,7 @@ const mayImport = {
   'formats/secret-files': [],
   'formats/database-setup': [],
   'formats/qr-code': [],
+  'formats/line-diff': [],
   // A door of its own: `strongroom run` starts without the agent.
   'delivery/run': ['delivery', 'outbound/egress', 'delivery/masking', 'lib', 'lib/wire'],
   // What a broker may use, as the vault decides.
@@ -180,6 +181,7 @@ const mayImport = {
     'client/vault-http',
     'formats/hcl',
     'formats/leak-scanner',
+    'formats/line-diff',
     'formats/secret-files',
     'seal/ceremony',
     'cli/local-cluster',
@@ -298,6 +300,7 @@ for (const folder of folders) {
 const consoleMayImport = [
   'formats/broker-rules',
   'formats/database-setup',
+  'formats/line-diff',
   'formats/qr-code',
   'formats/secret-files',
   'lib',

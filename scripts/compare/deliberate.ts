@@ -85,7 +85,7 @@ const byRequest: readonly Deliberate[] = [
   {
     line: /^GET sys\/polic/,
     at: /^data\.(?:cas_required|modified|version)$/,
-    why: 'policies have no versions',
+    why: 'versions count from 1, and writing the same text again adds none',
   },
   { line: /^PATCH v2/, at: /^body$/, why: 'what is not there is told alike for all requests' },
   { line: /^LIST v2\/data$/, at: /^status$/, why: 'there is nothing to list at this path' },

@@ -3,13 +3,16 @@ import { addressOf } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { Problem } from '../components/notice.tsx';
+import { Section } from '../components/section.tsx';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
+import { useDebounced } from '../components/use-debounced.ts';
 import { useAction, useResponse } from '../components/use-response.ts';
 import type { Mount } from '../secret/location.ts';
 import { AccessFields } from './access-fields.tsx';
 import { letNewApprovers, replacePolicy, unchangedText } from './own-policy.ts';
 import { type HeldPolicy, policyText, type Reached, reachOf } from './policies.ts';
+import { AccessPreview } from './policy-preview.tsx';
 import { grantableEngines } from './suggest.ts';
 
 /** The policy that belongs to one person, team or program alone. */
@@ -19,6 +22,8 @@ export interface OwnPolicy {
   /** Replaces the holder's policies with these. */
   readonly hold: (names: readonly string[]) => Promise<unknown>;
 }
+
+const PAUSE_MS = 250;
 
 /** What somebody may use and why, with a way to change it. */
 export function MayUse(props: {
@@ -132,6 +137,7 @@ function ChangeAccess(props: {
 }) {
   const { own, held, mounts, before, onClose, onDone } = props;
   const [text, setText] = useState(before);
+  const settled = useDebounced(text, PAUSE_MS);
   const save = async () => {
     const others = held.filter((name) => name !== own.name);
     if (text.trim() === '') {
@@ -154,6 +160,11 @@ function ChangeAccess(props: {
       onSubmit={save}
     >
       <AccessFields kind={own.kind} name={own.name} text={text} mounts={mounts} onText={setText} />
+      {held.includes(own.name) && settled !== before && (
+        <Section title="Who gains and loses access">
+          {() => <AccessPreview name={own.name} text={settled} />}
+        </Section>
+      )}
     </FormDialog>
   );
 }

@@ -8,7 +8,7 @@ import {
   includesApprover,
   policyFor,
 } from './folder-policy.ts';
-import { ownPolicyName, policyText } from './policies.ts';
+import { ownPolicyName, policyText, storedPolicy } from './policies.ts';
 import { grantableEngines } from './suggest.ts';
 
 /** A person or a team, by name. */
@@ -23,15 +23,26 @@ export interface PolicyHolder {
  * @throws CallError
  */
 export async function replacePolicy(name: string, before: string, policy: string): Promise<void> {
-  if ((await unchangedText(name, before, policy)) !== policy)
-    await call('policy.put', { name, policy });
+  const { policy: now = '', version: cas = 0 } = (await storedPolicy(name)) ?? {};
+  if (now === policy) return;
+  if (now !== before) throw changedMeanwhile(name);
+  try {
+    await call('policy.put', { name, policy, cas });
+  } catch (error) {
+    const isLate = error instanceof CallError && error.code === 'policy.check-and-set-mismatch';
+    throw isLate ? changedMeanwhile(name) : error;
+  }
 }
 
 /** Returns a policy's text if it is one of those expected. @throws CallError */
 export async function unchangedText(name: string, ...expected: readonly string[]): Promise<string> {
   const now = (await policyText(name)) ?? '';
   if (expected.includes(now)) return now;
-  throw refusal(
+  throw changedMeanwhile(name);
+}
+
+function changedMeanwhile(name: string): CallError {
+  return refusal(
     `Somebody else has changed the policy "${name}" meanwhile. Nothing was saved. Close this form and open it again`,
   );
 }

@@ -7,8 +7,13 @@ import { targetsOfRule } from './rule-targets.ts';
 
 /** The text of a policy; undefined if there is none. @throws CallError */
 export async function policyText(name: string): Promise<string | undefined> {
+  return (await storedPolicy(name))?.policy;
+}
+
+/** A policy with its version; undefined if there is none. @throws CallError */
+export async function storedPolicy(name: string) {
   try {
-    return (await call('policy.get', { name })).policy;
+    return await call('policy.get', { name });
   } catch (error) {
     if (error instanceof CallError && error.code.endsWith('not-found')) return undefined;
     throw error;
@@ -25,7 +30,7 @@ export async function createPolicy(name: string, policy: string): Promise<void> 
   const before = await policyText(name);
   if (before === policy) return;
   if (before !== undefined) throw taken(`The policy "${name}" already exists`);
-  await call('policy.put', { name, policy });
+  await call('policy.put', { name, policy, cas: 0 });
 }
 
 /** A policy that a person has, and where it comes from. */

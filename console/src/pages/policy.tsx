@@ -1,13 +1,18 @@
 import { useState } from 'preact/hooks';
-import { createPolicy, policyText } from '../access/policies.ts';
+import { taken } from '../access/logins.ts';
+import { policyText } from '../access/policies.ts';
+import { AccessPreview, TextChanges } from '../access/policy-preview.tsx';
 import { PolicyText } from '../access/policy-text.tsx';
+import { type PolicyVersion, PolicyVersions } from '../access/policy-versions.tsx';
 import { addressOf, go, setUnsaved } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
+import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
+import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 
@@ -22,78 +27,139 @@ path "secret/metadata/team/*" {
 `;
 
 interface PolicyDetails {
-  readonly text: string | undefined;
+  /** The oldest first; none if the policy never existed. */
+  readonly versions: readonly PolicyVersion[];
   readonly mayChange: boolean;
 }
 
-/** The text of a policy with its tests. Without a name, a new policy. */
+/** A change that the user is reviewing. */
+interface Proposal {
+  readonly title: string;
+  readonly button: string;
+  readonly text: string;
+}
+
+/** The text of a policy with its tests and its history. Without a name, a new policy. */
 export function PolicyPage({ path: name }: PageProps) {
-  const [loaded] = useResponse(() => load(name), []);
+  const [loaded, again] = useResponse(() => load(name), []);
   return (
     <>
       <PageHead title={name || 'New policy'} />
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {loaded.kind === 'here' && <Editing name={name} {...loaded.value} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
+        <Editing name={name} {...loaded.value} onChange={again} />
+      )}
     </>
   );
 }
 
-function Editing({
-  name: input,
-  text: saved,
-  mayChange,
-}: PolicyDetails & { readonly name: string }) {
+function Editing(props: PolicyDetails & { readonly name: string; readonly onChange: () => void }) {
+  const { name: input, versions, mayChange, onChange } = props;
+  const latest = versions.at(-1);
+  const saved = latest?.deleted === false ? latest : undefined;
   const [name, setName] = useState(input);
-  const [text, setText] = useState(saved ?? EXAMPLE);
+  const [typed, setTyped] = useState<string | undefined>(undefined);
+  const [proposal, setProposal] = useState<Proposal | undefined>(undefined);
+  const text = typed ?? saved?.policy ?? EXAMPLE;
   const change = (next: string) => {
-    setText(next);
-    setUnsaved(next !== saved);
+    setTyped(next);
+    setUnsaved(next !== saved?.policy);
   };
-  if (!mayChange)
-    return (
-      <>
-        <Notice kind="fact">You can read this policy, but not change it.</Notice>
-        <PolicyText name={name} text={text} />
-      </>
-    );
+  const review = async () => {
+    if (input === '' && (await policyText(name)) !== undefined)
+      throw taken(`The policy "${name}" already exists`);
+    setProposal({ title: `Save the policy ${name}?`, button: 'Save', text });
+  };
+  const rollBack = ({ version, policy }: PolicyVersion) =>
+    setProposal({ title: `Roll back to version ${version}?`, button: 'Roll back', text: policy });
+  const save = async (policy: string) => {
+    await putOver(name, policy, saved?.version ?? 0, onChange);
+    setTyped(policy);
+    setUnsaved(false);
+    showToast('Saved. The change applies immediately');
+    if (input === '') go(addressOf('policy', name));
+    else onChange();
+  };
   return (
-    <Form
-      class="panel"
-      button="Save"
-      isReady={name.trim() !== '' && text.trim() !== ''}
-      onSubmit={async () => {
-        if (input === '') await createPolicy(name, text);
-        else await call('policy.put', { name, policy: text });
-        setUnsaved(false);
-        showToast('Saved. The change applies immediately');
-        if (input === '') go(addressOf('policy', name));
-      }}
-    >
-      {input === '' && (
-        <TextField
-          label="Name"
-          name="name"
-          value={name}
-          onValue={(next) => setName(next.trim())}
-          autocapitalize="none"
-          required
-          autofocus
-        />
+    <>
+      {latest?.deleted === true && <Notice kind="warning">This policy was deleted.</Notice>}
+      {mayChange ? (
+        <Form
+          class="panel"
+          button="Review and save"
+          isReady={name.trim() !== '' && text.trim() !== ''}
+          onSubmit={review}
+        >
+          {input === '' && (
+            <TextField
+              label="Name"
+              name="name"
+              value={name}
+              onValue={(next) => setName(next.trim())}
+              autocapitalize="none"
+              required
+              autofocus
+            />
+          )}
+          <PolicyText name={name} text={text} onText={change} />
+          <p class="hint">
+            A comment such as <code># test: allow read on secret/data/team/db</code> is a test. It
+            is saved with the policy, and checked while you type.
+          </p>
+        </Form>
+      ) : (
+        <>
+          <Notice kind="fact">You can read this policy, but not change it.</Notice>
+          {saved !== undefined && <PolicyText name={name} text={text} />}
+        </>
       )}
-      <PolicyText name={name} text={text} onText={change} />
-      <p class="hint">
-        A comment such as <code># test: allow read on secret/data/team/db</code> is a test. It is
-        saved with the policy, and checked while you type.
-      </p>
-    </Form>
+      {versions.length > 0 && (
+        <PolicyVersions versions={versions} onRollBack={mayChange ? rollBack : undefined} />
+      )}
+      {proposal !== undefined && (
+        <FormDialog
+          title={proposal.title}
+          button={proposal.button}
+          isWide
+          onClose={() => setProposal(undefined)}
+          onSubmit={() => save(proposal.text)}
+        >
+          <TextChanges before={saved?.policy ?? ''} after={proposal.text} />
+          <AccessPreview key={latest?.version} name={name} text={proposal.text} />
+        </FormDialog>
+      )}
+    </>
   );
+}
+
+/** Replaces one version. If there is a newer one, the page loads it, and the user reviews the change again. */
+async function putOver(name: string, policy: string, cas: number, reload: () => void) {
+  try {
+    await call('policy.put', { name, policy, cas });
+  } catch (error) {
+    if (!(error instanceof CallError) || error.code !== 'policy.check-and-set-mismatch')
+      throw error;
+    reload();
+    throw new CallError({
+      code: error.code,
+      message:
+        'Somebody else has changed this policy meanwhile. Nothing was saved. Review the changes again, because saving replaces their version',
+      isFinal: true,
+    });
+  }
 }
 
 async function load(name: string): Promise<PolicyDetails> {
   const path = `sys/policies/acl/${name || 'new'}`;
-  const [text, rights] = await Promise.all([
-    name === '' ? Promise.resolve(undefined) : policyText(name),
-    capabilitiesAt([path]),
-  ]);
-  return { text, mayChange: may(rights, path, 'update') };
+  const [versions, rights] = await Promise.all([versionsOf(name), capabilitiesAt([path])]);
+  return { versions, mayChange: may(rights, path, 'update') };
+}
+
+async function versionsOf(name: string): Promise<readonly PolicyVersion[]> {
+  try {
+    return name === '' ? [] : (await call('policy.history', { name })).versions;
+  } catch (error) {
+    if (error instanceof CallError && error.code === 'policy.not-found') return [];
+    throw error;
+  }
 }

@@ -16,6 +16,14 @@ import { CommandFailure } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import { breadthCommand } from './breadth.ts';
+import {
+  deletePolicy,
+  policyHistoryCommands,
+  policyText,
+  previewFlags,
+  readPolicy,
+  writePolicy,
+} from './policy-changes.ts';
 import { whyCommand } from './why.ts';
 
 const policyFile = { '<file>': 'HCL or JSON; "-" is standard input' };
@@ -25,12 +33,13 @@ export const policyCommands: CommandTable = {
   'policy write': {
     about: 'create or replace a policy',
     args: { '<name>': '', ...policyFile },
-    operation: 'policy.put',
-    request: async (cli, name, file) => ({ name, policy: await policyText(cli, file) }),
-    print: (cli, response, name) => {
-      cli.printDone(`Policy "${name}" written`, response);
-      cli.warn(response);
+    flags: {
+      '--cas <version>': flag.count(
+        "only write if this is the current version; 0: only if the policy doesn't exist",
+      ),
+      ...previewFlags,
     },
+    run: writePolicy,
     vault: vaultForm({
       about: 'write a policy from a file, or "-" for standard input',
       async run(c, name) {
@@ -46,11 +55,8 @@ export const policyCommands: CommandTable = {
   'policy read': {
     about: 'print a policy exactly as it was written',
     args: { '<name>': '' },
-    operation: 'policy.get',
-    print: (cli, response) => {
-      const text = response.policy;
-      cli.print({ document: response, table: () => (text.endsWith('\n') ? text : `${text}\n`) });
-    },
+    flags: { '--version <number>': flag.count('an earlier version') },
+    run: readPolicy,
     vault: vaultForm({
       about: 'show a policy',
       flags: { format: printed.format },
@@ -82,14 +88,15 @@ export const policyCommands: CommandTable = {
   'policy delete': {
     about: 'remove a policy',
     args: { '<name>': '' },
-    operation: 'policy.delete',
-    done: (name) => `Policy "${name}" removed, if it existed`,
+    flags: previewFlags,
+    run: deletePolicy,
     vault: vaultForm({
       request: (_, name) => ['DELETE', `sys/policies/acl/${name}`],
       done: (name) => `Success! Deleted policy: ${name}`,
       failure: 'deleting $1',
     }),
   },
+  ...policyHistoryCommands,
   'policy fmt': {
     about: 'format a policy file',
     args: { '<file>': 'changed in place; "-" reads standard input and prints the result' },
@@ -167,10 +174,4 @@ async function test(cli: Cli, ...files: string[]): Promise<number> {
   });
   cli.warn(verdict);
   return verdict.allowed ? exitStatus.ok : exitStatus.failedCheck;
-}
-
-async function policyText(cli: Cli, file: string): Promise<string> {
-  const text = file === '-' ? await cli.io.readStdin() : readTextFile(file);
-  if (text.trim() !== '') return text;
-  throw usageError('The policy is empty: add at least one path');
 }

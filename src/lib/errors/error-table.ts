@@ -125,6 +125,9 @@ export const errorTable = {
   'token.role-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'policy.invalid': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'policy.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'policy.version-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'policy.check-and-set-mismatch': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
+  'policy.check-and-set-required': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'policy.protected': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
 
   'lease.not-found': { grpc: 'NOT_FOUND', http: 400, retry: 'never' },

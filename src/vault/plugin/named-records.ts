@@ -82,6 +82,8 @@ interface PutOptions<Stored extends object, Input extends MessageSpec> {
     name: string,
     payload: MessageOf<Input>,
   ) => readonly string[] | Promise<readonly string[]>;
+  /** Returns further fields of the response, which `answers.put` declares. */
+  readonly answer?: (c: WriteContext, record: Stored, name: string) => Payload;
   /** Whether the write is refused while a disk is nearly full; by default true. */
   readonly addsData?: boolean;
 }
@@ -193,9 +195,10 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
           const input = payload as MessageOf<Input>;
           const record = await changed(c, input, before, name);
           this.write(this.#in(c), name, record);
+          const answer = options.answer?.(c, record, name) ?? {};
           return warningsFor === undefined
-            ? {}
-            : { warnings: await warningsFor(c, record, name, input) };
+            ? answer
+            : { ...answer, warnings: await warningsFor(c, record, name, input) };
         },
       },
     });

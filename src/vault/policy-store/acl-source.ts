@@ -24,6 +24,10 @@ const SETS_MAX = 4096;
 const FEW = 8;
 const TIME_SLICE_MS = 5;
 
+interface PolicyRecords extends Pick<RecordCache, 'policies'> {
+  read(kind: RecordKind<readonly PolicyRule[]>, name: string): readonly PolicyRule[] | undefined;
+}
+
 interface PolicyOf {
   readonly name: string;
   readonly rules: readonly PolicyRule[];
@@ -44,7 +48,7 @@ interface Prepared {
 
 /** Prepares the rules of a token's policies for lookup, and caches them by the names of the policies. */
 export class AclSource {
-  readonly #records: RecordCache;
+  readonly #records: PolicyRecords;
   readonly #sets = new Map<string, PolicySet>();
   /** Prepared rules by the identity of a token's list of policy names, so that no text key is built. */
   #prepared = new WeakMap<readonly string[], Prepared>();
@@ -57,8 +61,20 @@ export class AclSource {
   /** Records which rules have allowed requests. */
   readonly uses = new RuleUses();
 
-  constructor(records: RecordCache) {
+  constructor(records: PolicyRecords) {
     this.#records = records;
+  }
+
+  /** Returns a source in which policies have other rules, to see what a change would do. Don't use it for requests. */
+  edited(edit: (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[]): AclSource {
+    const records = this.#records;
+    return new AclSource({
+      get policies() {
+        return records.policies;
+      },
+      read: (kind, name) =>
+        edit(name, records.read(kind, name) ?? unstoredPolicy(name)?.rules ?? []),
+    });
   }
 
   /**
@@ -238,7 +254,7 @@ function policyKind(namespace: NamespaceRef): RecordKind<readonly PolicyRule[]> 
 }
 
 /** The rules of a stored policy. Those from before wrapping limits were enforced are parsed again from the text. */
-function rulesOf({ text, rules }: PolicyRecord): readonly PolicyRule[] {
+export function rulesOf({ text, rules }: PolicyRecord): readonly PolicyRule[] {
   const isOlder = rules.some((rule) => rule.wrappedOnly === true && rule.wrapping === undefined);
   return isOlder ? parsePolicy(text) : rules;
 }

@@ -1,2 +1,8 @@
 export { AclSource } from './acl-source.ts';
+export {
+  name as policyNameField,
+  policy as policyTextField,
+  readOfPolicy,
+} from './policy-fields.ts';
+export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';

@@ -14,3 +14,14 @@ export const policy = {
   max: POLICY_BYTES_MAX,
   about: 'HCL or JSON, stored unchanged',
 } as const;
+
+/** Declares a read at another HTTP path that needs the same right as reading the policy, because it reveals the same. */
+export function readOfPolicy(pathTemplate: string) {
+  return {
+    pathTemplate,
+    capability: 'read',
+    policyPath: (request: { readonly name: string }) =>
+      `sys/policies/acl/${name.folded(request.name)}`,
+    alsoAt: ['sys/policy/{name}'],
+  } as const;
+}

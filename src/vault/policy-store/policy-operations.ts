@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 import { revision } from '../plugin/common-fields.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import { message } from '../plugin/message.ts';
 import { NamedRecords } from '../plugin/named-records.ts';
 import type { Plugin } from '../plugin/plugin.ts';
@@ -14,7 +14,14 @@ import { systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { lostRules } from './lost-rules.ts';
 import { passwordErrors, passwordOperations } from './password-operations.ts';
-import { name, policy } from './policy-fields.ts';
+import { name, policy, readOfPolicy } from './policy-fields.ts';
+import {
+  addVersion,
+  checkAndSet,
+  currentVersion,
+  historyKind,
+  versionsOf,
+} from './policy-history.ts';
 import { policyScope } from './policy-scope.ts';
 import { DAY_MS, forgetUses } from './stored-uses.ts';
 import { failedTests, testOperation } from './test-operation.ts';
@@ -26,13 +33,29 @@ const change = message('PolicyChangeResponse', {
     sensitive: true,
     about: 'Warnings about rules that can never match, such as a path with a "*" in the middle',
   },
+  version: { type: 'uint32', about: 'The version that is in force now; 0 after a deletion' },
 });
+
+const versionFields = {
+  version: { type: 'uint32', about: 'Counts the changes of the policy, from 1' },
+  writtenAtMs: { type: 'uint64', about: 'When the version was written; 0: unknown' },
+  writtenBy: { type: 'string', about: 'Who wrote it; empty: unknown' },
+} as const;
+
+const version = message('PolicyVersion', {
+  ...versionFields,
+  // Audit records have each text from when it was written.
+  policy: { ...policy, unaudited: true },
+  deleted: { type: 'bool', about: 'This version is a deletion, so it has no text' },
+});
+
+const casRequired = { type: 'bool', about: 'Whether writes must have `cas`' } as const;
 
 const stored = eachAlone<PolicyRecord, 'namespace'>(({ namespace }) =>
   systemArea(namespace.uuid, systemKind.policy),
 );
 
-const policies = new NamedRecords<PolicyRecord, 'namespace'>({
+export const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   type: 'policy',
   what: '',
   noun: 'policy',
@@ -41,7 +64,7 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   isReadAt: 'sys/policy',
   request: message('PolicyRequest', { name }),
   store: { ...stored, get: (c, own) => stored.get(c, own) ?? unstoredPolicy(own) },
-  readableFields: { name, policy },
+  readableFields: { name, policy, ...versionFields, casRequired },
   names: { isName: isPolicyName, check: (input) => checkPolicyName(input, 'name') },
   listedAs: 'names',
   answers: { put: change, delete: change },
@@ -57,6 +80,7 @@ export function policyPlugin(all: () => readonly Operation[]): Plugin {
     about: 'Policies, which say what a token may do at which path.',
     operations: [...policyOperations(all), ...passwordOperations()],
     errors: passwordErrors,
+    records: { history: historyKind },
   };
 }
 
@@ -64,38 +88,97 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
   return [
     policies.put({
       summary: 'Creates or replaces a policy',
-      requestFields: { policy },
+      requestFields: {
+        policy,
+        cas: {
+          type: 'uint32',
+          optional: true,
+          about: "Only write if this is the current version; 0: only if the policy doesn't exist",
+        },
+        casRequired: {
+          ...casRequired,
+          optional: true,
+          about: 'Whether this write and later ones must have `cas`; absent: as before',
+        },
+      },
       // Changing a policy can also take permissions away, so it must work while a disk is nearly full.
       addsData: false,
-      changed({ nowMs }, { policy: text }, before, own) {
+      changed(c, { policy: text, cas, casRequired: required }, before, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('written');
         // A request without this field would take all permissions from the tokens with this policy.
         if (text.trim() === '')
           throw new StrongroomError('policy.invalid', 'Cannot write the policy: it is empty');
         const rules = parsePolicy(text);
-        return { text, rules, since: daysOf(rules, before, Math.floor(nowMs / DAY_MS)) };
+        const versions = versionsOf(c, own, before);
+        const wasRequired = before?.casRequired === true;
+        checkAndSet(currentVersion(versions), cas, wasRequired || required === true);
+        // Tools that write the same text again and again must not push the real changes out of the history. With
+        // check-and-set, only one of two writers may succeed, and clients count on the next number.
+        if (text !== before?.text || cas !== undefined) addVersion(c, own, versions, text);
+        const since = daysOf(rules, before, Math.floor(c.nowMs / DAY_MS));
+        return { text, rules, since, ...((required ?? wasRequired) && { casRequired: true }) };
       },
+      answer: (c, record, own) => ({ version: currentVersion(versionsOf(c, own, record)) }),
       warnings: async ({ storage, namespace }, { rules, text }) => [
         ...lostRules(rules, await policyScope(all(), storage, namespace)),
         ...failedTests(text),
       ],
     }),
     testOperation(all),
+    history,
     ...policies.others({
       get: 'Returns a policy exactly as it was written',
       delete: 'Deletes a policy; tokens with this policy lose its permissions',
-      describe({ text }, _, own) {
+      describe(record, c, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
-        return { name: own, policy: text };
+        const { text: _, ...latest } = versionsOf(c, own, record).at(-1) ?? {};
+        return {
+          name: own,
+          policy: record.text,
+          ...latest,
+          casRequired: record.casRequired === true,
+        };
       },
       deleteRefusal: (own) =>
         own === ROOT_POLICY_NAME || own === DEFAULT_POLICY_NAME
           ? isProtected('deleted')
           : undefined,
-      dropped: ({ storage, namespace }, own) => forgetUses(storage, namespace.uuid, own),
+      dropped(c, own, record) {
+        forgetUses(c.storage, c.namespace.uuid, own);
+        // The built-in text of a policy returns when the stored one is deleted.
+        const next = unstoredPolicy(own)?.text;
+        if (next !== record.text) addVersion(c, own, versionsOf(c, own, record), next);
+      },
     }),
   ];
 }
+
+const history = defineOperation({
+  name: 'policy.history',
+  summary: 'Returns the latest versions of a policy with their authors, also after its deletion',
+  ...readOfPolicy('sys/policies/history/{name}'),
+  request: { name },
+  response: {
+    revision,
+    versions: { type: { list: { message: version } }, about: 'The oldest first' },
+  },
+  run: {
+    kind: 'read',
+    handle(c, request) {
+      const own = policies.spelled(request.name);
+      if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
+      const versions = versionsOf(c, own, policies.read(c, own));
+      if (versions.length === 0) throw policies.notFound();
+      return {
+        versions: versions.map(({ text, ...facts }) => ({
+          ...facts,
+          policy: text ?? '',
+          deleted: text === undefined,
+        })),
+      };
+    },
+  },
+});
 
 /** The day on which each rule was added. Rules for the same path count as the same rule. */
 function daysOf(
@@ -109,6 +192,6 @@ function daysOf(
   );
 }
 
-function isProtected(what: string): StrongroomError {
+export function isProtected(what: string): StrongroomError {
   return new StrongroomError('policy.protected', `This policy is built in and cannot be ${what}`);
 }

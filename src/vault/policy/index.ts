@@ -1,3 +1,4 @@
+export { type AccessChange, accessChanges } from './access-changes.ts';
 export { Acl, allowsAnything } from './acl.ts';
 export { testPolicy } from './built-in.ts';
 export { couldAllow } from './capabilities-at.ts';
@@ -6,7 +7,13 @@ export { emptyTemplates } from './fill-templates.ts';
 export { formatPolicy } from './format-policy.ts';
 export type { Grant } from './grant.ts';
 export { parsePolicy } from './parse-policy.ts';
-export { allowable, everyCapability, folderPath, isOfFolder } from './policy-rule.ts';
+export {
+  allowable,
+  everyCapability,
+  folderPath,
+  isOfFolder,
+  type PolicyRule,
+} from './policy-rule.ts';
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
 export { listFilter, type NameFilter, readableFields } from './response-part.ts';

@@ -8,4 +8,6 @@ export interface PolicyRecord {
   readonly rules: readonly PolicyRule[];
   /** For each path, the day on which its rule was added, in days since 1970. Absent in older records. */
   readonly since?: Readonly<Record<string, number>>;
+  /** Writes must use check-and-set. */
+  readonly casRequired?: true;
 }

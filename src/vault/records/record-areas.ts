@@ -63,6 +63,8 @@ export const systemKind = {
   leak: 27,
   /** Services whose credentials programs use without seeing them, by name. */
   brokeredService: 28,
+  /** The versions of a policy, by its name. */
+  policyHistory: 29,
 } as const;
 
 /** An area of the vault's own records. */

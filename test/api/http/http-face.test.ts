@@ -231,6 +231,9 @@ describe('the vault itself over HTTP', () => {
     expect((await http.ask('GET /v1/sys/policies/acl/mine')).json.data).toEqual({
       name: 'mine',
       policy,
+      version: 1,
+      modified: expect.any(String),
+      cas_required: false,
     });
     expect((await http.ask('GET /v1/sys/policy/mine')).json.rules).toBe(policy);
     expect((await http.ask('GET /v1/sys/policy')).json.keys).toContain('mine');

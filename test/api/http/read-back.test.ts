@@ -149,7 +149,6 @@ describe('an unsupported setting is refused instead of ignored', () => {
       { policy: 'path "a" { policy = "read" }', ttl: '1h' },
       'do not expire',
     ],
-    ['sys/policies/acl/brief', { policy: 'path "a" { policy = "read" }', cas: 1 }, 'no versions'],
   ])('%s %j', async (path, body, why) => {
     const { status, json } = await http.ask(`POST /v1/${path}`, body);
     expect([status, json.errors[0]]).toEqual([400, expect.stringContaining(why)]);

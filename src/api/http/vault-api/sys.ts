@@ -3,6 +3,7 @@ import { NOTHING_MOUNTED } from '../../../vault/index.ts';
 import type { ResponseFormatter } from '../fields/declared-response.ts';
 import { type FixedSettings, refuseOthers } from '../fields/fixed-settings.ts';
 import type { JsonObject } from '../fields/json.ts';
+import { timeText } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
 import { allItems, allSorted } from '../pages.ts';
 import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
@@ -117,15 +118,12 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
 ];
 
 const ENDLESS = 'policies do not expire';
-const UNCHECKED = 'policies have no versions';
 /**
  * Policy settings that only OpenBao has. They are refused, because the caller would believe that the policy expires.
  */
 const FIXED: FixedSettings = {
   expiration: { is: '', why: ENDLESS },
   ttl: { is: '', or: [0], why: ENDLESS },
-  cas: { is: '', why: UNCHECKED },
-  cas_required: { is: false, why: UNCHECKED },
 };
 
 function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject): readonly Route[] {
@@ -136,14 +134,17 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
       return isDoubled ? { data: { keys, policies: keys }, isDoubled } : { data: { keys } };
     }),
     aliasRoute('policy.get', 'read', `${base}/{name}`, async (c) => {
-      const { name, policy } = await c
+      const found = await c
         .invoke('policy.get', { name: c.path['name'] })
         .catch((error: unknown) => {
-          // The root policy is returned as empty, because scripts that back up all policies read it, too.
-          if (hasCode(error, 'policy.protected')) return { name: 'root', policy: '' };
-          throw error;
+          if (!hasCode(error, 'policy.protected')) throw error;
         });
-      return { data: shaped({ name, policy }), isDoubled };
+      // The root policy is returned as empty, because scripts that back up all policies read it, too.
+      if (found === undefined) return { data: shaped({ name: 'root', policy: '' }), isDoubled };
+      const { name, policy, version, writtenAtMs, casRequired } = found;
+      const modified = writtenAtMs ? { modified: timeText(writtenAtMs) } : {};
+      const data = shaped({ name, policy, version, cas_required: casRequired, ...modified });
+      return { data, isDoubled };
     }),
     aliasRoute('policy.put', 'write', `${base}/{name}`, async (c) => {
       refuseOthers(FIXED, c.fields);
@@ -151,6 +152,7 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
       const { warnings } = await c.invoke('policy.put', {
         name: c.path['name'],
         policy: plainPolicy(text),
+        ...checkAndSetOf(c),
       });
       // Warnings about missing mounts are dropped, because programs write policies first and treat any body as a
       // failure.
@@ -162,6 +164,17 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
       return undefined;
     }),
   ];
+}
+
+/**
+ * Reads OpenBao's check-and-set, where -1 means that the policy must be new. A write with `cas` that doesn't repeat
+ * `cas_required` switches it off. A write without `cas` is refused while it is on.
+ */
+function checkAndSetOf({ fields }: RouteCall) {
+  const cas = fields.isNegative('cas') ? 0 : fields.count('cas');
+  const casRequired = fields.flag('cas_required') === true;
+  if (cas !== undefined) return { cas, casRequired };
+  return casRequired ? { casRequired } : {};
 }
 
 /** Decodes a policy that was sent in base 64, which is recognised by having no braces. */

@@ -23,7 +23,7 @@ export type HolderScope = Pick<ReadContext, 'storage' | 'namespace' | 'nowMs'>;
 
 export interface HolderDeps {
   readonly authenticator: Pick<Authenticator, 'findByHash'>;
-  readonly acls: AclSource;
+  readonly acls: Pick<AclSource, 'aclOf'>;
   readonly identities: IdentitySource;
   readonly engines: readonly Plugin[];
 }
@@ -59,7 +59,7 @@ export async function scanHolders(
   { storage }: HolderScope,
   kinds: readonly HolderKind[],
   after: string,
-  take: (kind: string, found: RightsHolder) => boolean,
+  take: (kind: string, found: RightsHolder) => boolean | Promise<boolean>,
 ): Promise<string> {
   const [from = '', ...rest] = after.split('/');
   const start = kinds.findIndex(({ key }) => key === from);
@@ -71,7 +71,7 @@ export async function scanHolders(
     const { names, more } = await storage.list(area, [], page);
     for (const name of names) {
       const found = find(name);
-      if (found !== undefined && !take(kind, found)) return `${key}/${name}`;
+      if (found !== undefined && !(await take(kind, found))) return `${key}/${name}`;
       if (pauses.isOver) await pauses.next();
     }
     left -= names.length;

@@ -13,6 +13,7 @@ import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
 import { policyManagers } from './policy-managers.ts';
+import { type PreviewDeps, previewPolicy } from './preview-policy.ts';
 import { nodeOfRefusal, type StoredRefusal } from './refusal-memory.ts';
 import type { RememberedRefusals } from './remembered-refusals.ts';
 import { type WhoCanDeps, whoCan } from './who-can.ts';
@@ -21,6 +22,7 @@ import { whyRequest, whyResponse } from './why-messages.ts';
 export interface WhyDeps extends WhoCanDeps {
   readonly refusals: RememberedRefusals;
   readonly authenticator: Authenticator;
+  readonly acls: PreviewDeps['acls'];
 }
 
 /** `why.*`: explains each refusal by its id, and shows who has access to what. */
@@ -45,6 +47,7 @@ export function whyPlugin(deps: WhyDeps): Plugin {
       whoCan(deps),
       breadth(deps),
       policyManagers(deps),
+      previewPolicy(deps),
     ],
   };
 }

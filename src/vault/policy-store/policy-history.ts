@@ -1,0 +1,105 @@
+/**
+ * The versions of a policy. They are in a record of their own, so requests never load them, and nodes of earlier
+ * releases read the policy as before. Such a node can also write or delete a policy without adding a version, so the
+ * policy's own record decides what is current.
+ */
+import type { Uuid } from '../../barrier/index.ts';
+import { StrongroomError } from '../../lib/index.ts';
+import type { WriteContext } from '../plugin/contexts.ts';
+import type { RecordKind } from '../plugin/plugin.ts';
+import type { ReadIn } from '../plugin/record-store.ts';
+import type { PolicyRecord } from '../records/policy-record.ts';
+import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { knownName } from '../tokens/known-name.ts';
+import { DAY_MS } from './stored-uses.ts';
+
+const VERSIONS_MAX = 20;
+/** Limit on all versions of a policy together. It has room for four of the largest. */
+const HISTORY_BYTES_MAX = 640 * 1024;
+/** How long the versions of a deleted policy stay. Programs may create and delete a policy for each job. */
+const AFTER_DELETION_MS = 90 * DAY_MS;
+
+export interface PolicyVersion {
+  readonly version: number;
+  /** Absent if this version is a deletion. */
+  readonly text?: string;
+  /** 0 and "" if the vault itself or an earlier release made the change. */
+  readonly writtenAtMs: number;
+  readonly writtenBy: string;
+}
+
+interface HistoryRecord {
+  /** The oldest first. */
+  readonly versions: readonly PolicyVersion[];
+}
+
+/** The versions of a policy, the oldest first. The last one is in force. @param current the policy, if it exists. */
+export function versionsOf(
+  { storage, namespace }: ReadIn<'namespace'>,
+  name: string,
+  current: PolicyRecord | undefined,
+): readonly PolicyVersion[] {
+  const bytes = storage.get(areaOf(namespace.uuid), [name]);
+  const versions = bytes === undefined ? [] : decodeRecord<HistoryRecord>(bytes).versions;
+  const last = versions.at(-1);
+  if (last?.text === current?.text) return versions;
+  const unrecorded = { version: (last?.version ?? 0) + 1, writtenAtMs: 0, writtenBy: '' };
+  return [...versions, { ...unrecorded, ...(current && { text: current.text }) }];
+}
+
+/** Adds a version, and drops the oldest ones beyond the limits. @param text undefined for a deletion. */
+export function addVersion(
+  c: WriteContext,
+  name: string,
+  before: readonly PolicyVersion[],
+  text: string | undefined,
+): void {
+  const added: PolicyVersion = {
+    version: (before.at(-1)?.version ?? 0) + 1,
+    ...(text !== undefined && { text }),
+    writtenAtMs: c.nowMs,
+    writtenBy: knownName(c.caller),
+  };
+  const versions = [added];
+  let bytes = encodeRecord(added).length;
+  for (const older of before.slice(1 - VERSIONS_MAX).reverse()) {
+    bytes += encodeRecord(older).length;
+    if (bytes > HISTORY_BYTES_MAX) break;
+    versions.unshift(older);
+  }
+  const deadline = text === undefined ? { expiresAtMs: c.nowMs + AFTER_DELETION_MS } : {};
+  c.storage.put(areaOf(c.namespace.uuid), [name], encodeRecord({ versions }), deadline);
+}
+
+/** The number of the version in force; 0 if the policy doesn't exist. */
+export function currentVersion(versions: readonly PolicyVersion[]): number {
+  const last = versions.at(-1);
+  return last?.text === undefined ? 0 : last.version;
+}
+
+/** Checks that a write is based on the current version. @throws StrongroomError */
+export function checkAndSet(current: number, cas: number | undefined, isRequired: boolean): void {
+  if (cas === undefined && isRequired)
+    throw new StrongroomError(
+      'policy.check-and-set-required',
+      'Cannot write the policy: check-and-set is required, so the request must name the current version in "cas"',
+    );
+  if (cas === undefined || cas === current) return;
+  const found = current === 0 ? 'it does not exist' : `its current version is ${current}`;
+  const expected = cas === 0 ? 'a new policy' : `version ${cas}`;
+  throw new StrongroomError(
+    'policy.check-and-set-mismatch',
+    `Cannot write the policy: check-and-set expected ${expected}, but ${found}`,
+  );
+}
+
+export const historyKind: RecordKind = {
+  number: systemKind.policyHistory,
+  // The policy may have been written again since its history became due.
+  ended: ({ namespace, settle }, path) =>
+    settle((storage) => storage.delete(areaOf(namespace), path)),
+};
+
+function areaOf(namespace: Uuid) {
+  return systemArea(namespace, systemKind.policyHistory);
+}
