@@ -82,8 +82,8 @@ interface PutOptions<Stored extends object, Input extends MessageSpec> {
     name: string,
     payload: MessageOf<Input>,
   ) => readonly string[] | Promise<readonly string[]>;
-  /** Returns further fields of the response, which `answers.put` declares. */
-  readonly answer?: (c: WriteContext, record: Stored, name: string) => Payload;
+  /** For records with versions: returns the new one, which `answers.put` must declare. */
+  readonly answer?: (c: WriteContext, record: Stored, name: string) => { readonly version: number };
   /** Whether the write is refused while a disk is nearly full; by default true. */
   readonly addsData?: boolean;
 }

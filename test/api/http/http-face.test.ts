@@ -15,7 +15,7 @@ it('a policy for a path that does not exist yet is written like any other', asyn
   const written = await http.ask('PUT /v1/sys/policies/acl/early', { policy });
   expect([written.status, written.text]).toEqual([204, '']);
   const { data } = (await http.ask('GET /v1/sys/policies/acl/early')).json;
-  expect(data).toEqual({ name: 'early', policy });
+  expect(data).toMatchObject({ name: 'early', policy });
 });
 
 it('a policy that lacks the "data/" of its secrets is written with a warning', async () => {
