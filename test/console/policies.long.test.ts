@@ -30,7 +30,6 @@ describe.skipIf(chromiumPath === undefined)('the page of a policy', { timeout },
     const row = dialog.getByRole('table', { name: 'People: ana' }).getByRole('row').last();
     expect(await row.innerText()).toMatch(/update\s+read/);
     expect(await root.faults()).toEqual([]);
-    await page.screenshot({ path: '/tmp/w/pol-review.png' });
     await fixture.tls.ask('PUT sys/policies/acl/team', { policy: rule('list') });
     await dialog.getByRole('button', { name: 'Save' }).click();
     await dialog.getByText('Somebody else has changed this policy').waitFor();
@@ -52,6 +51,5 @@ describe.skipIf(chromiumPath === undefined)('the page of a policy', { timeout },
     expect(await stored()).toBe(rule('read'));
     expect(await page.getByLabel('Policy team').inputValue()).toBe(rule('read'));
     expect(await root.faults()).toEqual([]);
-    await page.screenshot({ path: '/tmp/w/pol-page.png', fullPage: true });
   });
 });

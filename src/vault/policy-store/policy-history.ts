@@ -10,7 +10,6 @@ import type { RecordKind } from '../plugin/plugin.ts';
 import type { ReadIn } from '../plugin/record-store.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { knownName } from '../tokens/known-name.ts';
 import { DAY_MS } from './stored-uses.ts';
 
 const VERSIONS_MAX = 20;
@@ -47,18 +46,18 @@ export function versionsOf(
   return [...versions, { ...unrecorded, ...(current && { text: current.text }) }];
 }
 
-/** Adds a version, and drops the oldest ones beyond the limits. @param text undefined for a deletion. */
+/** Adds a version, and drops the oldest ones beyond the limits. One without a text is a deletion. */
 export function addVersion(
   c: WriteContext,
   name: string,
   before: readonly PolicyVersion[],
-  text: string | undefined,
+  { text, writtenBy }: { readonly text: string | undefined; readonly writtenBy: string },
 ): void {
   const added: PolicyVersion = {
     version: (before.at(-1)?.version ?? 0) + 1,
     ...(text !== undefined && { text }),
     writtenAtMs: c.nowMs,
-    writtenBy: knownName(c.caller),
+    writtenBy,
   };
   const versions = [added];
   let bytes = encodeRecord(added).length;

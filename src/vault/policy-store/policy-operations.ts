@@ -9,6 +9,7 @@ import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policie
 import { parsePolicy } from '../policy/parse-policy.ts';
 import { checkPolicyName, isPolicyName } from '../policy/policy-name.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
+import type { Caller } from '../records/caller.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
@@ -72,19 +73,25 @@ export const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
 
-/** The plug-in `policy.*`. @param all returns the operations that policies can refer to. */
-export function policyPlugin(all: () => readonly Operation[]): Plugin {
+type NameOf = (caller: Caller) => string;
+
+/**
+ * The plug-in `policy.*`.
+ * @param all returns the operations that policies can refer to.
+ * @param nameOf returns the name of an author for the history.
+ */
+export function policyPlugin(all: () => readonly Operation[], nameOf: NameOf): Plugin {
   return {
     kind: 'system',
     type: 'policy',
     about: 'Policies, which say what a token may do at which path.',
-    operations: [...policyOperations(all), ...passwordOperations()],
+    operations: [...policyOperations(all, nameOf), ...passwordOperations()],
     errors: passwordErrors,
     records: { history: historyKind },
   };
 }
 
-function policyOperations(all: () => readonly Operation[]): readonly Operation[] {
+function policyOperations(all: () => readonly Operation[], nameOf: NameOf): readonly Operation[] {
   return [
     policies.put({
       summary: 'Creates or replaces a policy',
@@ -114,7 +121,8 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
         checkAndSet(currentVersion(versions), cas, wasRequired || required === true);
         // Tools that write the same text again and again must not push the real changes out of the history. With
         // check-and-set, only one of two writers may succeed, and clients count on the next number.
-        if (text !== before?.text || cas !== undefined) addVersion(c, own, versions, text);
+        if (text !== before?.text || cas !== undefined)
+          addVersion(c, own, versions, { text, writtenBy: nameOf(c.caller) });
         const since = daysOf(rules, before, Math.floor(c.nowMs / DAY_MS));
         return { text, rules, since, ...((required ?? wasRequired) && { casRequired: true }) };
       },
@@ -147,7 +155,11 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
         forgetUses(c.storage, c.namespace.uuid, own);
         // The built-in text of a policy returns when the stored one is deleted.
         const next = unstoredPolicy(own)?.text;
-        if (next !== record.text) addVersion(c, own, versionsOf(c, own, record), next);
+        if (next !== record.text)
+          addVersion(c, own, versionsOf(c, own, record), {
+            text: next,
+            writtenBy: nameOf(c.caller),
+          });
       },
     }),
   ];

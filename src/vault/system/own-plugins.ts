@@ -13,6 +13,7 @@ import type { Operation } from '../plugin/define-operation.ts';
 import { operationTable } from '../plugin/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { policyPlugin } from '../policy-store/policy-operations.ts';
+import { knownName } from '../tokens/known-name.ts';
 import { type TokenDeps, tokenPlugin } from '../tokens/token-plugin.ts';
 import { aiAgentPlugin } from './ai-agents/agent-plugin.ts';
 import type { ApprovalDeps } from './approvals/approval-deps.ts';
@@ -62,7 +63,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     tokenPlugin({ ...parts.tokens, endHeld: endLeasesOf }),
     leasePlugin(parts.leases),
     cubbyholePlugin({ storage: parts.leases.storage, runner: parts.wrapping.runner }),
-    policyPlugin(() => [...parts.approvals.operations().values()]),
+    policyPlugin(() => [...parts.approvals.operations().values()], knownName),
     {
       kind: 'system',
       type: 'namespace',

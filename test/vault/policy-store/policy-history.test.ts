@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(() => http[Symbol.asyncDispose]());
 
 async function history(name: string) {
-  const { versions = [] } = await v.call('policy.history', { name });
+  const { versions } = await v.call('policy.history', { name });
   return versions.map(({ version, policy, deleted }) => [version, deleted ? 'deleted' : policy]);
 }
 

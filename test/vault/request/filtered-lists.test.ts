@@ -111,7 +111,7 @@ describe('a list with a filter', () => {
 
 describe('a rule with a filter', () => {
   it('allows no list on a node that does not know filters', () => {
-    const older = parsePolicy(filtered).map(({ partial: _, ...known }) => known);
+    const older = parsePolicy(filtered).map(({ path, capabilities }) => ({ path, capabilities }));
     const question = { path: 'secret/metadata/', sudo: false, parameters: () => ({}) };
     for (const capability of ['list', 'scan'] as const)
       expect(Acl.of([older]).allows({ ...question, capability })).toBe(false);

@@ -128,7 +128,13 @@ it('an approval is required for single fields, too', async () => {
 it('a node that does not know readable_fields finds no read in the stored rule', () => {
   for (const more of ['', APPROVAL]) {
     const text = `path "a" { capabilities = ["read", "update"] \n readable_fields = ["cert"] \n ${more} }`;
-    const older = Acl.of([parsePolicy(text).map(({ partial: _, ...known }) => known)]);
+    const older = Acl.of([
+      parsePolicy(text).map(({ path, capabilities, controlled }) => ({
+        path,
+        capabilities,
+        ...(controlled && { controlled }),
+      })),
+    ]);
     expect(older.capabilities('a')).toEqual(['update']);
   }
 });

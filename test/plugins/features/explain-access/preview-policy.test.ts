@@ -21,12 +21,12 @@ afterAll(() => v[Symbol.asyncDispose]());
 
 /** The changes by the name of each holder. */
 async function preview(policy: string, token = v.rootToken) {
-  const { effects = [] } = await v.call('why.previewPolicy', { name: 'Team', policy }, { token });
+  const { effects } = await v.call('why.previewPolicy', { name: 'Team', policy }, { token });
   return Object.fromEntries(
-    effects.flatMap(({ holders = [], paths = [] }) =>
+    effects.flatMap(({ holders, paths }) =>
       holders.map(({ name }) => [
         name,
-        paths.map(({ path, gains = [], loses = [], changes = [] }) =>
+        paths.map(({ path, gains, loses, changes }) =>
           [
             path,
             ...gains.map((one) => `+${one}`),
@@ -100,8 +100,8 @@ it('finds every holder across pages', async () => {
   let after = '';
   do {
     const page = await v.call('why.previewPolicy', { name: 'many', policy: team, after });
-    ids.push(...(page.effects ?? []).flatMap(({ holders = [] }) => holders.map(({ id }) => id)));
-    after = page.next ?? '';
+    ids.push(...page.effects.flatMap(({ holders }) => holders.map(({ id }) => id)));
+    after = page.next;
   } while (after !== '');
   expect([ids.length, new Set(ids).size]).toEqual([1_101, 1_101]);
 });
