@@ -15,7 +15,7 @@ it('a policy for a path that does not exist yet is written like any other', asyn
   const written = await http.ask('PUT /v1/sys/policies/acl/early', { policy });
   expect([written.status, written.text]).toEqual([204, '']);
   const { data } = (await http.ask('GET /v1/sys/policies/acl/early')).json;
-  expect(data).toEqual({ name: 'early', policy });
+  expect(data).toMatchObject({ name: 'early', policy });
 });
 
 it('a policy that lacks the "data/" of its secrets is written with a warning', async () => {
@@ -231,6 +231,9 @@ describe('the vault itself over HTTP', () => {
     expect((await http.ask('GET /v1/sys/policies/acl/mine')).json.data).toEqual({
       name: 'mine',
       policy,
+      version: 1,
+      modified: expect.any(String),
+      cas_required: false,
     });
     expect((await http.ask('GET /v1/sys/policy/mine')).json.rules).toBe(policy);
     expect((await http.ask('GET /v1/sys/policy')).json.keys).toContain('mine');

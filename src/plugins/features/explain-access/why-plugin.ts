@@ -14,6 +14,7 @@ import { breadth } from './breadth.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
 import { linkingPaths } from './linking-paths.ts';
 import { policyManagers } from './policy-managers.ts';
+import { type PreviewDeps, previewPolicy } from './preview-policy.ts';
 import { nodeOfRefusal, type StoredRefusal } from './refusal-memory.ts';
 import type { RememberedRefusals } from './remembered-refusals.ts';
 import { type WhoCanDeps, whoCan } from './who-can.ts';
@@ -22,6 +23,7 @@ import { whyRequest, whyResponse } from './why-messages.ts';
 export interface WhyDeps extends WhoCanDeps {
   readonly refusals: RememberedRefusals;
   readonly authenticator: Authenticator;
+  readonly acls: PreviewDeps['acls'];
 }
 
 /** `why.*`: explains each refusal by its id, and shows who has access to what. */
@@ -46,6 +48,7 @@ export function whyPlugin(deps: WhyDeps): Plugin {
       whoCan(deps),
       breadth(deps),
       policyManagers(deps),
+      previewPolicy(deps),
     ],
   };
 }
