@@ -61,6 +61,7 @@ const anything: SecretQuery = {
   limit: 100,
   order: 'problems',
   direct: false,
+  onlyFolders: false,
   deleted: false,
   unowned: false,
   olderThanMs: 0,
