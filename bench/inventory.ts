@@ -62,6 +62,7 @@ const anything: SecretQuery = {
   order: 'problems',
   onlyFolders: false,
   direct: false,
+  onlyFolders: false,
   deleted: false,
   unowned: false,
   olderThanMs: 0,
