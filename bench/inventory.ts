@@ -60,7 +60,6 @@ const anything: SecretQuery = {
   after: '',
   limit: 100,
   order: 'problems',
-  onlyFolders: false,
   direct: false,
   onlyFolders: false,
   deleted: false,

@@ -12,6 +12,7 @@ const version = {
   deletedAtMs: 0,
   destroyed: false,
   writtenBy: '',
+  writtenAs: 0,
 };
 const secret = {
   revision: 12,

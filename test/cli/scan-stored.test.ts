@@ -79,6 +79,7 @@ it('runs the rotation of a secret that has one, and names the programs that used
       'namespace.findMount': { path: 'secret/', type: 'kv' },
       'leak.report': {},
       'kv.getMetadata': { currentVersion: 2 },
+      'kv.getLinks': {},
       'kv.runRotation': {},
       'drift.get': { holdings: [{ consumer: 'billing' }, { consumer: 'shop' }] },
     },

@@ -93,7 +93,7 @@ async function retryWithoutVersions(
     throw error;
   });
   if (found.type !== 'kv1') throw refusal;
-  if (ALSO.has(doing) && cas === undefined && !version) {
+  if (ALSO.has(doing) && cas === undefined && !version && !('skipBrokenLinks' in payload)) {
     const { version: _, allFields: __, ...request } = payload;
     return await call<string>(`kv1.${doing}`, request).catch((error: unknown) => {
       throw explained(`kv1.${doing}`, payload, error);

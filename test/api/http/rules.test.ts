@@ -348,6 +348,8 @@ describe('the API describes itself', () => {
     expect(await new Validator().validate(json)).toEqual({ valid: true });
     const { post } = json.paths['/secret/data/{path}'];
     expect(Object.keys(post.requestBody.content['application/json'].schema.properties)).toEqual([
+      'links',
+      'replace_links',
       'data',
       'options',
     ]);

@@ -25,13 +25,16 @@ const passing = { otherHosts: 'pass', allowAddresses: new Networks(['127.0.0.1']
 /** A log that keeps its messages, each after its level. */
 function listeningLog() {
   const lines: string[] = [];
-  const at = (level: string) => (_: object, message: string) =>
-    void lines.push(`${level} ${message}`);
+  const reasons: unknown[] = [];
+  const at = (level: string) => (facts: object, message: string) => {
+    lines.push(`${level} ${message}`);
+    if ('reason' in facts) reasons.push(facts.reason);
+  };
   const log = Object.assign(Object.create(quietLogger) as typeof quietLogger, {
     debug: at('debug'),
     warn: at('warn'),
   });
-  return { lines, log };
+  return { lines, reasons, log };
 }
 
 describe('the broker itself', () => {
@@ -152,7 +155,7 @@ describe('a tunnel', () => {
   });
 
   it('to an address has a certificate for it, and a warning if the program distrusts that', async () => {
-    const { lines, log } = listeningLog();
+    const { lines, reasons, log } = listeningLog();
     const { program, server, broker } = await startPlain(
       undefined,
       (url) => ({ hosts: [url.replace('api.test', '127.0.0.1')] }),
@@ -170,6 +173,7 @@ describe('a tunnel', () => {
     await expect(open({ ca: broker.caCert, servername: '0x7f.1' })).rejects.toThrow(
       /TLS|SSL|ECONNRESET/,
     );
+    await expect.poll(() => reasons).toEqual([expect.any(String), expect.any(String)]);
   });
 
   it('to another host still receives after the program has finished sending', async () => {

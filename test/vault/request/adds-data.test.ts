@@ -13,6 +13,7 @@ const goOn = [
   'kv.runRotation',
   'kv.takeBackRotation',
   'kv.undelete',
+  'kv.withdrawLink',
   'namespace.delete',
   'namespace.disableAuth',
   'namespace.lock',

@@ -112,7 +112,7 @@ function listUsable(): Operation {
           const isReadable = paths.some((path) => rights.could(path, 'read'));
           const isUsable = (path: string) =>
             rights.could(path, 'use') ||
-            (rights.could(path, 'read') && !rights.isLimitedToFields(path));
+            (rights.could(path, 'use', 'read') && !rights.isLimitedToFields(path));
           if (paths.every(isUsable)) found.push({ name, ...service, readable: isReadable });
         }
         return { services: found, more: false };

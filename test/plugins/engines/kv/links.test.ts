@@ -162,6 +162,16 @@ describe('a link', () => {
   });
 });
 
+it('a policy that lists the allowed parameters of a write allows what it did, and no link', async () => {
+  const token = await v.tokenWith(
+    rule('data/api', 'read update', 'allowed_parameters = { data = [] }'),
+  );
+  const write = async (body: object) =>
+    (await http.ask('POST /v1/secret/data/api', body, { 'x-vault-token': token })).status;
+  expect(await write({ data: { a: 1 } })).toBe(200);
+  expect(await write({ data: {}, links: { port: 'db#port' } })).toBe(403);
+});
+
 describe('a permission', () => {
   it.each([
     ['links', rule('links/db', 'update')],
