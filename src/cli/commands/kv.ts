@@ -380,9 +380,9 @@ function printSecret(
   const whole = `${secret.mount}/${secret.path}`;
   const mount = response.mount || secret.mount;
   const at = { mount, path: whole.slice(mount.length + 1) };
-  // The response of a mount without versions has no links.
-  const { links = {}, sources, brokenLinks: _, ...plain } = response;
-  const isLinked = Object.keys(links).length > 0;
+  const { links, sources, brokenLinks: _, ...plain } = response;
+  // The response of a mount without versions has neither a version nor links.
+  const isLinked = response.version !== undefined && Object.keys(links).length > 0;
   const document = { ...plain, ...at, data: data ?? null, ...(isLinked ? { links, sources } : {}) };
   cli.print({
     document,

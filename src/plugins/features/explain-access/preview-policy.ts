@@ -259,5 +259,8 @@ class Preview {
 
 /** Treats templates as plain text. */
 function asWritten(rules: readonly PolicyRule[]): readonly PolicyRule[] {
-  return rules.map(({ templated: _, ...rule }) => rule);
+  return rules.map((rule) => {
+    const { templated: _, ...plain } = rule;
+    return plain;
+  });
 }

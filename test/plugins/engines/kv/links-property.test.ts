@@ -2,6 +2,7 @@
  * Two people with random policies do random things. Each value names its secret and field, and a model that knows
  * nothing of links records which permissions owners have given. No response may contain a value that these don't cover.
  */
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
@@ -18,28 +19,19 @@ const ROLES = {
 };
 type Role = keyof typeof ROLES;
 
+/** Those that are named twice happen more often. */
+const ACTIONS =
+  'allow link allow link share share template self whole patch patch withdraw delete erase create move copy'.split(
+    ' ',
+  );
+
 const path = fc.constantFrom(...PATHS);
 const field = fc.constantFrom(...FIELDS);
 const role = fc.constantFrom(...(Object.keys(ROLES) as Role[]), 'owner', 'editor');
 const step = fc.record({
   // The third one is root.
   who: fc.nat(2),
-  what: fc.constantFrom(
-    ...[
-      'allow',
-      'link',
-      'allow',
-      'link',
-      'share',
-      'share',
-      'template',
-      'self',
-      'whole',
-      'patch',
-      'patch',
-    ],
-    ...['withdraw', 'delete', 'erase', 'create', 'move', 'copy'],
-  ),
+  what: fc.constantFrom(...ACTIONS),
   one: path,
   other: path,
   name: field,
@@ -134,7 +126,7 @@ class World {
       if (await done('DELETE', `links/${one}?to=${other}`)) this.permissions = without(one, other);
     } else if (what === 'allow') {
       if (!(await done('POST', `links/${one}`, { to: [other], fields }))) return;
-      expect(this.roleOf(who, one)).toBe('owner');
+      assert.equal(this.roleOf(who, one), 'owner');
       this.permissions = [...without(one, other), { source: one, to: other, fields }];
     } else if (
       one !== other &&
@@ -164,8 +156,8 @@ class World {
         `data/${at}?skip_broken_links=true${query}`,
       );
       for (const value of text.match(/value-\d+-end/g) ?? []) {
-        expect(['writer', 'none']).not.toContain(this.roleOf(who, at));
-        if (this.roleOf(who, at) === 'partial') expect(json.data.data.x).toContain(value);
+        assert.doesNotMatch(this.roleOf(who, at), /writer|none/);
+        if (this.roleOf(who, at) === 'partial') assert(json.data.data.x.includes(value));
         const { field: name = '', homes = new Set() } = this.values.get(value) ?? {};
         if (homes.has(at)) continue;
         const given = this.permissions.filter((p) => homes.has(p.source) && p.to === at);
@@ -173,7 +165,7 @@ class World {
           ({ source, fields }) =>
             fields.length === 0 || fields.includes(name) || this.shown.has(`${source}#${name}`),
         );
-        expect({ name, at, covering }).not.toMatchObject({ covering: [] });
+        assert(covering.length > 0, `nobody has allowed ${name} at ${at}`);
         this.linkedReads++;
       }
     }
