@@ -61,7 +61,11 @@ export interface OperationRow<Name extends string> extends Usage {
   /** The sentence that is printed for people when the command succeeds. */
   done?(...args: string[]): string;
   /** Prints the response. Without this and `done`, all fields are printed. */
-  readonly print?: (cli: Cli, response: ResponseOf<Name>, ...args: string[]) => void;
+  readonly print?: (
+    cli: Cli,
+    response: ResponseOf<Name>,
+    ...args: string[]
+  ) => void | Promise<void>;
 }
 
 /** A command with several requests, or with work on this machine. It may return an exit status other than 0. */

@@ -43,7 +43,7 @@ async function runOperation(
     row.pages === undefined
       ? await cli.call(row.operation, request)
       : await listAll(cli, row.operation, request, row.pages);
-  if (row.print !== undefined) row.print(cli, response, ...args);
+  if (row.print !== undefined) await row.print(cli, response, ...args);
   else if (row.done !== undefined) {
     cli.printDone(row.done(...args), response);
     cli.warn(response);

@@ -1,12 +1,5 @@
-import { membersOf, readFormats } from '../../formats/secret-files/index.ts';
-import { utf8Text } from '../../lib/index.ts';
-import type { ResponseOf } from '../../lib/wire/index.ts';
-import type { Cli } from '../cli.ts';
 import type { CommandTable, StrongroomRow } from '../command-table.ts';
-import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
-import { exportFile, fileText, missing } from '../secret-files/export-file.ts';
-import { importFile } from '../secret-files/import-file.ts';
 import { mountFlag } from './kv-path.ts';
 
 const pathArg = { '<path>': 'MOUNT/PATH, such as secret/shop/dev/app; a folder ends with "/"' };
@@ -21,7 +14,7 @@ const exportRow: StrongroomRow = {
     '--skip-unreadable': 'leave out the secrets that you may not read, and name them',
   },
   variables: true,
-  run: exportFile,
+  run: async (cli, path) => (await import('../secret-files/export-file.ts')).exportFile(cli, path),
 };
 
 /** Secrets as `.env`, JSON and YAML files. */
@@ -37,11 +30,12 @@ export const kvFileCommands: CommandTable = {
         'only import if this is the current version, as --dry-run showed',
       ),
       '--file-format <format>': flag.text("if the file's name and first line don't show it", {
-        choices: readFormats,
+        choices: ['env', 'json', 'yaml'],
       }),
       '--yes': "don't ask before values are replaced or removed",
     },
-    run: importFile,
+    run: async (cli, path, file) =>
+      (await import('../secret-files/import-file.ts')).importFile(cli, path, file),
   },
   'kv export': exportRow,
 };
@@ -49,16 +43,3 @@ export const kvFileCommands: CommandTable = {
 export const exportCommand: CommandTable = {
   export: { ...exportRow, about: 'the same as "kv export"' },
 };
-
-/** Prints the response of `kv get` as variables. */
-export function printVariables(
-  cli: Cli,
-  format: 'env' | 'shell',
-  path: string,
-  { data, version }: ResponseOf<'kv.get'>,
-): void {
-  if (cli.options.has('field')) throw usageError(`Choose one of --field and --format ${format}`);
-  const fields =
-    data === undefined ? missing(path, version?.version ?? 0) : membersOf(utf8Text(data));
-  cli.io.out(fileText(path, [{ path: '', fields }], format));
-}

@@ -16,7 +16,6 @@ import { usageError } from '../errors/usage.ts';
 import { parseVersions } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
 import { type JsonObject, removalOf } from '../input/key-values.ts';
-import { readSecretData } from '../input/secret-file.ts';
 import { folderPath, type SecretPath } from '../input/secret-path.ts';
 import { printNames } from '../output/print-items.ts';
 import { printValue } from '../output/print-value.ts';
@@ -38,7 +37,7 @@ import {
 } from '../vault-compat/kv.ts';
 import { listAt } from '../vault-compat/paths.ts';
 import { kvDiffCommand } from './kv-diff.ts';
-import { kvFileCommands, printVariables } from './kv-files.ts';
+import { kvFileCommands } from './kv-files.ts';
 import { kvLinkCommands } from './kv-links.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
 import { kvMoveCommands } from './kv-move.ts';
@@ -132,10 +131,15 @@ export const kvCommands: CommandTable = {
     request: versionRequest,
     wrapped: pathOfVersion,
     variables: true,
-    print: (cli, response, path) => {
+    print: async (cli, response, path) => {
       const field = cli.options.text('field');
       if (cli.format === 'env' || cli.format === 'shell')
-        printVariables(cli, cli.format, path, response);
+        (await import('../secret-files/export-file.ts')).printVariables(
+          cli,
+          cli.format,
+          path,
+          response,
+        );
       else if (field === undefined) printSecret(cli, secretOf(cli, path), response);
       else printField(cli, secretOf(cli, path), response, field);
     },
@@ -441,4 +445,9 @@ function printField(
 
 function dataOf({ data }: ResponseOf<'kv.get'>): JsonObject | undefined {
   return data === undefined ? undefined : (parseExactly(utf8Text(data)) as JsonObject);
+}
+
+/** Reads the data of a write. The readers of files are loaded on demand, so that other commands start quickly. */
+async function readSecretData(args: readonly string[], io: Cli['io']) {
+  return await (await import('../input/secret-file.ts')).readSecretData(args, io);
 }

@@ -1,50 +1,12 @@
 import { lineDiff } from '../../formats/line-diff/index.ts';
 import { hasCode, StrongroomError, shellWord } from '../../lib/index.ts';
-import { type messages, type ResponseOf } from '../../lib/wire/index.ts';
+import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
-import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { usageError } from '../errors/usage.ts';
-import { flag } from '../input/flag.ts';
-import { readTextFile } from '../input/secret-text.ts';
+import { policyText } from '../input/policy-text.ts';
 import { diffText, type PolicyPreview, previewText } from '../output/policy-preview.ts';
 import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
-
-/** The flags of commands that change a policy without asking, as scripts expect of them. */
-export const previewFlags = {
-  '--dry-run': 'only show what would change, and who would gain or lose access',
-  '--confirm': 'show the same, and ask before saving',
-};
-
-export const policyHistoryCommands: CommandTable = {
-  'policy history': {
-    about: 'list the versions of a policy, also of a deleted one',
-    args: { '<name>': '' },
-    flags: { '--diff': 'also show what each version changed' },
-    operation: 'policy.history',
-    print: printHistory,
-  },
-  'policy diff': {
-    about: 'compare two versions of a policy',
-    args: { '<name>': '' },
-    flags: {
-      '--from <version>': flag.count('the older version; default: the one before --to'),
-      '--to <version>': flag.count('the newer version; default: the latest'),
-    },
-    run: diff,
-  },
-  'policy rollback': {
-    about: 'write an earlier version of a policy again, after a preview; also undoes a deletion',
-    args: { '<name>': '' },
-    flags: {
-      '--version <number>': flag.count('the version to restore; default: the previous one'),
-      '--dry-run': previewFlags['--dry-run'],
-      '--yes': "don't ask for confirmation",
-    },
-    run: rollBack,
-  },
-};
 
 export async function writePolicy(cli: Cli, name: string, file: string): Promise<number> {
   const policy = await policyText(cli, file);
@@ -79,14 +41,8 @@ export async function readPolicy(cli: Cli, name: string): Promise<void> {
   cli.print({ document: found, table: () => (text.endsWith('\n') ? text : `${text}\n`) });
 }
 
-export async function policyText(cli: Cli, file: string): Promise<string> {
-  const text = file === '-' ? await cli.io.readStdin() : readTextFile(file);
-  if (text.trim() !== '') return text;
-  throw usageError('The policy is empty: add at least one path');
-}
-
 /** Rolls back with an ordinary write, so that limits on parameters apply, and approvers see the text. */
-async function rollBack(cli: Cli, name: string): Promise<number> {
+export async function rollBack(cli: Cli, name: string): Promise<number> {
   const assumed = { versions: [1, 2].map((version) => ({ version, policy: '#' })) };
   const { versions } = await cli.call('policy.history', { name }, assumed);
   const previous = versions.slice(0, -1).findLast(({ deleted }) => !deleted);
@@ -182,7 +138,7 @@ async function previewOf(
   return { ...first, effects, next };
 }
 
-function printHistory(cli: Cli, response: ResponseOf<'policy.history'>): void {
+export function printHistory(cli: Cli, response: ResponseOf<'policy.history'>): void {
   const { versions } = response;
   const rowOf = ({ version, writtenAtMs, writtenBy, deleted }: messages.PolicyVersion) => [
     String(version),
@@ -205,7 +161,7 @@ function printHistory(cli: Cli, response: ResponseOf<'policy.history'>): void {
   });
 }
 
-async function diff(cli: Cli, name: string): Promise<void> {
+export async function diff(cli: Cli, name: string): Promise<void> {
   const { versions } = await cli.call('policy.history', { name });
   const to = cli.options.number('to') || (versions.at(-1)?.version ?? 0);
   const from = cli.options.number('from') ?? to - 1;

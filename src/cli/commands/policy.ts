@@ -5,6 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
+import { policyText } from '../input/policy-text.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { printNames } from '../output/print-items.ts';
@@ -16,17 +17,45 @@ import { CommandFailure } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import { breadthCommand } from './breadth.ts';
-import {
-  deletePolicy,
-  policyHistoryCommands,
-  policyText,
-  previewFlags,
-  readPolicy,
-  writePolicy,
-} from './policy-changes.ts';
 import { whyCommand } from './why.ts';
 
 const policyFile = { '<file>': 'HCL or JSON; "-" is standard input' };
+const changes = () => import('./policy-changes.ts');
+
+/** The flags of commands that change a policy without asking, as scripts expect of them. */
+const previewFlags = {
+  '--dry-run': 'only show what would change, and who would gain or lose access',
+  '--confirm': 'show the same, and ask before saving',
+};
+
+const policyHistoryCommands: CommandTable = {
+  'policy history': {
+    about: 'list the versions of a policy, also of a deleted one',
+    args: { '<name>': '' },
+    flags: { '--diff': 'also show what each version changed' },
+    operation: 'policy.history',
+    print: async (cli, response) => (await changes()).printHistory(cli, response),
+  },
+  'policy diff': {
+    about: 'compare two versions of a policy',
+    args: { '<name>': '' },
+    flags: {
+      '--from <version>': flag.count('the older version; default: the one before --to'),
+      '--to <version>': flag.count('the newer version; default: the latest'),
+    },
+    run: async (cli, name) => (await changes()).diff(cli, name),
+  },
+  'policy rollback': {
+    about: 'write an earlier version of a policy again, after a preview; also undoes a deletion',
+    args: { '<name>': '' },
+    flags: {
+      '--version <number>': flag.count('the version to restore; default: the previous one'),
+      '--dry-run': previewFlags['--dry-run'],
+      '--yes': "don't ask for confirmation",
+    },
+    run: async (cli, name) => (await changes()).rollBack(cli, name),
+  },
+};
 
 export const policyCommands: CommandTable = {
   policy: { about: 'read, write and test policies' },
@@ -39,7 +68,7 @@ export const policyCommands: CommandTable = {
       ),
       ...previewFlags,
     },
-    run: writePolicy,
+    run: async (cli, name, file) => (await changes()).writePolicy(cli, name, file),
     vault: vaultForm({
       about: 'write a policy from a file, or "-" for standard input',
       async run(c, name) {
@@ -56,7 +85,7 @@ export const policyCommands: CommandTable = {
     about: 'print a policy exactly as it was written',
     args: { '<name>': '' },
     flags: { '--version <number>': flag.count('an earlier version') },
-    run: readPolicy,
+    run: async (cli, name) => (await changes()).readPolicy(cli, name),
     vault: vaultForm({
       about: 'show a policy',
       flags: { format: printed.format },
@@ -89,7 +118,7 @@ export const policyCommands: CommandTable = {
     about: 'remove a policy',
     args: { '<name>': '' },
     flags: previewFlags,
-    run: deletePolicy,
+    run: async (cli, name) => (await changes()).deletePolicy(cli, name),
     vault: vaultForm({
       request: (_, name) => ['DELETE', `sys/policies/acl/${name}`],
       done: (name) => `Success! Deleted policy: ${name}`,

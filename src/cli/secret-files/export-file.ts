@@ -2,12 +2,14 @@ import {
   collectFolder,
   type FileSecret,
   formatOfName,
+  membersOf,
   namedSome,
   SecretFileError,
   secretFileText,
   type WriteFormat,
 } from '../../formats/secret-files/index.ts';
-import { hasCode, StrongroomError, shellWord, utf8Bytes } from '../../lib/index.ts';
+import { hasCode, StrongroomError, shellWord, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { destinationOf } from '../output/destination.ts';
@@ -43,12 +45,21 @@ export async function exportFile(cli: Cli, typed: string): Promise<void> {
   io.out(`${safeForTerminal(`Exported ${what} to ${out}`)}\n`);
 }
 
+/** Prints the response of `kv get` as variables. */
+export function printVariables(
+  cli: Cli,
+  format: 'env' | 'shell',
+  path: string,
+  { data, version }: ResponseOf<'kv.get'>,
+): void {
+  if (cli.options.has('field')) throw usageError(`Choose one of --field and --format ${format}`);
+  const fields =
+    data === undefined ? missing(path, version?.version ?? 0) : membersOf(utf8Text(data));
+  cli.io.out(fileText(path, [{ path: '', fields }], format));
+}
+
 /** @throws StrongroomError `cli.cannot-export` */
-export function fileText(
-  name: string,
-  secrets: readonly FileSecret[],
-  format: WriteFormat,
-): string {
+function fileText(name: string, secrets: readonly FileSecret[], format: WriteFormat): string {
   try {
     return secretFileText(secrets, format);
   } catch (error) {
@@ -80,7 +91,7 @@ async function readOne(source: StoredSecrets): Promise<readonly FileSecret[]> {
 }
 
 /** @param version the deleted version; 0 if there is no secret. @throws StrongroomError always */
-export function missing(name: string, version: number): never {
+function missing(name: string, version: number): never {
   const details = { typedPath: name };
   if (version !== 0)
     throw new StrongroomError(
