@@ -21,7 +21,7 @@ type Role = keyof typeof ROLES;
 
 /** Those that are named twice happen more often. */
 const ACTIONS =
-  'allow link allow link share share template self whole patch patch withdraw delete erase create move copy'.split(
+  'allow link allow link share share relay template self whole patch patch withdraw delete erase create move copy'.split(
     ' ',
   );
 
@@ -110,6 +110,17 @@ class World {
     if (what === 'share') {
       await this.take({ ...given, who: 2, what: 'allow', one: other, other: one });
       await this.take({ ...given, what: 'link' });
+    } else if (what === 'relay') {
+      const third = PATHS.find((at) => at !== one && at !== other) ?? one;
+      await this.take({ ...given, who: 2, what: 'share', fields: [] });
+      await this.take({
+        ...given,
+        what: 'share',
+        one: third,
+        other: one,
+        wanted: name,
+        fields: [],
+      });
     } else if (what === 'link') await link({ [name]: `${other}#${wanted}` });
     else if (what === 'template') await link({ [name]: `\${${other}#${wanted}}/\${#z}` }, 'z');
     else if (what === 'self') await link({ [name]: `#${wanted}` }, wanted);
