@@ -21,7 +21,7 @@ export interface Page {
    */
   readonly name: string;
   readonly title: string;
-  /** What the page is for, in a line below its title. */
+  /** The page's description, shown below its title. */
   readonly about?: string;
   /** The page's tab, and the menu entry that it belongs to. Without one, only other pages link to it. */
   readonly menu?: {

@@ -1,4 +1,4 @@
-/** What the forms can express of a policy. */
+/** The parts of a policy that the forms can edit. */
 export interface Access {
   readonly folders: readonly FolderAccess[];
   readonly isAdministrator?: boolean;

@@ -28,7 +28,7 @@ export interface DatabaseKind {
   read(details: Details): ReadDetails;
   /** Returns the addresses of the database's servers as "host:port", to recognize connections to the same server. */
   endpoints(details: Details): readonly string[];
-  /** What a client needs to know besides the endpoints. */
+  /** The connection settings that a client needs besides the endpoints. */
   clientSettings?(details: Details): ClientSettings;
   /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;

@@ -125,7 +125,7 @@ function isNew({ named, before }: Write, field: string): boolean {
   return text !== '' && text !== before.links.get(field);
 }
 
-/** Applies the named links. Of the others, a put ends those whose fields it omits, and a patch those that it removes. */
+/** Returns the links after a write. A link that the request doesn't name ends if a put omits its field or a patch removes it. */
 function linksAfter(write: Write): Links {
   const { how, before, named, sent } = write;
   const stays = (field: string) => {
