@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { DiskSpace, missingForFullDisk, type NodeProcess } from '../../chaos/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
+import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { requirement } from '../harness/requirements.ts';
 
@@ -23,7 +24,10 @@ const valueOf = (answer: { readonly data?: unknown }) =>
  * @returns the message of its refusal.
  */
 async function refusalOf({ configFile }: NodeProcess): Promise<string> {
-  const run = promisify(execFile)(process.execPath, [cli, 'server', '-c', configFile]);
+  // A node that is not refused would run forever.
+  const run = promisify(execFile)(process.execPath, [cli, 'server', '-c', configFile], {
+    timeout: 60_000,
+  });
   const failure = await run.then(
     () => undefined,
     (error: unknown) => error as { readonly code: number; readonly stderr: string },
@@ -75,9 +79,11 @@ describe('a data directory', () => {
     const format = join(node.dataDir, 'format.json');
     const note = JSON.parse(await readFile(format, 'utf8')) as { readonly version: number };
     expect(note.version).toBe(1);
-    await writeFile(format, JSON.stringify({ version: 3, program: '9.1.0' }));
+    await writeFile(format, JSON.stringify({ version: DATA_FORMAT + 1, program: '9.1.0' }));
     const before = await filesIn(node.dataDir);
-    expect(await refusalOf(node)).toMatch(/Strongroom 9\.1\.0 .* format 3.* up to 2/s);
+    expect(await refusalOf(node)).toMatch(
+      new RegExp(`Strongroom 9\\.1\\.0 .* format ${DATA_FORMAT + 1}.* up to ${DATA_FORMAT}`, 's'),
+    );
     expect(await filesIn(node.dataDir)).toEqual(before);
   });
 
