@@ -1,115 +1,25 @@
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadSodium } from '../../../../src/barrier/index.ts';
-import { createPinGuard } from '../../../../src/hsm/index.ts';
-import { SystemRandom, systemClock, utf8Bytes, utf8Text } from '../../../../src/lib/index.ts';
-import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
-import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
-import { createSeal } from '../../../../src/seal/index.ts';
-import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
-import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
-import { ReplicatedSealRecords } from '../../../../src/server/cluster/seal-records.ts';
-import { SystemRecords } from '../../../../src/server/cluster/system-records.ts';
-import { KeyringKeeper } from '../../../../src/server/keys/keyring-keeper.ts';
-import type { Foundation } from '../../../../src/server/wiring/foundation.ts';
-import {
-  encodeTransaction,
-  openStore,
-  type Transaction,
-  type TransactionResult,
-} from '../../../../src/store/index.ts';
+import { utf8Bytes, utf8Text } from '../../../../src/lib/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { locationOf } from '../../../barrier/fixture.ts';
-import { CLUSTER_ID } from '../../../harness/seal.ts';
-import { temporaryFolder } from '../../../harness/temporary-folder.ts';
+import { startKeeper } from './keeper-fixture.ts';
 
-const membership = { voters: [1 as NodeId], learners: [], removed: [] };
 const SECRET = Uint8Array.of(0x20);
 const place = { ...locationOf('a'), namespace: ROOT_NAMESPACE };
 
 it('a snapshot from before a rotation of the root is readable once it is restored, and brings no slot back', async () => {
-  await loadSodium();
-  const [clock, random, log, metrics] = [
-    systemClock,
-    new SystemRandom(),
-    quietLogger,
-    quietMetrics,
-  ];
-  const folder = temporaryFolder();
-  await using store = await openStore({ directory: join(folder, 'state'), clock, log, metrics });
-  const commit = async (transaction: Transaction) => {
-    const index = (store.revision + 1) as LogIndex;
-    const data = encodeTransaction(transaction);
-    const entry = { index, term: 1 as Term, kind: 'command' as const, data };
-    return store.apply([entry], membership)[0] as TransactionResult;
-  };
-  const records = new SystemRecords(store, commit);
-  using keyring = new KeyringKeeper({ records, clusterId: CLUSTER_ID, random, log });
-  const slot = (name: string) => ({ kind: 'dev' as const, name, path: join(folder, name) });
-  const pinGuard = createPinGuard(random);
-  await using seal = createSeal({
-    clusterId: CLUSTER_ID,
-    nodeId: 1,
-    slots: [slot('old')],
-    records: new ReplicatedSealRecords(records, {
-      isLeader: () => true,
-      callLeader: () => Promise.reject(new Error('this one leads')),
-      catchUp: () => Promise.resolve(),
-    }),
-    clock,
-    random,
-    log,
-    metrics,
-    pinGuard,
-  });
-  seal.onUnsealed((key, id) => keyring.open({ key, id }));
-  const { root } = await seal.initialize(
-    { shares: 0, threshold: 0 },
-    (key, id) => new Map([[KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)]]),
-  );
-  root[Symbol.dispose]();
+  await using started = await startKeeper();
+  const { store, commit, keyring, seal, slot, save, restore } = started;
   const value = keyring.barrier()?.sealValue(place, utf8Bytes('kept')) ?? SECRET;
   await commit({ reads: [], writes: [{ kind: 'put', key: SECRET, value }] });
-
-  const config = { dataDir: folder, seal: { slots: [slot('old')] } };
-  const foundation = { live: { current: config }, identity: { node: 1 }, clock, random, log };
-  const foreignSeals = new ForeignSeals(
-    foundation as unknown as Foundation,
-    keyring,
-    seal,
-    pinGuard,
-  );
-  const keeper = new SnapshotKeeper({
-    store,
-    commit,
-    clusterId: CLUSTER_ID,
-    folder,
-    takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
-    survival: {
-      keyOf: () => undefined,
-      survives: () => false,
-      endedSince: () => Promise.resolve([]),
-      spendable: () => Promise.resolve([]),
-      counters: () => Promise.resolve(new Map()),
-      continueCounters: () => Promise.resolve(),
-    },
-    clock,
-    log,
-  });
-  const file: Uint8Array[] = [];
-  for await (const chunk of keeper.save()) file.push(chunk);
+  const file = await save();
 
   await seal.addSlot(slot('new'));
   await seal.removeSlot('old');
   const { rootId } = await seal.rotateRoot({
     reseal: (key, id) => new Map([[KEYRING_RECORD, keyring.resealed({ key, id })]]),
   });
-  async function* bytes() {
-    yield await Promise.resolve(Buffer.concat(file));
-  }
-  const { signal } = new AbortController();
-  const asked = { foreign: false, shares: [], reviveTokens: true, token: 't', signal };
-  await keeper.restore(bytes(), asked);
+  await restore(file);
   keyring.renew();
 
   using view = store.view();

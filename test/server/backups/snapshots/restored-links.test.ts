@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { LINKS_RECORD } from '../../../../src/server/cluster/formats-in-use.ts';
+import type { NodeReport } from '../../../../src/server/cluster/peer-request.ts';
+import { signal, startKeeper } from './keeper-fixture.ts';
+
+it('a snapshot with links is refused, and changes nothing, until every node knows links', async () => {
+  let node = { version: '2.0', details: { dataFormat: 2 } };
+  await using started = await startKeeper(
+    async () => new Map([[1, node as unknown as NodeReport]]),
+  );
+  const { store, records, save, restore } = started;
+  await records.update(new Map([[LINKS_RECORD, Uint8Array.of(1)]]), signal);
+  const withLinks = await save();
+  await records.write(new Map([[LINKS_RECORD, undefined]]), new Map(), signal);
+  await restore(await save());
+
+  const { revision } = store;
+  await expect(restore(withLinks)).rejects.toThrow(/first link .* 1 \(2\.0\)/);
+  expect(store.revision).toBe(revision);
+
+  node = { version: '3.0', details: { dataFormat: 3 } };
+  await restore(withLinks);
+  expect(records.get(LINKS_RECORD)).toBeDefined();
+});
