@@ -28,7 +28,7 @@ const text = fc
 const FOREIGN = [
   'img, iframe, object, embed, base, style, video, audio, form[action]',
   'script:not([src^="/ui/files/"])',
-  'svg:not(.icon, .mark)',
+  'svg:not(.icon, .mark, .sparkline)',
   '#console a[href]:not([href^="/ui/"], [href="#page"])',
   '[onerror], [onload], [onfocus]',
 ].join();
