@@ -30,7 +30,7 @@ const { values: flags } = parseArgs({
     warm: { type: 'string', default: '6' },
   },
 });
-/** A request may cost this much more before it counts as slower. Measurements vary by less. */
+/** A request may cost this much more before it counts as slower. */
 const RATIO_MAX = 1.05;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
@@ -58,17 +58,27 @@ try {
     if (!isChosen) continue;
     const ratios: number[] = [];
     for (let round = 0; round < Number(flags.rounds); round++) {
-      const beside = await load(theirs, how);
-      ratios.push((await load(ours, how)).serverCpuUs / beside.serverCpuUs);
+      // The builds take turns at going first, so that neither gains from the order.
+      const isOursFirst = round % 2 === 1;
+      const first = await load(isOursFirst ? ours : theirs, how);
+      const second = await load(isOursFirst ? theirs : ours, how);
+      const [ofOurs, beside] = isOursFirst ? [first, second] : [second, first];
+      ratios.push(ofOurs.serverCpuUs / beside.serverCpuUs);
     }
     const ratio = median(ratios);
     if (ratio > RATIO_MAX) process.exitCode = 1;
     const grown = await grownPart([before, theirs], [after, ours]);
-    rows.push([name, ratio.toFixed(2), `${grown.place}, by ${grown.us.toFixed(0)} us`]);
+    const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
+    rows.push([name, ratio.toFixed(2), range, `${grown.place}, by ${grown.us.toFixed(0)} us`]);
   }
   process.stdout.write(
     renderTable([
-      ['request', `processor time beside ${released.commit}`, 'what grew most'],
+      [
+        'request',
+        `processor time beside ${released.commit}`,
+        'range of the rounds',
+        'what grew most',
+      ],
       ...rows,
     ]),
   );

@@ -96,7 +96,8 @@ export class PartsOfTime {
     if (ofNode !== null) return `node ${ofNode[1]}`;
     if (!url.startsWith('file:')) return undefined;
     const file = fileURLToPath(url);
-    const packaged = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file);
+    // The released build is in `node_modules/.cache`, which is no package.
+    const packaged = /node_modules\/(?!\.cache\/)((?:@[^/]+\/)?[^/]+)/.exec(file);
     if (packaged !== null) return packaged[1];
     const source = this.#mapOf(file)?.findEntry(lineNumber, columnNumber);
     if (source === undefined || !('originalSource' in source)) return file;
