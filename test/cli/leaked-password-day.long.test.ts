@@ -46,6 +46,6 @@ function sample(text: string): string {
 }
 
 function link(folder: string, tool: string, path: string): void {
-  const place = join(folder, 'tools', tool);
+  const place = join(folder, '..', 'tools', tool);
   if (!existsSync(place)) symlinkSync(path, place);
 }
