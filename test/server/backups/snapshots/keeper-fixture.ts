@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { onTestFinished } from 'vitest';
 import { loadSodium } from '../../../../src/barrier/index.ts';
 import { createPinGuard } from '../../../../src/hsm/index.ts';
 import { SystemRandom, systemClock } from '../../../../src/lib/index.ts';
@@ -36,10 +37,8 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     quietMetrics,
   ];
   const folder = temporaryFolder();
-  await using stack = new AsyncDisposableStack();
-  const store = stack.use(
-    await openStore({ directory: join(folder, 'state'), clock, log, metrics }),
-  );
+  const store = await openStore({ directory: join(folder, 'state'), clock, log, metrics });
+  onTestFinished(() => store[Symbol.asyncDispose]());
   const commit = async (transaction: Transaction) => {
     const index = (store.revision + 1) as LogIndex;
     const data = encodeTransaction(transaction);
@@ -47,7 +46,8 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     return store.apply([entry], membership)[0] as TransactionResult;
   };
   const records = new SystemRecords(store, commit);
-  const keyring = stack.use(new KeyringKeeper({ records, clusterId: CLUSTER_ID, random, log }));
+  const keyring = new KeyringKeeper({ records, clusterId: CLUSTER_ID, random, log });
+  onTestFinished(() => keyring[Symbol.dispose]());
   const slot = (name: string) => ({ kind: 'dev' as const, name, path: join(folder, name) });
   const pinGuard = createPinGuard(random);
   const seal = createSeal({
@@ -65,7 +65,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     metrics,
     pinGuard,
   });
-  stack.use(seal);
+  onTestFinished(() => seal[Symbol.asyncDispose]());
   seal.onUnsealed((key, id) => keyring.open({ key, id }));
   const { root } = await seal.initialize(
     { shares: 0, threshold: 0 },
@@ -100,7 +100,6 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     log,
   });
   const asked = { foreign: false, shares: [], reviveTokens: true, token: 't', signal };
-  const parts = stack.move();
   return {
     store,
     commit,
@@ -110,6 +109,5 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     slot,
     save: async () => (await Readable.from(keeper.save()).toArray()) as Uint8Array[],
     restore: (file: readonly Uint8Array[]) => keeper.restore(Readable.from(file), asked),
-    [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };
 }

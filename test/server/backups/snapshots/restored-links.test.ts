@@ -5,9 +5,7 @@ import { signal, startKeeper } from './keeper-fixture.ts';
 
 it('a snapshot with links is refused, and changes nothing, until every node knows links', async () => {
   let node = { version: '2.0', details: { dataFormat: 2 } };
-  await using started = await startKeeper(
-    async () => new Map([[1, node as unknown as NodeReport]]),
-  );
+  const started = await startKeeper(async () => new Map([[1, node as unknown as NodeReport]]));
   const { store, records, save, restore } = started;
   await records.update(new Map([[LINKS_RECORD, Uint8Array.of(1)]]), signal);
   const withLinks = await save();

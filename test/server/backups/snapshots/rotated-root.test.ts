@@ -8,7 +8,7 @@ const SECRET = Uint8Array.of(0x20);
 const place = { ...locationOf('a'), namespace: ROOT_NAMESPACE };
 
 it('a snapshot from before a rotation of the root is readable once it is restored, and brings no slot back', async () => {
-  await using started = await startKeeper();
+  const started = await startKeeper();
   const { store, commit, keyring, seal, slot, save, restore } = started;
   const value = keyring.barrier()?.sealValue(place, utf8Bytes('kept')) ?? SECRET;
   await commit({ reads: [], writes: [{ kind: 'put', key: SECRET, value }] });
