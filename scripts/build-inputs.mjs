@@ -9,6 +9,7 @@ const common = [
   'package-lock.json',
   'scripts/build.mjs',
   'scripts/build-console.mjs',
+  'scripts/build-everyday.mjs',
   'scripts/generate-wire.mjs',
   'scripts/licences.mjs',
   'scripts/method-table.mjs',

@@ -5,8 +5,8 @@
 //   node scripts/build.mjs --root FOLDER   the same for a copy of the project
 //
 // esbuild bundles the sources. Modules that several programs need are in `dist/modules/`, one copy each. Only
-// `dist/functions/` shares none, because a function loads it at each cold start. `test/system/release.slow.test.ts` checks
-// that every import resolves and that no package is loaded twice.
+// `dist/functions/` and `dist/everyday/` share none, because a function or a command waits for them at each start.
+// `test/system/release.slow.test.ts` checks that every import resolves and that no package is loaded twice.
 //
 // The build needs no particular release of Node. `npm start` and `npm test` install Node 24 from npm (`runtime/`) and
 // use it. Node 20.15 can run everything but the TypeScript sources, and starts more slowly.
@@ -21,6 +21,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
+import { buildEveryday } from './build-everyday.mjs';
 import { commitOf, identityOf, sourceDateOf } from './build-identity.mjs';
 import { packageIn, packagesOf, sbomOf, textOf } from './licences.mjs';
 import { LIBRARIES } from './native-code.mjs';
@@ -44,6 +45,10 @@ const externalOfChaos = [...external, 'testcontainers'];
 /** Some packages are CommonJS and load Node's own modules with `require`, which an ES module lacks. */
 const requireFunction =
   "import { createRequire as $createRequire } from 'node:module'; const require = $createRequire(import.meta.url);";
+
+/** The same for `quickToLoad`. A path of the program may be unknown, because people bundle the client with their functions. */
+const ownRequire =
+  "import{createRequire as $of}from'node:module';const $require=$of(process.execPath),require=$require;";
 
 /** Makes a program load quickly that starts often. */
 const quickToLoad = {
@@ -95,7 +100,7 @@ async function buildRelease() {
   const dist = join(root, 'dist');
   rmSync(dist, { recursive: true, force: true });
   const inputs = await bundle(dist, {
-    'cli/main': 'src/cli/main.ts',
+    'cli/run': 'src/cli/run.ts',
     'client/index': 'src/client/index.ts',
     'hsm/agent-main': 'src/hsm/process-main.ts',
     'sandbox/relay-main': 'src/delivery/sandbox/relay-main.ts',
@@ -103,6 +108,8 @@ async function buildRelease() {
     'server/prove-main': 'src/server/backups/prove-main.ts',
     'server/workers/worker-main': 'src/server/workers/worker-main.ts',
   });
+  inputs.push(...(await bundleStart(dist)));
+  inputs.push(...(await buildEveryday(root, join(dist, 'everyday'))));
   inputs.push(...(await bundleFunctions(join(dist, 'functions'))));
   writeFileSync(join(dist, 'commit'), `${commitOf(root)}\n`);
   writeFileSync(join(dist, 'build-id'), `${identityOf(dist)}\n`);
@@ -186,6 +193,19 @@ async function buildChaos() {
     cpSync(join(root, 'chaos', path), join(out, path), { recursive: true });
 }
 
+/** The program's first file imports nothing until it knows the command. */
+function bundleStart(dist) {
+  const rest = {
+    name: 'rest-of-the-program',
+    setup: ({ onResolve }) =>
+      onResolve({ filter: /^\.\/run\.ts$/ }, () => ({ path: './run.js', external: true })),
+  };
+  return bundle(dist, { 'cli/main': 'src/cli/main.ts' }, [], {
+    banner: { js: ownRequire },
+    plugins: [rest, quickToLoad],
+  });
+}
+
 /**
  * The client for serverless functions, and the extension for AWS Lambda. Each has modules of its own with only the code that
  * it uses, because a function loads them at each cold start.
@@ -193,10 +213,7 @@ async function buildChaos() {
 async function bundleFunctions(outdir) {
   const options = {
     chunkNames: '[name]-[hash]',
-    // A path of this program may be unknown, because people bundle the client with their functions.
-    banner: {
-      js: "import{createRequire as $of}from'node:module';const $require=$of(process.execPath),require=$require;",
-    },
+    banner: { js: ownRequire },
     plugins: [quickToLoad],
   };
   const client = { index: 'src/client/functions/index.ts' };

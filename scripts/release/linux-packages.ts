@@ -3,7 +3,8 @@ import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { flagsOf, type StrongroomRow } from '../../src/cli/command-table.ts';
-import { programRow, strongroomCommands } from '../../src/cli/commands/index.ts';
+import { strongroomCommands } from '../../src/cli/commands/index.ts';
+import { programRow } from '../../src/cli/commands/program-row.ts';
 import { completionScript } from '../../src/cli/input/completion.ts';
 import { nfpm, run } from './tools.ts';
 

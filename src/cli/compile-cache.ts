@@ -9,15 +9,18 @@ import { fileURLToPath } from 'node:url';
  * program or of the process can write to the folder, because the cached code is executed. Node 20 has no such cache.
  *
  * @param main the main module of the program.
+ * @returns the folder of the cache, if there is one.
  */
-export function enableCompileCache(main: string): void {
-  if (nodeModule.enableCompileCache === undefined || !main.endsWith('.js')) return;
+export function enableCompileCache(main: string): string | undefined {
+  if (nodeModule.enableCompileCache === undefined || !main.endsWith('.js')) return undefined;
   const { ENABLED, ALREADY_ENABLED } = nodeModule.constants.compileCacheStatus;
-  const folders = [fileURLToPath(new URL('../.compiled', main)), ...cacheAtHome()];
-  folders.some((folder) => {
+  const enable = (folder: string) => {
     const { status } = nodeModule.enableCompileCache(folder);
     return status === ENABLED || status === ALREADY_ENABLED;
-  });
+  };
+  const isEnabled =
+    enable(fileURLToPath(new URL('../.compiled', main))) || cacheAtHome().some(enable);
+  return isEnabled ? nodeModule.getCompileCacheDir() : undefined;
 }
 
 /** Returns no folder if this user has no home, or one in which others can write, such as `/tmp`. */

@@ -3,16 +3,20 @@
  * path, where no real file can be. Modules are loaded from there alone, so nothing is unpacked, and a `node_modules` folder
  * near the executable is never searched.
  */
-import { createRequire, isBuiltin, registerHooks } from 'node:module';
+import { createRequire, isBuiltin, type RegisterHooksOptions, registerHooks } from 'node:module';
 import { basename, join } from 'node:path';
 import { getAsset } from 'node:sea';
 import { pathToFileURL } from 'node:url';
+import { enableCompileCache } from './compile-cache.ts';
+import { everydayCommand } from './everyday/everyday-command.ts';
+import { runEveryday } from './everyday/run-everyday.ts';
 
 const root = pathToFileURL(`${process.execPath}/`).href;
 /** Only a module that Node has loaded itself may use `import()`. */
 const IMPORTER = `${root}import.cjs`;
+const MAIN = 'dist/cli/main.js';
 
-registerHooks({
+const hooks: RegisterHooksOptions = {
   resolve(specifier, context, next) {
     if (isBuiltin(specifier)) return next(specifier, context);
     const path = specifier === 'openpgp' ? `${root}openpgp.mjs` : specifier;
@@ -31,12 +35,22 @@ registerHooks({
     const source = getAsset(url.slice(root.length), 'utf8');
     return { format: 'module', source, shortCircuit: true };
   },
-});
+};
 
 const [module, args] = requested(process.argv.slice(2));
 process.argv = [process.execPath, join(process.execPath, module), ...args];
-const importModule = createRequire(process.execPath)(IMPORTER) as (url: string) => Promise<unknown>;
-void importModule(root + module);
+const command = module === MAIN ? everydayCommand(args) : undefined;
+if (command === undefined) {
+  registerHooks(hooks);
+  const load = createRequire(process.execPath)(IMPORTER) as (url: string) => Promise<unknown>;
+  void load(root + module);
+} else {
+  void runEveryday(command, {
+    folder: join(process.execPath, 'dist/everyday'),
+    read: (name) => Buffer.from(getAsset(`dist/everyday/${name}`)),
+    cacheFolder: enableCompileCache(root + MAIN),
+  });
+}
 
 /** The program starts its child processes like Node scripts: with Node's flags, if any, and the path of a module. */
 function requested(words: readonly string[]): readonly [module: string, args: readonly string[]] {
@@ -45,5 +59,5 @@ function requested(words: readonly string[]): readonly [module: string, args: re
   if (child !== undefined) return [child, words.slice(at + 1)];
   // A link with Vault's name is a drop-in replacement for it.
   const isVault = basename(process.argv0, '.exe') === 'vault';
-  return ['dist/cli/main.js', isVault ? ['vault', ...words] : words];
+  return [MAIN, isVault ? ['vault', ...words] : words];
 }

@@ -1,8 +1,19 @@
 #!/usr/bin/env node
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { enableCompileCache } from './compile-cache.ts';
+import { everydayCommand } from './everyday/everyday-command.ts';
+import { runEveryday } from './everyday/run-everyday.ts';
 
-enableCompileCache(import.meta.url);
+const isBuilt = import.meta.url.endsWith('.js');
+const cacheFolder = enableCompileCache(import.meta.url);
+const command = everydayCommand(process.argv.slice(2));
+if (isBuilt && command !== undefined) {
+  const folder = fileURLToPath(new URL('../everyday', import.meta.url));
+  const read = (name: string) => readFileSync(join(folder, name));
+  await runEveryday(command, { folder, read, cacheFolder });
+}
 const { runProcess } = await loadProgram();
 await runProcess();
 
@@ -12,7 +23,7 @@ await runProcess();
  */
 async function loadProgram(): Promise<typeof import('./run.ts')> {
   const withChaos = new URL('../../dist-chaos/run.js', import.meta.url);
-  const needsChaos = process.argv.includes('chaos') && import.meta.url.endsWith('.js');
+  const needsChaos = process.argv.includes('chaos') && isBuilt;
   if (needsChaos && existsSync(withChaos)) return await import(withChaos.href);
   return await import('./run.ts');
 }

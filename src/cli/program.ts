@@ -2,7 +2,8 @@ import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 
 import { hasCode, InvariantError, invariant, type StrongroomError } from '../lib/index.ts';
 import { formatOf } from './cli.ts';
 import { flagsOf, type StrongroomRow } from './command-table.ts';
-import { headingOf, programRow, strongroomCommands } from './commands/index.ts';
+import { headingOf, strongroomCommands } from './commands/index.ts';
+import { programRow } from './commands/program-row.ts';
 import { exitStatus, exitStatusOf } from './errors/exit-status.ts';
 import { explainFailure } from './errors/explain.ts';
 import { commanderError, usageError } from './errors/usage.ts';

@@ -2,7 +2,6 @@ import type { CommandTable, StrongroomRow } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { completionScript } from '../input/completion.ts';
 import { flag } from '../input/flag.ts';
-import { everyFormat } from '../output/document.ts';
 import { agentCommand } from './agent.ts';
 import { approvalCommands } from './approval.ts';
 import { auditCommands } from './audit.ts';
@@ -32,6 +31,7 @@ import { pathCommands } from './path.ts';
 import { pkiCommands } from './pki.ts';
 import { policyCommands } from './policy.ts';
 import { printCommands } from './print.ts';
+import { programRow } from './program-row.ts';
 import { rotationCommands } from './rotation.ts';
 import { runCommand } from './run.ts';
 import { scanCommand } from './scan.ts';
@@ -142,18 +142,3 @@ export function headingOf(name: string): string {
     ) ?? ''
   );
 }
-
-/** The program itself, with the flags that all its commands have. */
-export const programRow: StrongroomRow = {
-  about: 'Strongroom: a distributed secrets vault',
-  flags: {
-    '-a, --address <host:port>': 'nodes, separated by commas (STRONGROOM_ADDR)',
-    '--ca-cert <file>': "the cluster's CA (STRONGROOM_CACERT)",
-    '--namespace <path>': 'the namespace to work in (STRONGROOM_NAMESPACE)',
-    '--region <region>': 'prefer nodes of this region (STRONGROOM_REGION)',
-    '--timeout <duration>': 'timeout of each request (STRONGROOM_TIMEOUT; 30s)',
-    '--insecure-plaintext': 'disable TLS; for development only',
-    '--show-policy': 'print the policy that the command needs, and do nothing else',
-    '--format <format>': flag.text('STRONGROOM_FORMAT', { choices: everyFormat }),
-  },
-};

@@ -1,5 +1,6 @@
 import { flagsOf } from '../command-table.ts';
-import { programRow, strongroomCommands } from '../commands/index.ts';
+import { strongroomCommands } from '../commands/index.ts';
+import { programRow } from '../commands/program-row.ts';
 
 /** Flags of `vault`, and their names here. */
 const ALIASES: Readonly<Record<string, string>> = {
