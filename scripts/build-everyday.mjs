@@ -38,6 +38,8 @@ export async function buildEveryday(root, outdir) {
       legalComments: 'none',
       minifyWhitespace: true,
       minifySyntax: true,
+      sourcemap: true,
+      sourcesContent: false,
       metafile: true,
       logLevel: 'warning',
       plugins,
