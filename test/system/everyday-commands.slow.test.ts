@@ -1,0 +1,116 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import {
+  type DevelopmentNode,
+  rootToken,
+  startDevelopmentNode,
+} from '../harness/development-node.ts';
+import { loadedIn, oldestNode, release } from '../harness/release.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+
+const START_MS = 120_000;
+const PASSWORD = 'correct-horse-4711';
+const main = join(release, 'cli/main.js');
+const home = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
+let node: DevelopmentNode;
+
+function run(args: readonly string[], more = {}, program = [process.execPath, main]) {
+  const target = { STRONGROOM_ADDR: node.address, STRONGROOM_INSECURE_PLAINTEXT: '1' };
+  const env = { PATH: process.env['PATH'], HOME: home, STRONGROOM_TOKEN: rootToken, ...target };
+  const [runtime = '', ...before] = program;
+  const options = { env: { ...env, ...more }, input: 'pw', encoding: 'utf8' } as const;
+  const { status, stdout, stderr } = spawnSync(runtime, [...before, ...args], options);
+  return { status, stdout, stderr: stderr.replace(/strongroom why [\w-]+/, 'strongroom why ID') };
+}
+
+const getPassword = (more = {}, program?: string[]) =>
+  run(['kv', 'get', '--field', 'password', 'secret/db'], more, program).stdout.trim();
+
+beforeAll(async () => {
+  node = await startDevelopmentNode([main], home);
+  for (const line of [
+    `kv put secret/db password=${PASSWORD}`,
+    'auth enable userpass',
+    'write auth/userpass/users/ann password=pw',
+  ])
+    expect(run(line.split(' '))).toMatchObject({ status: 0 });
+}, START_MS);
+afterAll(async () => {
+  await node[Symbol.asyncDispose]();
+  rmSync(home, { recursive: true });
+});
+
+test.each([
+  'kv get secret/db',
+  'run --from secret/db -- true',
+  'status',
+  'login --method userpass username=ann password=-',
+])(
+  '"strongroom %s" loads neither other commands nor the codecs of all messages',
+  (line) => {
+    const folder = temporaryFolder();
+    expect(run(line.split(' '), { NODE_V8_COVERAGE: folder })).toMatchObject({ status: 0 });
+    const loaded = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
+    expect(loaded.join()).toContain('everyday/main.js');
+    expect(loaded.join()).not.toMatch(/dist\/modules\/|everyday\/codecs\.js/);
+    expect(loadedIn(folder).folders).not.toContain('vault');
+  },
+  START_MS,
+);
+
+test.each([
+  'kv get secret/db --format json --field password',
+  'kv get secret/missing',
+  'kv get --no-such-flag secret/db',
+  'kv get --help',
+  'kv list secret/',
+  'kv patch secret/missing a=b',
+  'run --help',
+  'run --from secret/db -- printenv password',
+  'login --method userpass username=nobody password=-',
+])(
+  '"strongroom %s" answers like the whole program',
+  (line) => {
+    const whole = [process.execPath, 'src/cli/main.ts'];
+    expect(run(line.split(' '))).toEqual(run(line.split(' '), {}, whole));
+  },
+  START_MS,
+);
+
+test(
+  'the cache of compiled code is private, holds no secret, and is replaced when it is damaged',
+  () => {
+    const cache = { NODE_COMPILE_CACHE: temporaryFolder() };
+    expect(getPassword(cache)).toBe(PASSWORD);
+    const files = readdirSync(cache.NODE_COMPILE_CACHE, { recursive: true, encoding: 'utf8' })
+      .filter((name) => name.includes('everyday-'))
+      .map((name) => join(cache.NODE_COMPILE_CACHE, name));
+    expect(files.length).toBeGreaterThan(0);
+    const inodes = () => files.map((file) => statSync(file).ino);
+    const first = inodes();
+    expect(getPassword(cache)).toBe(PASSWORD);
+    expect(inodes()).toEqual(first);
+
+    const damaged = files.map((file) => {
+      const bytes = readFileSync(file);
+      expect(statSync(file).mode & 0o077).toBe(0);
+      expect(bytes.includes(PASSWORD)).toBe(false);
+      writeFileSync(file, bytes.fill(0xff, bytes.length >> 1));
+      return bytes;
+    });
+    expect(getPassword(cache)).toBe(PASSWORD);
+    expect(files.filter((file, at) => damaged[at]?.equals(readFileSync(file)))).toEqual([]);
+  },
+  START_MS,
+);
+
+test('a command works without a cache', () => {
+  expect(getPassword({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe(PASSWORD);
+});
+
+test.skipIf(oldestNode === undefined)('a command works on the oldest Node', () => {
+  expect(getPassword({}, [oldestNode ?? '', main])).toBe(PASSWORD);
+});
