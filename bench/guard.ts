@@ -1,6 +1,6 @@
-// Compares the processor time of requests with the last release, in three minutes: before a change is finished, this
-// shows whether it made them more expensive, and in which folder. Both builds are loaded in turn, so other programs
-// affect both.
+// Compares the processor time of requests, a node's memory and the time of a command with the last release, in four
+// minutes. Before a change is finished, this shows whether it made them more expensive, and in which folder. Both builds
+// are loaded in turn, so other programs affect both.
 //
 //   npm run bench -- guard
 //   npm run bench -- guard --only login --rounds 9
@@ -16,8 +16,9 @@ import {
   startDevelopmentNode,
 } from '../test/harness/development-node.ts';
 import { type Load, load } from './beside.ts';
+import { type Command, commandTimes } from './command-time.ts';
 import { type CpuProfile, PartsOfTime } from './leader-parts.ts';
-import { median, threadMicroseconds } from './measure.ts';
+import { median, privateMegabytes, threadMicroseconds } from './measure.ts';
 import { releasedBuild } from './released-build.ts';
 import { renderTable } from './report.ts';
 
@@ -32,6 +33,9 @@ const { values: flags } = parseArgs({
 });
 /** A request may cost this much more before it counts as slower. */
 const RATIO_MAX = 1.05;
+/** The same for memory, which also depends on when the collector has run. */
+const MEMORY_RATIO_MAX = 1.2;
+const COMMAND_RUNS = 21;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
 const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
@@ -49,6 +53,23 @@ try {
   await using after = await start(program);
   const [old, own] = [await loadsOf(before), await loadsOf(after)];
   const rows: string[][] = [];
+  const costs = [['cost', 'ratio', 'this build', released.commit]];
+  const addCost = (name: string, [ours = 0, theirs = 0]: readonly number[], max: number) => {
+    if (ours / theirs > max) process.exitCode = 1;
+    costs.push([name, (ours / theirs).toFixed(2), ours.toFixed(0), theirs.toFixed(0)]);
+  };
+  const megabytes = () => [after, before].map(({ pid }) => privateMegabytes(pid));
+  const commands = [kvGet(program, after), kvGet(released.program, before)];
+  addCost('ms of "kv get"', await commandTimes(commands, COMMAND_RUNS), RATIO_MAX);
+  addCost('MB before the load', megabytes(), MEMORY_RATIO_MAX);
+  /** The most that each build has had right after a load, because an idle node gives memory back. */
+  const peaks = new Map<number, number>();
+  const measured = async (one: Load) => {
+    const sample = await load(one, how);
+    for (const pid of one.pids)
+      peaks.set(pid, Math.max(peaks.get(pid) ?? 0, privateMegabytes(pid)));
+    return sample;
+  };
   for (const [name, ours] of Object.entries(own)) {
     const theirs = old[name];
     const isChosen = name.includes(flags.only);
@@ -60,8 +81,8 @@ try {
     for (let round = 0; round < Number(flags.rounds); round++) {
       // The builds take turns at going first, so that neither gains from the order.
       const isOursFirst = round % 2 === 1;
-      const first = await load(isOursFirst ? ours : theirs, how);
-      const second = await load(isOursFirst ? theirs : ours, how);
+      const first = await measured(isOursFirst ? ours : theirs);
+      const second = await measured(isOursFirst ? theirs : ours);
       const [ofOurs, beside] = isOursFirst ? [first, second] : [second, first];
       ratios.push(ofOurs.serverCpuUs / beside.serverCpuUs);
     }
@@ -82,8 +103,17 @@ try {
       ...rows,
     ]),
   );
+  const underLoad = [after, before].map(({ pid }) => peaks.get(pid) ?? 0);
+  if (peaks.size > 0) addCost('MB under load', underLoad, MEMORY_RATIO_MAX);
+  process.stdout.write(`\n${renderTable(costs)}`);
 } finally {
   await rm(folder, { recursive: true, force: true });
+}
+
+function kvGet(main: string, { address }: DevelopmentNode): Command {
+  const target = { STRONGROOM_ADDR: address, STRONGROOM_INSECURE_PLAINTEXT: '1' };
+  const env = { ...target, STRONGROOM_TOKEN: rootToken, HOME: folder };
+  return { words: [process.execPath, main, 'kv', 'get', 'secret/guard'], env };
 }
 
 /** The part of the program that takes most time in addition to what it took before. */
@@ -129,6 +159,7 @@ async function loadsOf(node: DevelopmentNode): Promise<Readonly<Record<string, L
     const text = await answer.text();
     return text === '' ? {} : (JSON.parse(text) as { data: Record<string, unknown> }).data;
   };
+  await ask('POST', 'secret/data/guard', { data: { password: 'x' } });
   await ask('POST', 'sys/mounts/transit', { type: 'transit' });
   await ask('POST', 'transit/keys/guard');
   await ask('POST', 'sys/auth/approle', { type: 'approle' });

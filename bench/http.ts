@@ -1,16 +1,9 @@
 // Measures the HTTP API in turn with a bare `node:http` server that echoes JSON: reads and writes of secrets
 // on the leader and on a read replica, and logins by AppRole, compared with writes. Then it measures how long
-// it takes to look up a path in parsed policies. With --openbao, it compares the same reads and writes with a
-// running OpenBao.
+// it takes to look up a path in parsed policies.
 //
 //   npm run bench -- http
 //   npm run bench -- http --only get --rounds 9
-//   OPENBAO_TOKEN=... npm run bench -- http --in-flight 32 --openbao https://10.0.0.1:8200
-//
-// OpenBao needs a KV 2 engine at secret/. If it has several nodes (--openbao URL,URL), name the active one
-// first; as many of our nodes are then loaded, including the leader. NODE_EXTRA_CA_CERTS names the file of
-// its CA. With the ids of all its processes on this machine (--openbao-pids PID,PID), the processor time is
-// printed, which is more reliable than rates on a busy machine.
 import { parseArgs } from 'node:util';
 import { Acl } from '../src/vault/policy/acl.ts';
 import { parsePolicy } from '../src/vault/policy/index.ts';
@@ -30,8 +23,6 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '4' },
     warm: { type: 'string', default: '10' },
     'in-flight': { type: 'string', default: '64' },
-    openbao: { type: 'string' },
-    'openbao-pids': { type: 'string', default: '' },
   },
 });
 const RULES = 20;
@@ -45,15 +36,10 @@ const how = {
   warmSeconds: Number(flags.warm),
   inFlight: Number(flags['in-flight']),
 };
-const openbao = flags.openbao?.split(',');
-await using cluster = await startStrongroom({
-  basePort: 24_800,
-  replicas: openbao === undefined ? 1 : 0,
-  tls: openbao?.[0]?.startsWith('https:') === true,
-});
+await using cluster = await startStrongroom({ basePort: 24_800, replicas: 1 });
 const leader = await cluster.leader();
 await using echo = await startEcho();
-const all = openbao === undefined ? await besideEcho() : await besideOpenBao(openbao);
+const all = await besideEcho();
 const cells: Cell[] = [];
 for (const one of all.filter(({ name }) => name.includes(flags.only)))
   cells.push(await measureBeside(one, how));
@@ -88,26 +74,6 @@ async function besideEcho(): Promise<readonly Case[]> {
     { name: 'put, replica', ours: onNodes('http.put', [replica]), peer },
     // A login may cost as much as two writes.
     { name: 'login, beside puts', ours: login, peer: put, goal: 0.5 },
-  ];
-}
-
-async function besideOpenBao(urls: readonly string[]): Promise<readonly Case[]> {
-  const token = process.env['OPENBAO_TOKEN'];
-  if (token === undefined) throw new Error('OPENBAO_TOKEN has to hold a token of the OpenBao');
-  const pids = flags['openbao-pids'].split(',').filter(Boolean).map(Number);
-  const followers = cluster.nodes.filter(({ id }) => id !== leader.id);
-  const nodes = [leader, ...followers].slice(0, urls.length);
-  const besideOurs = (call: HttpCall) => ({
-    ours: onNodes(call, nodes),
-    peer: { call, urls, headers: { 'x-vault-token': token }, pids },
-  });
-  const [put, get] = [besideOurs('http.put'), besideOurs('http.get')];
-  await fill(put.ours);
-  await fill(put.peer);
-  return [
-    // Reads come first, because writes make new versions, which would be read for the first time again.
-    { name: 'get, beside OpenBao', ...get, ours: await readBefore(get.ours), goal: 3 },
-    { name: 'put, beside OpenBao', ...put, goal: 5 },
   ];
 }
 

@@ -17,6 +17,12 @@ export interface BenchNode {
   readonly dataDir: string;
 }
 
+/** The parts of a node's configuration file that benchmarks change. */
+interface NodeFile {
+  readonly raft?: object;
+  readonly audit: { readonly files: readonly object[] };
+}
+
 /** A running local cluster with encryption, policy and audit on. */
 export interface StrongroomCluster extends AsyncDisposable {
   readonly nodes: readonly BenchNode[];
@@ -31,6 +37,8 @@ export interface StrongroomCluster extends AsyncDisposable {
   leader(): Promise<BenchNode>;
   /** Starts nodes that were killed. */
   restart(): Promise<void>;
+  /** Restarts all nodes with a changed configuration. */
+  reconfigure(change: (config: NodeFile) => NodeFile): Promise<void>;
 }
 
 /** @throws Error with the message of `strongroom up` if that fails. */
@@ -80,12 +88,17 @@ export async function startStrongroom(options: {
     await down().catch(() => {});
     await rm(folder, { recursive: true, force: true });
   };
+  const upWith = async (nodes: readonly BenchNode[], change: (config: NodeFile) => NodeFile) => {
+    await down();
+    for (const { dataDir } of nodes) {
+      const file = join(dataDir, '..', 'node.json');
+      await writeFile(file, JSON.stringify(change(JSON.parse(await readFile(file, 'utf8')))));
+    }
+    return await up();
+  };
   const start = async () => {
     const first = await up();
-    if (options.syncsAudit !== true) return first;
-    await down();
-    for (const node of first.nodes) await syncAudit(join(node.dataDir, '..', 'node.json'));
-    return await up();
+    return options.syncsAudit === true ? await upWith(first.nodes, withSyncedAudit) : first;
   };
   let document = await start().catch(async (error: unknown) => {
     await stop();
@@ -123,6 +136,9 @@ export async function startStrongroom(options: {
     async restart() {
       document = await up();
     },
+    async reconfigure(change) {
+      document = await upWith(document.nodes, change);
+    },
     async [Symbol.asyncDispose]() {
       await client.close();
       await stop();
@@ -130,8 +146,7 @@ export async function startStrongroom(options: {
   };
 }
 
-async function syncAudit(configFile: string): Promise<void> {
-  const config = JSON.parse(await readFile(configFile, 'utf8'));
-  for (const file of config.audit.files) file.sync = true;
-  await writeFile(configFile, JSON.stringify(config));
+function withSyncedAudit(config: NodeFile): NodeFile {
+  const files = config.audit.files.map((file) => ({ ...file, sync: true }));
+  return { ...config, audit: { ...config.audit, files } };
 }
