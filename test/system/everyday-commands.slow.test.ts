@@ -36,7 +36,7 @@ beforeAll(async () => {
     'auth enable userpass',
     'write auth/userpass/users/ann password=pw',
   ])
-    expect(run(line.split(' '))).toMatchObject({ status: 0 });
+    if (run(line.split(' ')).status !== 0) throw new Error(`Cannot run ${line}`);
 }, START_MS);
 afterAll(async () => {
   await node[Symbol.asyncDispose]();
