@@ -16,11 +16,12 @@
  * key, so each value also has a commitment to key and location (`committing-aead.ts`). Nonces depend on the plaintext,
  * too, so a cloned virtual machine never uses one for two different values (`hedged-nonce.ts`).
  *
- * A value's key is derived from two keys of the keyring: that of its epoch, and that of its namespace. So a new epoch
- * changes the key of all new writes at once, while old values stay readable until they are rewrapped. Deleting one
- * namespace key makes a tenant's data unreadable, except in backups that have the older keyring. Names depend only on
- * the namespace key, because a lookup must find them in every epoch. The root key encrypts the keyring and no value, so
- * replacing it rewrites no data.
+ * A value's key is derived from two keys: that of its epoch, and that of its namespace. So a new epoch changes the key
+ * of all new writes at once, while old values stay readable until they are rewrapped. Deleting one namespace key makes
+ * a tenant's data unreadable, except in backups that still have it. Names depend only on the namespace key, because a
+ * lookup must find them in every epoch. The root key encrypts the keyring and no value, so replacing it rewrites no
+ * data. The keyring has the epochs' keys, and encrypts each namespace's key as a record of its own, which is loaded when
+ * it is needed (`namespace-key-record.ts`).
  *
  * The barrier doesn't hide the lengths of values or when they are written. Nor does it notice an old value that is put
  * back in its own location, because a value has to stay readable after a restore.
@@ -29,7 +30,7 @@
 
 import type { SecretBytes } from '../lib/index.ts';
 import type { Keyring } from './keyring.ts';
-import type { Location } from './location.ts';
+import type { Location, Uuid } from './location.ts';
 
 /** A store key, seen from a folder above it. */
 export interface Child {
@@ -42,8 +43,8 @@ export interface Child {
 }
 
 /**
- * The encryption layer between storage (plaintext) and the store (ciphertext). It is synchronous, because the keys are
- * in memory while unsealed. Disposal overwrites them, and every later call throws `barrier.sealed`.
+ * The encryption layer between storage (plaintext) and the store (ciphertext). It is synchronous, because a key is
+ * either in memory or one read away. Disposal overwrites the keys, and every later call throws `barrier.sealed`.
  *
  * A call for a namespace without a key throws `barrier.no-namespace-key`. A call with an invalid location throws
  * `request.invalid`.
@@ -101,6 +102,9 @@ export interface Barrier extends Disposable {
     decode: (plaintext: Uint8Array) => T,
   ): void;
 
+  /** Whether a namespace has a key. @throws StrongroomError `barrier.tampered` if its record is damaged. */
+  hasNamespace(namespace: Uuid): boolean;
+
   /** The epoch that new values are sealed under. */
   readonly epoch: number;
   /**
@@ -125,4 +129,6 @@ export interface Barrier extends Disposable {
    * @throws StrongroomError `barrier.keyring-stale` when it is older than the present one.
    */
   useKeyring(keyring: Keyring): void;
+  /** Overwrites the loaded namespace keys, and forgets what they decrypted. Call it when a key record was deleted. */
+  forgetNamespaceKeys(): void;
 }

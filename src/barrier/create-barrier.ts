@@ -30,6 +30,7 @@ import {
   SEALED_SPACE,
   SEGMENTS_MAX,
 } from './location-key.ts';
+import type { ReadKeyRecord } from './namespace-key-record.ts';
 import { isSealWrapped, noSealWrapKey, type SealWrapKey, wrappedValueKey } from './seal-wrapped.ts';
 import { openSegment, sealSegment, segmentLengthAt } from './sealed-segment.ts';
 import { NONCE_BYTES } from './sodium.ts';
@@ -56,6 +57,8 @@ export const VALUE_OVERHEAD_BYTES = VALUE_HEAD_BYTES + SEALED_OVERHEAD_BYTES;
 export interface BarrierOptions {
   /** The barrier copies the keyring, so the caller still has to dispose it. */
   readonly keyring: Keyring;
+  /** Supplies the keys of namespaces. Without it, only those in the keyring itself can be used. */
+  readonly readKeyRecord?: ReadKeyRecord;
   readonly random: Random;
   /** The limit of each cache of names, instead of the default. */
   readonly namesCachedMax?: number;
@@ -66,7 +69,8 @@ export interface BarrierOptions {
 /** Creates a barrier. `loadSodium()` must have resolved before. */
 export function createBarrier(options: BarrierOptions): Barrier {
   const { keyring, random, namesCachedMax, sealWrapKey = noSealWrapKey } = options;
-  const held = { keys: new KeyCache(keyring), nonces: new HedgedNonces(random), sealWrapKey };
+  const keys = new KeyCache(keyring, options.readKeyRecord ?? (() => undefined));
+  const held = { keys, nonces: new HedgedNonces(random), sealWrapKey };
   const { sealed, opened } = NAMES_CACHED_MAX;
   return new KeyringBarrier(held, {
     sealed: namesCachedMax ?? sealed,
@@ -113,6 +117,16 @@ class KeyringBarrier implements Barrier {
     return this.#unsealed().hasEpoch(epoch);
   }
 
+  hasNamespace(namespace: Uuid): boolean {
+    return this.#unsealed().hasNamespace(namespace);
+  }
+
+  forgetNamespaceKeys(): void {
+    using present = this.#unsealed();
+    this.#held.keys = present.renewed();
+    this.#forgetNames();
+  }
+
   useKeyring(keyring: Keyring): void {
     const present = this.#unsealed();
     if (keyring.generation < present.generation) {
@@ -121,7 +135,7 @@ class KeyringBarrier implements Barrier {
         `Cannot go back from keyring generation ${present.generation} to ${keyring.generation}`,
       );
     }
-    this.#held.keys = new KeyCache(keyring);
+    this.#held.keys = present.renewed(keyring);
     present[Symbol.dispose]();
   }
 

@@ -4,7 +4,9 @@ export {
   addEpoch,
   addNamespaceKey,
   addNamespaceKeys,
+  addWrappingKey,
   dropEpoch,
+  dropOlderWrappingKeys,
   EPOCHS_MAX,
   Keyring,
   NAMESPACES_MAX,
@@ -23,6 +25,14 @@ export {
   SEALED_SPACE,
   sealedRange,
 } from './location-key.ts';
+export {
+  moveKeysToRecords,
+  NAMESPACE_KEY_RECORDS,
+  namespaceKeyRecord,
+  newNamespaceKeyRecord,
+  type ReadKeyRecord,
+  rewrapNamespaceKeyRecord,
+} from './namespace-key-record.ts';
 export { isSealWrapped, newMountId, type SealWrapKey } from './seal-wrapped.ts';
 export { loadSodium } from './sodium.ts';
 export { systemKey } from './system-key.ts';

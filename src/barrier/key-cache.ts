@@ -1,46 +1,53 @@
 import { hex, latin1Text, lengthPrefixed, StrongroomError, utf8Bytes } from '../lib/index.ts';
-import { Keyring } from './keyring.ts';
+import { copyOfKeyring, type Keyring } from './keyring.ts';
 import { isSameUuid, type Uuid } from './location.ts';
 import { keyedHash } from './message-buffer.ts';
+import {
+  namespaceKeyRecord,
+  type ReadKeyRecord,
+  unwrapNamespaceKey,
+} from './namespace-key-record.ts';
 import { NameKeys } from './sealed-segment.ts';
 import { KEY_BYTES } from './sodium.ts';
 
-/** The number of cached keys; others are derived again when needed. */
-const DERIVED_KEYS_MAX = 8192;
+/** The number of namespaces whose keys are in memory. Those of the others are loaded when needed. */
+export const NAMESPACES_CACHED_MAX = 2048;
 
 const LABELS = {
   value: utf8Bytes('strongroom/barrier/value-key/v1'),
   secret: utf8Bytes('strongroom/barrier/secret/v1'),
 };
 
-/** Keys that are derived for one namespace. */
+/** The key of one namespace, and those that are derived from it. */
 interface NamespaceKeys {
   readonly namespace: Uuid;
+  readonly key: Uint8Array;
   readonly names: NameKeys;
   /** The keys of the namespace's values, by epoch. */
   readonly values: Map<number, Uint8Array>;
 }
 
-/** A keyring in use, with the keys that were derived from it. All are overwritten on disposal. */
+/**
+ * A keyring in use, with the keys of the namespaces that were used last. A key is overwritten when it is evicted, so a
+ * caller must be done with it before it asks for one of another namespace. All are overwritten on disposal.
+ */
 export class KeyCache implements Disposable {
   readonly #keyring: Keyring;
-  /** Derived keys by the namespace's uuid, as Latin-1 text. */
-  readonly #derived = new Map<string, NamespaceKeys>();
-  #derivedCount = 0;
+  readonly #readKeyRecord: ReadKeyRecord;
+  /** By the namespace's uuid, as Latin-1 text. The least recently used comes first. */
+  readonly #loaded = new Map<string, NamespaceKeys>();
   /** The keys that were used last, because consecutive requests are often for the same namespace. */
   #latest: NamespaceKeys | undefined;
 
   /** Copies the keys of `keyring`. */
-  constructor(keyring: Keyring) {
-    const content = keyring.reveal();
-    const copy = <K>(map: ReadonlyMap<K, Uint8Array>) =>
-      new Map([...map].map(([name, key]) => [name, Uint8Array.from(key)] as const));
-    this.#keyring = new Keyring({
-      ...content,
-      secretsKey: Uint8Array.from(content.secretsKey),
-      epochKeys: copy(content.epochKeys),
-      namespaceKeys: copy(content.namespaceKeys),
-    });
+  constructor(keyring: Keyring, readKeyRecord: ReadKeyRecord) {
+    this.#keyring = copyOfKeyring(keyring);
+    this.#readKeyRecord = readKeyRecord;
+  }
+
+  /** Returns an empty cache over the same records, and by default the same keyring. */
+  renewed(keyring = this.#keyring): KeyCache {
+    return new KeyCache(keyring, this.#readKeyRecord);
   }
 
   get generation(): number {
@@ -56,11 +63,11 @@ export class KeyCache implements Disposable {
   }
 
   hasNamespace(namespace: Uuid): boolean {
-    return this.#keyring.hasNamespace(namespace);
+    return this.#find(namespace) !== undefined;
   }
 
   nameKeys(namespace: Uuid): NameKeys {
-    return this.#derivedOf(namespace).names;
+    return this.#require(namespace).names;
   }
 
   /**
@@ -68,16 +75,15 @@ export class KeyCache implements Disposable {
    * either is destroyed. `undefined` when the keyring has no such epoch.
    */
   valueKey(namespace: Uuid, epoch: number): Uint8Array | undefined {
-    const known = this.#derivedOf(namespace).values.get(epoch);
+    const keys = this.#require(namespace);
+    const known = keys.values.get(epoch);
     if (known !== undefined) return known;
     const epochKey = this.#keyring.reveal().epochKeys.get(epoch);
     if (epochKey === undefined) return undefined;
-    const input = lengthPrefixed(LABELS.value, this.#namespaceKey(namespace), namespace);
+    const input = lengthPrefixed(LABELS.value, keys.key, namespace);
     const key = keyedHash(KEY_BYTES, epochKey, input);
     input.fill(0);
-    this.#evict();
-    this.#derivedOf(namespace).values.set(epoch, key);
-    this.#derivedCount++;
+    keys.values.set(epoch, key);
     return key;
   }
 
@@ -87,55 +93,62 @@ export class KeyCache implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#forgetDerived();
+    for (const keys of this.#loaded.values()) overwrite(keys);
+    this.#loaded.clear();
+    this.#latest = undefined;
     this.#keyring[Symbol.dispose]();
   }
 
-  #derivedOf(namespace: Uuid): NamespaceKeys {
+  #require(namespace: Uuid): NamespaceKeys {
+    const keys = this.#find(namespace);
+    if (keys !== undefined) return keys;
+    throw new StrongroomError(
+      'barrier.no-namespace-key',
+      'Cannot encrypt or decrypt: the key of this namespace was destroyed',
+      { details: { namespace: hex(namespace) } },
+    );
+  }
+
+  /** A missing key is not remembered, so a namespace that is created later needs no notice. */
+  #find(namespace: Uuid): NamespaceKeys | undefined {
     if (this.#latest !== undefined && isSameUuid(this.#latest.namespace, namespace)) {
       return this.#latest;
     }
     const name = latin1Text(namespace);
-    this.#latest = this.#derived.get(name) ?? this.#derive(namespace, name);
-    return this.#latest;
+    const keys = this.#loaded.get(name) ?? this.#load(namespace);
+    if (keys === undefined) return undefined;
+    this.#loaded.delete(name);
+    this.#loaded.set(name, keys);
+    this.#latest = keys;
+    if (this.#loaded.size > NAMESPACES_CACHED_MAX) this.#evictOldest();
+    return keys;
   }
 
-  #derive(namespace: Uuid, name: string): NamespaceKeys {
-    const created = {
-      namespace: Uint8Array.from(namespace),
-      names: new NameKeys(this.#namespaceKey(namespace), namespace),
-      values: new Map<number, Uint8Array>(),
-    };
-    this.#evict();
-    this.#derived.set(name, created);
-    this.#derivedCount++;
-    return created;
+  #load(namespace: Uuid): NamespaceKeys | undefined {
+    const key = this.#namespaceKey(namespace);
+    if (key === undefined) return undefined;
+    const names = new NameKeys(key, namespace);
+    return { namespace: Uint8Array.from(namespace), key, names, values: new Map() };
   }
 
-  #namespaceKey(namespace: Uuid): Uint8Array {
-    const name = hex(namespace);
-    const key = this.#keyring.reveal().namespaceKeys.get(name);
-    if (key === undefined) {
-      throw new StrongroomError(
-        'barrier.no-namespace-key',
-        'Cannot encrypt or decrypt: the key of this namespace was destroyed, and is no longer in the keyring',
-        { details: { namespace: name } },
-      );
-    }
-    return key;
+  #namespaceKey(namespace: Uuid): Uint8Array | undefined {
+    const inKeyring = this.#keyring.reveal().namespaceKeys.get(hex(namespace));
+    if (inKeyring !== undefined) return Uint8Array.from(inKeyring);
+    if (!this.#keyring.hasKeyRecords) return undefined;
+    const record = this.#readKeyRecord(namespaceKeyRecord(namespace));
+    return record && unwrapNamespaceKey(this.#keyring, namespace, record);
   }
 
-  #evict(): void {
-    if (this.#derivedCount >= DERIVED_KEYS_MAX) this.#forgetDerived();
+  #evictOldest(): void {
+    const [oldest] = this.#loaded;
+    if (oldest === undefined) return;
+    this.#loaded.delete(oldest[0]);
+    overwrite(oldest[1]);
   }
+}
 
-  #forgetDerived(): void {
-    for (const { names, values } of this.#derived.values()) {
-      names[Symbol.dispose]();
-      for (const key of values.values()) key.fill(0);
-    }
-    this.#derived.clear();
-    this.#latest = undefined;
-    this.#derivedCount = 0;
-  }
+function overwrite({ key, names, values }: NamespaceKeys): void {
+  key.fill(0);
+  names[Symbol.dispose]();
+  for (const value of values.values()) value.fill(0);
 }

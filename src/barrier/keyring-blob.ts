@@ -12,9 +12,12 @@ import { EPOCHS_MAX, Keyring, NAMESPACES_MAX, UUID_BYTES } from './keyring.ts';
 import { KEY_BYTES, NONCE_BYTES } from './sodium.ts';
 
 const FORMAT = 1;
+/** The format with wrapping keys. An older release rejects it, because it would take key records for destroyed keys. */
+const WRAPPING_FORMAT = 2;
 const LABEL = utf8Bytes('strongroom/barrier/keyring/v1');
 const HEAD_BYTES = 1 + 8 + 4 + KEY_BYTES + 4 + 4;
-const EPOCH_BYTES = 4 + KEY_BYTES;
+/** An epoch's key or a wrapping key, with its number. */
+const NUMBERED_BYTES = 4 + KEY_BYTES;
 const NAMESPACE_BYTES = UUID_BYTES + KEY_BYTES;
 
 /**
@@ -33,7 +36,7 @@ export function sealKeyring(
   const plaintext = encode(keyring);
   try {
     return sealCommitted({
-      head: Uint8Array.of(FORMAT),
+      head: Uint8Array.of(formatOf(keyring)),
       key: root.reveal(),
       nonce: random.bytes(NONCE_BYTES),
       aad: aadOf(context),
@@ -50,10 +53,10 @@ export function sealKeyring(
  *   `barrier.tampered` when its content was changed.
  */
 export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8Array): Keyring {
-  if (blob[0] !== FORMAT) {
+  if (blob[0] !== FORMAT && blob[0] !== WRAPPING_FORMAT) {
     throw new StrongroomError(
       'barrier.tampered',
-      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT}`,
+      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT} and ${WRAPPING_FORMAT}`,
     );
   }
   const opened = openCommitted({
@@ -75,7 +78,7 @@ export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8A
       );
     case 'opened':
       try {
-        return decode(opened.plaintext);
+        return decode(opened.plaintext, blob[0]);
       } finally {
         opened.plaintext.fill(0);
       }
@@ -89,57 +92,74 @@ function aadOf(context: Uint8Array): WriteAad {
   };
 }
 
-/** Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces. */
+function formatOf(keyring: Keyring): number {
+  return keyring.hasKeyRecords ? WRAPPING_FORMAT : FORMAT;
+}
+
+/** Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces, wrapping keys. */
 function encode(keyring: Keyring): Uint8Array {
-  const { generation, epoch, secretsKey, epochKeys, namespaceKeys } = keyring.reveal();
+  const { generation, epoch, secretsKey, epochKeys, namespaceKeys, wrappingKeys } =
+    keyring.reveal();
   const out = new Uint8Array(
-    HEAD_BYTES + epochKeys.size * EPOCH_BYTES + namespaceKeys.size * NAMESPACE_BYTES,
+    HEAD_BYTES +
+      (epochKeys.size + wrappingKeys.size) * NUMBERED_BYTES +
+      namespaceKeys.size * NAMESPACE_BYTES,
   );
   const view = new DataView(out.buffer);
-  out[0] = FORMAT;
+  out[0] = formatOf(keyring);
   view.setBigUint64(1, BigInt(generation));
   view.setUint32(9, epoch);
   out.set(secretsKey, 13);
   view.setUint32(13 + KEY_BYTES, epochKeys.size);
   view.setUint32(17 + KEY_BYTES, namespaceKeys.size);
   let at = HEAD_BYTES;
-  for (const [number, key] of epochKeys) {
-    view.setUint32(at, number);
-    out.set(key, at + 4);
-    at += EPOCH_BYTES;
-  }
+  const writeNumbered = (keys: ReadonlyMap<number, Uint8Array>) => {
+    for (const [number, key] of keys) {
+      view.setUint32(at, number);
+      out.set(key, at + 4);
+      at += NUMBERED_BYTES;
+    }
+  };
+  writeNumbered(epochKeys);
   for (const [uuid, key] of namespaceKeys) {
     out.set(fromHex(uuid), at);
     out.set(key, at + UUID_BYTES);
     at += NAMESPACE_BYTES;
   }
+  writeNumbered(wrappingKeys);
   return out;
 }
 
 /** The bytes are authentic, so a bad length comes from another version, not from an attacker. */
-function decode(bytes: Uint8Array): Keyring {
+function decode(bytes: Uint8Array, format: number): Keyring {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const epochs = bytes.length >= HEAD_BYTES ? view.getUint32(13 + KEY_BYTES) : 0;
   const namespaces = bytes.length >= HEAD_BYTES ? view.getUint32(17 + KEY_BYTES) : 0;
-  const wanted = HEAD_BYTES + epochs * EPOCH_BYTES + namespaces * NAMESPACE_BYTES;
+  const wanted = HEAD_BYTES + epochs * NUMBERED_BYTES + namespaces * NAMESPACE_BYTES;
+  const wrapping = (bytes.length - wanted) / NUMBERED_BYTES;
   if (
-    bytes[0] !== FORMAT ||
+    bytes[0] !== format ||
     epochs < 1 ||
     epochs > EPOCHS_MAX ||
     namespaces > NAMESPACES_MAX ||
-    bytes.length !== wanted
+    !Number.isInteger(wrapping) ||
+    (format === FORMAT ? wrapping !== 0 : wrapping < 1)
   ) {
     throw new StrongroomError(
       'barrier.tampered',
       'Cannot read the keyring: its layout is from another version, use a newer release',
     );
   }
-  const epochKeys = new Map<number, Uint8Array>();
-  const namespaceKeys = new Map<string, Uint8Array>();
   let at = HEAD_BYTES;
-  for (let i = 0; i < epochs; i++, at += EPOCH_BYTES) {
-    epochKeys.set(view.getUint32(at), bytes.slice(at + 4, at + EPOCH_BYTES));
-  }
+  const readNumbered = (count: number) => {
+    const keys = new Map<number, Uint8Array>();
+    for (let i = 0; i < count; i++, at += NUMBERED_BYTES) {
+      keys.set(view.getUint32(at), bytes.slice(at + 4, at + NUMBERED_BYTES));
+    }
+    return keys;
+  };
+  const epochKeys = readNumbered(epochs);
+  const namespaceKeys = new Map<string, Uint8Array>();
   for (let i = 0; i < namespaces; i++, at += NAMESPACE_BYTES) {
     const uuid = hex(bytes.subarray(at, at + UUID_BYTES));
     namespaceKeys.set(uuid, bytes.slice(at + UUID_BYTES, at + NAMESPACE_BYTES));
@@ -150,5 +170,6 @@ function decode(bytes: Uint8Array): Keyring {
     secretsKey: bytes.slice(13, 13 + KEY_BYTES),
     epochKeys,
     namespaceKeys,
+    wrappingKeys: readNumbered(wrapping),
   });
 }

@@ -1,10 +1,10 @@
-import { hex, invalidRequest, type Random, StrongroomError } from '../lib/index.ts';
+import { hex, invalidRequest, invariant, type Random, StrongroomError } from '../lib/index.ts';
 import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
 /** The most epochs in a keyring, including old ones that are not swept yet. */
 export const EPOCHS_MAX = 64;
-/** Limits the size of the sealed keyring, which is one record and one Raft entry, to 300 KiB. */
+/** The most namespace keys in the keyring itself, which is one record and one Raft entry. Key records have no limit. */
 export const NAMESPACES_MAX = 4096;
 export const UUID_BYTES = 16;
 
@@ -17,8 +17,10 @@ export interface KeyringContent {
   readonly secretsKey: Uint8Array;
   /** The 32-byte key of each epoch, in ascending order. */
   readonly epochKeys: ReadonlyMap<number, Uint8Array>;
-  /** The 32-byte key of each namespace, by its uuid in hex. */
+  /** The 32-byte keys of namespaces that have no key record, by uuid in hex. */
   readonly namespaceKeys: ReadonlyMap<string, Uint8Array>;
+  /** The 32-byte keys that encrypt key records, by number in ascending order. Empty until the first such record. */
+  readonly wrappingKeys: ReadonlyMap<number, Uint8Array>;
 }
 
 /**
@@ -49,13 +51,25 @@ export class Keyring implements Disposable {
     return [...this.#content.epochKeys.keys()];
   }
 
-  /** The uuids of all namespaces that have a key, in hex. */
+  /** Whether namespace keys are stored in records of their own: see `namespace-key-record.ts`. */
+  get hasKeyRecords(): boolean {
+    return this.#content.wrappingKeys.size > 0;
+  }
+
+  /** The uuids of the namespaces whose keys are in the keyring itself, in hex. */
   get namespaces(): readonly string[] {
     return [...this.#content.namespaceKeys.keys()];
   }
 
   hasNamespace(namespace: Uuid): boolean {
     return this.#content.namespaceKeys.has(hex(namespace));
+  }
+
+  /** The wrapping key for new key records, with its number. For use in this folder only. */
+  newestWrappingKey(): readonly [number, Uint8Array] {
+    const newest = [...this.#content.wrappingKeys].at(-1);
+    invariant(newest !== undefined, 'Key records need a wrapping key', {});
+    return newest;
   }
 
   /** The keys themselves, for use in this folder only: valid until disposal. */
@@ -67,6 +81,7 @@ export class Keyring implements Disposable {
     this.#content.secretsKey.fill(0);
     for (const key of this.#content.epochKeys.values()) key.fill(0);
     for (const key of this.#content.namespaceKeys.values()) key.fill(0);
+    for (const key of this.#content.wrappingKeys.values()) key.fill(0);
   }
 
   toJSON(): string {
@@ -82,6 +97,7 @@ export function newKeyring(random: Random): Keyring {
     secretsKey: random.bytes(KEY_BYTES),
     epochKeys: new Map([[1, random.bytes(KEY_BYTES)]]),
     namespaceKeys: new Map(),
+    wrappingKeys: new Map(),
   });
 }
 
@@ -109,8 +125,7 @@ export function dropEpoch(keyring: Keyring, epoch: number): Keyring {
     throw invalidRequest(`Cannot drop epoch ${epoch}: it is the active one`);
   }
   const content = copyOf(keyring);
-  content.epochKeys.get(epoch)?.fill(0);
-  content.epochKeys.delete(epoch);
+  dropKeys(content.epochKeys, (number) => number === epoch);
   return new Keyring(content);
 }
 
@@ -134,7 +149,7 @@ export function addNamespaceKeys(
     if (content.namespaceKeys.size >= NAMESPACES_MAX) {
       throw new StrongroomError(
         'barrier.keyring-full',
-        `Cannot add a namespace: the keyring holds ${NAMESPACES_MAX}, remove one first`,
+        `Cannot add a namespace: the keyring holds ${NAMESPACES_MAX}, its limit until every node is reachable and runs a release with data format 4; update, start or remove the other nodes`,
       );
     }
     content.namespaceKeys.set(hex(namespace), random.bytes(KEY_BYTES));
@@ -142,17 +157,49 @@ export function addNamespaceKeys(
   return new Keyring(content);
 }
 
-/** A copy that can never again open anything in `namespace`. */
-export function removeNamespaceKey(keyring: Keyring, namespace: Uuid): Keyring {
+/** A copy without the keys of these namespaces. */
+export function removeNamespaceKey(keyring: Keyring, ...namespaces: readonly Uuid[]): Keyring {
   const content = copyOf(keyring);
-  content.namespaceKeys.get(hex(namespace))?.fill(0);
-  content.namespaceKeys.delete(hex(namespace));
+  const removed = new Set(namespaces.map((namespace) => hex(namespace)));
+  dropKeys(content.namespaceKeys, (name) => removed.has(name));
   return new Keyring(content);
+}
+
+/** A copy with a new wrapping key, under which key records are written; those under older ones still open. */
+export function addWrappingKey(keyring: Keyring, random: Random): Keyring {
+  const content = copyOf(keyring);
+  content.wrappingKeys.set(
+    Math.max(0, ...content.wrappingKeys.keys()) + 1,
+    random.bytes(KEY_BYTES),
+  );
+  return new Keyring(content);
+}
+
+/** A copy with only the newest wrapping key. Key records that are still under another one are lost. */
+export function dropOlderWrappingKeys(keyring: Keyring): Keyring {
+  const [newest] = keyring.newestWrappingKey();
+  const content = copyOf(keyring);
+  dropKeys(content.wrappingKeys, (number) => number !== newest);
+  return new Keyring(content);
+}
+
+/** An exact copy, with keys of its own. */
+export function copyOfKeyring(keyring: Keyring): Keyring {
+  return new Keyring({ ...copyOf(keyring), generation: keyring.generation });
+}
+
+function dropKeys<K>(keys: Map<K, Uint8Array>, isDropped: (name: K) => boolean): void {
+  for (const [name, key] of keys) {
+    if (!isDropped(name)) continue;
+    key.fill(0);
+    keys.delete(name);
+  }
 }
 
 function copyOf(keyring: Keyring): KeyringContent & {
   readonly epochKeys: Map<number, Uint8Array>;
   readonly namespaceKeys: Map<string, Uint8Array>;
+  readonly wrappingKeys: Map<number, Uint8Array>;
 } {
   const content = keyring.reveal();
   return {
@@ -161,6 +208,7 @@ function copyOf(keyring: Keyring): KeyringContent & {
     secretsKey: Uint8Array.from(content.secretsKey),
     epochKeys: copyOfMap(content.epochKeys),
     namespaceKeys: copyOfMap(content.namespaceKeys),
+    wrappingKeys: copyOfMap(content.wrappingKeys),
   };
 }
 

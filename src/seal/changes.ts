@@ -220,7 +220,8 @@ export async function rotateRoot(
       changes.set(name, bytes);
     }
   }
-  for (const [name, bytes] of options.reseal(next.secret, next.id)) changes.set(name, bytes);
+  const resealed = options.reseal(next.secret, next.id);
+  for (const [name, bytes] of resealed) changes.set(name, bytes);
   const after: SealLayout = {
     ...layout,
     revision: layout.revision + 1,
@@ -234,6 +235,8 @@ export async function rotateRoot(
       after,
       changes,
       layout.slots.map((slot) => slot.name),
+      // Another leader may change the keyring meanwhile, and writing the older one would lose its new keys.
+      [...resealed.keys()],
     );
   } catch (error) {
     next.secret[Symbol.dispose]();
@@ -302,12 +305,13 @@ async function sealSlot(
   }
 }
 
-/** Writes a layout with its records, unless the layout or one of `slots` has changed meanwhile. */
+/** Writes a layout with its records, unless the layout, one of `slots` or one of `others` has changed meanwhile. */
 async function writeLayout(
   deps: SealDeps,
   after: SealLayout,
   changes: ReadonlyMap<string, Uint8Array | undefined>,
   slots: readonly string[],
+  others: readonly string[] = [],
 ): Promise<void> {
   const { records } = deps;
   const before = records.read(LAYOUT_RECORD);
@@ -315,7 +319,7 @@ async function writeLayout(
     throw changedMeanwhile();
   }
   const expected: Changes = new Map([[LAYOUT_RECORD, before]]);
-  for (const slot of slots) expected.set(slotRecord(slot), records.read(slotRecord(slot)));
+  for (const name of [...slots.map(slotRecord), ...others]) expected.set(name, records.read(name));
   await writeUnchanged(
     records,
     new Map([...changes, [LAYOUT_RECORD, encodeLayout(after)]]),

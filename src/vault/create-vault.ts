@@ -83,7 +83,7 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly signedTokens?: SignedTokenVerifier;
   /** Receives notifications about requests that need approval. */
   readonly approvalOutlet?: StepListener;
-  /** Limit on namespaces below each top-level namespace, at all depths. If absent, only the keyring's limit applies. */
+  /** Limit on namespaces below each top-level namespace, at all depths. If absent, there is none. */
   readonly namespacesBelowMax?: number;
   /** Creates a new vault without the engine `secret/`. */
   readonly emptyAtFirst?: boolean;

@@ -131,14 +131,19 @@ async function openAll(
   }
   const context = contextOf(order.clusterId, { id: order.rootId });
   using keyring = openKeyring(root, blob.value, context);
-  using barrier = createBarrier({ keyring, random: new SystemRandom(), namesCachedMax: PAGE });
+  using barrier = createBarrier({
+    keyring,
+    readKeyRecord: (name) => view.get(systemKey(name))?.value,
+    random: new SystemRandom(),
+    namesCachedMax: PAGE,
+  });
   let opened = 0;
   let start: Uint8Array = Uint8Array.of(SEALED_SPACE);
   for (;;) {
     signal.throwIfAborted();
     const page = await view.range({ start, end: Uint8Array.of(SEALED_SPACE + 1), limit: PAGE });
     for (const { key, value } of page) {
-      if (!keyring.hasNamespace(key.subarray(...NAMESPACE))) continue;
+      if (!barrier.hasNamespace(key.subarray(...NAMESPACE))) continue;
       const place = barrier.openLocation(key);
       if (isSealWrapped(place.mount)) continue;
       barrier.readValue(place, value, () => undefined);

@@ -43,12 +43,16 @@ export class SystemRecords {
     return view.get(systemKey(name));
   }
 
+  /** @param after the last name of the previous page. */
   async list(
     prefix: string,
     limit: number,
+    after?: string,
   ): Promise<readonly { name: string; value: Uint8Array }[]> {
     using view = this.#store.view();
-    const found = await view.range({ ...systemRange(prefix), limit });
+    const { start, end } = systemRange(prefix);
+    const from = after === undefined ? start : systemKey(`${after}\0`);
+    const found = await view.range({ start: from, end, limit });
     return found.map(({ key, value }) => ({
       name: nameOf(key),
       value,

@@ -1,14 +1,15 @@
 import {
   addEpoch,
   addNamespaceKey,
-  addNamespaceKeys,
+  addWrappingKey,
   type Barrier,
   createBarrier,
   dropEpoch,
   type Keyring,
+  NAMESPACE_KEY_RECORDS,
   newKeyring,
   openKeyring,
-  removeNamespaceKey,
+  type ReadKeyRecord,
   type SealWrapKey,
   sealKeyring,
   type Uuid,
@@ -29,6 +30,7 @@ import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
 import { opens } from '../cluster/ca-key.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
+import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
 
 const CONFLICTS_MAX = 20;
@@ -57,6 +59,7 @@ export interface SnapshotKeyring {
  * arrives, opens again when any node changes the keyring, and is gone while the node is sealed.
  */
 export class KeyringKeeper implements Disposable {
+  readonly namespaceKeys: NamespaceKeys;
   readonly #records: SystemRecords;
   readonly #clusterId: string;
   readonly #clock: Clock;
@@ -64,17 +67,16 @@ export class KeyringKeeper implements Disposable {
   readonly #keyRandom: Random;
   readonly #sealWrapKey: SealWrapKey | undefined;
   readonly #log: Logger;
-  readonly #unsubscribe: () => void;
+  readonly #stops: readonly (() => void)[];
   readonly #changes = new KeyedMutex();
   readonly #listeners = new Set<(barrier: Barrier | undefined) => void>();
-  /** Namespaces that need a key, and the task that creates those keys. */
-  #wanted: Uuid[] = [];
-  #adding: Promise<void> | undefined;
   #root: Root | undefined;
   #barrier: Barrier | undefined;
   #epochs: readonly number[] = [];
   /** The record that the epochs were read from. */
   #record: Uint8Array | undefined;
+  /** The revision of that record. */
+  #revision = 0;
   /** When this process first sealed under each epoch, by its own clock. */
   readonly #usedSinceMs = new Map<number, number>();
   /** The epoch under which a whole sweep found all records sealed; 0 before the first such sweep. */
@@ -88,6 +90,7 @@ export class KeyringKeeper implements Disposable {
     /** The random source for keys, which last longer than other random values. Default: `random`. */
     readonly keyRandom?: Random;
     readonly sealWrapKey?: SealWrapKey;
+    readonly prepareKeyRecords?: NamespaceKeysDeps['prepareFormat'];
     readonly log: Logger;
   }) {
     this.#records = options.records;
@@ -97,7 +100,20 @@ export class KeyringKeeper implements Disposable {
     this.#keyRandom = options.keyRandom ?? options.random;
     this.#sealWrapKey = options.sealWrapKey;
     this.#log = options.log;
-    this.#unsubscribe = options.records.onChange(KEYRING_RECORD, () => this.#reopen());
+    this.namespaceKeys = new NamespaceKeys({
+      records: this.#records,
+      read: () => this.#read().keyring,
+      seal: (keyring) => this.#seal(this.#requireRoot(), keyring),
+      exclusively: (task) => this.exclusively(task),
+      prepareFormat: options.prepareKeyRecords,
+      clock: this.#clock,
+      keyRandom: this.#keyRandom,
+      log: this.#log,
+    });
+    this.#stops = [
+      this.#records.onChange(KEYRING_RECORD, () => this.#reopen()),
+      this.#records.onChange(NAMESPACE_KEY_RECORDS, (names) => this.#forgetDestroyed(names)),
+    ];
   }
 
   barrier(): Barrier | undefined {
@@ -150,7 +166,7 @@ export class KeyringKeeper implements Disposable {
   /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `exclusively`. */
   resealed(root: Root): Uint8Array {
     using keyring = this.#read().keyring;
-    return this.#seal(root, keyring);
+    return this.#sealRenewed(root, keyring);
   }
 
   /**
@@ -165,7 +181,7 @@ export class KeyringKeeper implements Disposable {
     if (own === undefined || present === undefined) throw sealed();
     using keyring = this.#openSnapshotKeyring(foreign);
     using barrier = this.#barrierOver(keyring);
-    const taken = new Map([[KEYRING_RECORD, this.#seal(own, keyring)]]);
+    const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring)]]);
     for (const { name, place } of sealedRecords) {
       const record = this.#records.get(name);
       // A lost record stays lost, but does not prevent the restore.
@@ -181,9 +197,13 @@ export class KeyringKeeper implements Disposable {
    * A barrier for the content of a snapshot, which the caller disposes. See `prepareTakeOver`.
    * @param sealWrapKey the snapshot's key, because this cluster may have another one for the same epoch.
    */
-  openSnapshotBarrier(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
+  openSnapshotBarrier(
+    foreign: SnapshotKeyring,
+    sealWrapKey: SealWrapKey,
+    readKeyRecord: ReadKeyRecord,
+  ): Barrier {
     using keyring = this.#openSnapshotKeyring(foreign);
-    return createBarrier({ keyring, random: this.#random, sealWrapKey });
+    return createBarrier({ keyring, readKeyRecord, random: this.#random, sealWrapKey });
   }
 
   /** Closes the barrier and opens it again, because a restore may have replaced the keyring. */
@@ -234,32 +254,6 @@ export class KeyringKeeper implements Disposable {
     this.#log.info({ epochs }, 'Dropped epochs that no longer encrypt any record');
   }
 
-  /**
-   * Creates a namespace's key. A change of the keyring writes all of it, and makes all writes in progress start again.
-   * So requests that arrive during one change are combined in the next.
-   */
-  createNamespaceKey(namespace: Uuid): Promise<void> {
-    this.#wanted.push(namespace);
-    this.#adding ??= this.#addWanted();
-    return this.#adding;
-  }
-
-  async #addWanted(): Promise<void> {
-    // Waits one tick, so that requests of the same tick share one change of the keyring.
-    await Promise.resolve();
-    await this.exclusively(async () => {
-      const added = this.#wanted;
-      this.#wanted = [];
-      this.#adding = undefined;
-      await this.#changeAlone((keyring) => addNamespaceKeys(keyring, added, this.#keyRandom));
-    });
-  }
-
-  /** Destroys a namespace's key, which makes everything in it unreadable. */
-  async destroyNamespaceKey(namespace: Uuid): Promise<void> {
-    await this.#change((keyring) => removeNamespaceKey(keyring, namespace));
-  }
-
   #change(make: (keyring: Keyring) => Keyring): Promise<number> {
     return this.exclusively(() => this.#changeAlone(make));
   }
@@ -286,14 +280,40 @@ export class KeyringKeeper implements Disposable {
   }
 
   #read(): { readonly keyring: Keyring; readonly revision: Revision } {
+    const root = this.#requireRoot();
     const record = this.#records.get(KEYRING_RECORD);
-    if (this.#root === undefined || record === undefined) {
-      throw new StrongroomError('seal.sealed', 'Cannot read the keyring: this node is sealed');
-    }
+    if (record === undefined) throw cannotRead();
     return {
-      keyring: openKeyring(this.#root.key, record.value, this.#context(this.#root)),
+      keyring: openKeyring(root.key, record.value, this.#context(root)),
       revision: record.revision,
     };
+  }
+
+  #requireRoot(): Root {
+    if (this.#root === undefined) throw cannotRead();
+    return this.#root;
+  }
+
+  /** Runs as soon as a deletion is applied, so no later request of this process can use the key. */
+  #forgetDestroyed(names: readonly string[]): void {
+    if (this.#barrier === undefined) return;
+    if (names.length === 0 || names.some((name) => this.#records.get(name) === undefined)) {
+      this.#barrier.forgetNamespaceKeys();
+    }
+  }
+
+  #readKeyRecord(name: string): Uint8Array | undefined {
+    const record = this.#records.get(name);
+    const isNewer = (found: typeof record) =>
+      found !== undefined && found.revision > this.#revision;
+    // The record may be under a wrapping key that this node does not have yet, which is no damage.
+    if (isNewer(record) && isNewer(this.#records.get(KEYRING_RECORD))) {
+      throw new StrongroomError(
+        'seal.sealed',
+        'Cannot decrypt the key of this namespace: the root key was rotated, and this node does not have the new one yet; retry, or use another node',
+      );
+    }
+    return record?.value;
   }
 
   #reopen(): void {
@@ -306,6 +326,7 @@ export class KeyringKeeper implements Disposable {
       else present.useKeyring(keyring);
       this.#epochs = keyring.epochs;
       this.#record = record.value;
+      this.#revision = record.revision;
       if (!this.#usedSinceMs.has(keyring.epoch)) {
         this.#usedSinceMs.set(keyring.epoch, this.#clock.monotonicMs());
       }
@@ -343,7 +364,19 @@ export class KeyringKeeper implements Disposable {
   }
 
   #barrierOver(keyring: Keyring): Barrier {
-    return createBarrier({ keyring, random: this.#random, sealWrapKey: this.#sealWrapKey });
+    return createBarrier({
+      keyring,
+      readKeyRecord: (name) => this.#readKeyRecord(name),
+      random: this.#random,
+      sealWrapKey: this.#sealWrapKey,
+    });
+  }
+
+  /** Seals a keyring that was under another root, with a new wrapping key, so that root opens no later namespace. */
+  #sealRenewed(root: Root, keyring: Keyring): Uint8Array {
+    if (!keyring.hasKeyRecords) return this.#seal(root, keyring);
+    using renewed = addWrappingKey(keyring, this.#keyRandom);
+    return this.#seal(root, renewed);
   }
 
   #seal(root: Root, keyring: Keyring): Uint8Array {
@@ -360,10 +393,14 @@ export class KeyringKeeper implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#unsubscribe();
+    for (const stop of this.#stops) stop();
     this.#listeners.clear();
     this.close();
   }
+}
+
+function cannotRead(): StrongroomError {
+  return new StrongroomError('seal.sealed', 'Cannot read the keyring: this node is sealed');
 }
 
 function sealed(): StrongroomError {

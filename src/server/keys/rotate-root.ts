@@ -11,12 +11,14 @@ export function rotateRoot(
   keyring: KeyringKeeper,
   { compromise }: { readonly compromise: boolean },
 ): ReturnType<Seal['rotateRoot']> {
-  return keyring.exclusively(() =>
-    seal.rotateRoot({
+  return keyring.exclusively(async () => {
+    // This comes first, so that the new root never encrypts a wrapping key that opens a deleted namespace's key.
+    await keyring.namespaceKeys.rewrapAll();
+    return await seal.rotateRoot({
       compromise,
       reseal: (key, id) => new Map([[KEYRING_RECORD, keyring.resealed({ key, id })]]),
-    }),
-  );
+    });
+  });
 }
 
 /** On the leader: replaces a root key that people opened with shares, as soon as an HSM works again. */

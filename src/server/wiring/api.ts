@@ -13,6 +13,7 @@ import type { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import { archived } from '../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../backups/snapshots/snapshot-file.ts';
 import { SnapshotKeeper } from '../backups/snapshots/snapshot-keeper.ts';
+import type { Feature } from '../cluster/formats-in-use.ts';
 import { type NodeConfig, readNamedFile } from '../config/index.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { portGate } from '../process/port-gate.ts';
@@ -83,7 +84,7 @@ export function openApi(
     readonly vault: RunningVault;
     readonly gate: Gate;
     readonly foreignSeals: ForeignSeals;
-    readonly prepareLinks: (signal: Cancellation) => Promise<void>;
+    readonly prepareFormat: (feature: Feature, signal: Cancellation) => Promise<void>;
     readonly health: ApiServerOptions['health'];
     /** The port's certificate; undefined for plain text, which is for development. */
     readonly identity: PortIdentity | undefined;
@@ -110,7 +111,7 @@ export function openApi(
     },
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
-    prepareLinks: deps.prepareLinks,
+    prepareFormat: deps.prepareFormat,
     clock,
     log,
   });

@@ -44,9 +44,6 @@ export function clusterAccessOf(
       return own.handle(request);
     },
     prepareSealWrap,
-    namespaceKeys: {
-      create: (namespace) => keyring.createNamespaceKey(namespace),
-      destroy: (namespace) => keyring.destroyNamespaceKey(namespace),
-    },
+    namespaceKeys: keyring.namespaceKeys,
   };
 }

@@ -19,7 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { prepareLinks } from '../cluster/formats-in-use.ts';
+import { type Feature, KEY_RECORDS, LINKS, prepareFormat } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -101,6 +101,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
         invariant(late.seal !== undefined, 'The keyring is opened by the seal', {});
         return late.seal.sealWrapKey(epoch);
       },
+      prepareKeyRecords: (signal) => allowFormat(KEY_RECORDS, signal),
       log,
     }),
   );
@@ -157,6 +158,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   removal.catch(() => undefined);
   const reports = (signal: Cancellation) =>
     collectReports(foundation, report, (node, limit) => exchange.calls.report(node, limit), signal);
+  const allowFormat = (feature: Feature, signal: Cancellation): Promise<void> =>
+    prepareFormat({ records, reports }, feature, signal);
   const controlKey = await ControlKey.make(config.dataDir, random);
   const access = clusterAccessOf(
     foundation,
@@ -180,11 +183,10 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     newAgreement: () => Agreement.ofCluster(identity.clusterId, sealRecords, clock),
     isOpenToAll: config.profile !== undefined,
   };
-  const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
-    prepareLinks: allowLinks,
+    prepareLinks: (signal) => allowFormat(LINKS, signal),
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,
@@ -261,7 +263,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     vault,
     gate,
     foreignSeals,
-    prepareLinks: allowLinks,
+    prepareFormat: allowFormat,
     health,
     identity: portIdentity,
     clientCa,

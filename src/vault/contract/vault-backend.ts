@@ -41,7 +41,7 @@ export interface VaultBackend {
   prepareSealWrap?(signal: Cancellation): Promise<void>;
   /** Records which program has received which version of a secret. Optional. */
   readonly deliveries?: DeliveryListener;
-  /** Keys of namespaces in the keyring. Each resolves once the change is committed and in use. */
+  /** The keys of namespaces. Each resolves once the change is committed and in use. */
   readonly namespaceKeys: {
     create(namespace: Uuid): Promise<void>;
     /** Does nothing if the key is already gone. */

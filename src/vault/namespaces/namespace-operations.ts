@@ -157,7 +157,7 @@ async function refuseNameOfMount(
   }
 }
 
-/** Limits the namespaces of one tenant. Each needs a key in the keyring, whose limited size all tenants share. */
+/** Limits the namespaces of one tenant. Each takes space on the disks, which all tenants share. */
 async function requireCapacity(
   storage: StorageView,
   [tenant = '', ...below]: readonly string[],

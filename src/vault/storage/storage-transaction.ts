@@ -1,4 +1,10 @@
-import { type Barrier, type Location, sealedRange } from '../../barrier/index.ts';
+import {
+  type Barrier,
+  type Location,
+  namespaceKeyRecord,
+  sealedRange,
+  type Uuid,
+} from '../../barrier/index.ts';
 import { latin1Text, StrongroomError } from '../../lib/index.ts';
 import type {
   KeyRange,
@@ -52,7 +58,8 @@ class SealedTransaction implements OpenTransaction {
   #rangeReads: Map<string, RangeRead> | undefined;
   readonly #locations: KnownLocation[] = [];
   readonly #onDamagedName: OnDamagedName;
-  #hasKeyring = false;
+  /** The namespace whose keys were remembered last. */
+  #keysOf: Uuid | undefined;
 
   constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions) {
     this.#view = view;
@@ -170,7 +177,7 @@ class SealedTransaction implements OpenTransaction {
     const known = this.#known(wanted);
     const location = known?.location ?? wanted;
     const key = known?.key ?? this.#barrier.sealLocationOnce(location);
-    this.#rememberKeyring();
+    this.#rememberKeys(location.namespace);
     const sealed = this.#barrier.sealValue(location, value);
     if (known?.decode !== undefined) {
       const both = { ciphertext: sealed, plaintext: value };
@@ -236,13 +243,17 @@ class SealedTransaction implements OpenTransaction {
   }
 
   /**
-   * Makes the transaction conflict if the keyring changes, so that its values are encrypted again. Otherwise, a slow
-   * transaction could leave a value under an epoch that was already swept and dropped.
+   * Makes the transaction conflict if the keyring or the namespace's key changes, so that its values are encrypted
+   * again. Otherwise, a slow transaction could leave a value under an epoch that was already swept and dropped, or in a
+   * namespace that was deleted.
    */
-  #rememberKeyring(): void {
-    if (this.#hasKeyring) return;
-    this.#hasKeyring = true;
-    this.#remember(KEYRING_KEY);
+  #rememberKeys(namespace: Uuid): void {
+    if (this.#keysOf === namespace) return;
+    if (this.#keysOf === undefined) this.#remember(KEYRING_KEY);
+    this.#keysOf = namespace;
+    // The root namespace's id is all zeros, and its key is in the keyring.
+    if (namespace.some((byte) => byte !== 0))
+      this.#remember(systemKey(namespaceKeyRecord(namespace)));
   }
 
   #remember(key: Uint8Array): StoredValue | undefined {

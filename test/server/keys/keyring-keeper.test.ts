@@ -120,7 +120,7 @@ it('namespaces that are created at the same time get their keys in one change of
   keeper.open(root);
   const before = store.revision;
   const namespaces = Array.from({ length: 40 }, () => random.bytes(16));
-  await Promise.all(namespaces.map((one) => keeper.createNamespaceKey(one)));
+  await Promise.all(namespaces.map((one) => keeper.namespaceKeys.create(one)));
   expect(store.revision - before).toBe(1);
   const place = { mount: new Uint8Array(16), kind: 1, path: ['a'] };
   for (const namespace of namespaces)

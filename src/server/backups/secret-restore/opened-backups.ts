@@ -8,7 +8,8 @@ import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
 
 const IDLE_MS = 60_000;
-const OPEN_MAX = 4;
+/** A restore in a namespace needs two: one without that namespace's key, and one with it. */
+const OPEN_MAX = 8;
 
 type Sealed = Pick<RestoreSecretsRequest, 'clusterId' | 'foreign' | 'seal' | 'shares'>;
 
@@ -88,10 +89,11 @@ export class OpenedBackups implements Disposable {
       clusterId === own &&
       present !== undefined &&
       decodeLayout(present.value).rootId === decodeLayout(layout).rootId;
-    if (isOfPresentRoot) return keyring.openSnapshotBarrier({ clusterId, blob }, sealWrapKey);
-    const root = await seals.rootOf(clusterId, (name) => values.get(name), shares);
+    const read = (name: string) => values.get(name);
+    if (isOfPresentRoot) return keyring.openSnapshotBarrier({ clusterId, blob }, sealWrapKey, read);
+    const root = await seals.rootOf(clusterId, read, shares);
     using _key = root.key;
-    return keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey);
+    return keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey, read);
   }
 
   #closeLater(name: string): Timer {

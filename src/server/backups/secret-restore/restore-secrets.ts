@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Barrier } from '../../../barrier/index.ts';
+import { type Barrier, namespaceKeyRecord, systemKey, type Uuid } from '../../../barrier/index.ts';
 import {
   equalBytes,
   hasCode,
@@ -25,6 +25,7 @@ import {
   ROOT_NAMESPACE,
   type Vault,
 } from '../../../vault/index.ts';
+import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
 import type { OpenedBackups } from './opened-backups.ts';
 import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
@@ -75,7 +76,8 @@ export function secretsRestorer(deps: RestoringDeps): RestoreSecrets {
     }
     const namespace = backup.namespace(request.namespace);
     if (namespace === undefined) throw notThere('the namespace');
-    if (request.step === '' || request.step === 'namespace') {
+    if (!barrier.hasNamespace(namespace)) return requestKey(namespace, request);
+    if (['', 'namespace', 'key'].includes(request.step)) {
       return { next: 'mount', wanted: [only(backup.mountKey(namespace, request.mount))] };
     }
     const mount = backup.mount(namespace, request.mount);
@@ -99,6 +101,21 @@ export function secretsRestorer(deps: RestoringDeps): RestoreSecrets {
       ? inspect(states, request)
       : await take(states, { context, request, vault: deps.vault() });
   };
+}
+
+/** Asks for the record of a namespace's key. A client that can provide it has sent the record of that format. */
+function requestKey(
+  namespace: Uuid,
+  { step, seal }: RestoreSecretsRequest,
+): RestoreSecretsResponse {
+  if (step !== 'namespace') throw notThere('the key of the namespace');
+  if (!seal.some(({ name }) => name === KEY_RECORDS.record)) {
+    throw new StrongroomError(
+      'store.too-new',
+      `Cannot restore secrets of a namespace: the snapshot has data format ${KEY_RECORDS.format}, which this client cannot read; use the command line of the release that the nodes run`,
+    );
+  }
+  return { next: 'key', wanted: [only(systemKey(namespaceKeyRecord(namespace)))] };
 }
 
 interface States {

@@ -1,6 +1,8 @@
-import { systemKey } from '../../../barrier/index.ts';
+import { NAMESPACE_KEY_RECORDS, systemKey } from '../../../barrier/index.ts';
+import { latin1Text } from '../../../lib/index.ts';
 import { SnapshotReader } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
+import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import { failureOfFile, openSnapshotFile } from '../snapshots/snapshot-file.ts';
 
@@ -14,12 +16,19 @@ export interface KeyRange {
   readonly end: Uint8Array;
 }
 
+interface NamedRecord {
+  readonly name: string;
+  readonly value: Uint8Array;
+}
+
 /** A snapshot that is read once, from start to end, to find a few records. */
 export interface SearchedSnapshot extends AsyncDisposable {
   readonly clusterId: string;
   readonly takenAtMs: number;
   /** The records that open the snapshot: the keyring and the seal, by name. */
-  readonly seal: readonly { readonly name: string; readonly value: Uint8Array }[];
+  readonly seal: readonly NamedRecord[];
+  /** The record of a namespace's key, by its key in the store. */
+  keyRecord(key: Uint8Array): NamedRecord | undefined;
   /** The records in a range, sorted by key. The ranges must be requested in that order, too. */
   find(range: KeyRange): AsyncGenerator<FoundRecord>;
 }
@@ -41,19 +50,40 @@ export async function searchSnapshot(bytes: AsyncIterable<Uint8Array>): Promise<
       yield found;
     }
   }
-  const seal: { name: string; value: Uint8Array }[] = [];
-  const keyring = { start: systemKey(KEYRING_RECORD), end: systemKey(`${KEYRING_RECORD}\0`) };
-  for (const range of [keyring, systemRange(SEAL_RECORDS)]) {
+  const seal: NamedRecord[] = [];
+  // All keys are held, as compact text, because they come before the record that says which one is needed.
+  const keyRecords = new Map<string, string>();
+  const ranges = [
+    only(KEY_RECORDS.record),
+    only(KEYRING_RECORD),
+    systemRange(NAMESPACE_KEY_RECORDS),
+    systemRange(SEAL_RECORDS),
+  ];
+  for (const range of ranges) {
     for await (const { key, value } of find(range)) {
-      const name = Buffer.from(key.subarray(1)).toString('utf8');
-      if (!NO_KEYS.some((start) => name.startsWith(start))) seal.push({ name, value });
+      const name = nameOf(key);
+      if (name.startsWith(NAMESPACE_KEY_RECORDS)) keyRecords.set(name, latin1Text(value));
+      else if (!NO_KEYS.some((start) => name.startsWith(start))) seal.push({ name, value });
     }
   }
   return {
     clusterId: header.clusterId,
     takenAtMs: header.takenAtMs,
     seal,
+    keyRecord(key) {
+      const name = nameOf(key);
+      const text = keyRecords.get(name);
+      return text === undefined ? undefined : { name, value: Buffer.from(text, 'latin1') };
+    },
     find,
     [Symbol.asyncDispose]: () => reader[Symbol.asyncDispose](),
   };
+}
+
+function only(name: string): KeyRange {
+  return { start: systemKey(name), end: systemKey(`${name}\0`) };
+}
+
+function nameOf(key: Uint8Array): string {
+  return Buffer.from(key.subarray(1)).toString('utf8');
 }

@@ -42,14 +42,19 @@ export async function* takeSecretsBack(
   request: RequestedSecrets,
   send: SendRequest,
 ): AsyncGenerator<readonly messages.ClusterRestoredSecret[]> {
-  const { clusterId, takenAtMs, seal } = snapshot;
+  const { clusterId, takenAtMs } = snapshot;
+  const seal = [...snapshot.seal];
   /** The records of the namespace and the mount, which each request needs. */
   const parents: FoundRecord[] = [];
   const step = (name: string, records: readonly FoundRecord[] = []) =>
     send({ ...request, clusterId, takenAtMs, seal, step: name, records: [...parents, ...records] });
   let response = await step('');
-  while (response.next === 'namespace' || response.next === 'mount') {
-    parents.push(...(await allOf(snapshot, response.wanted[0])));
+  while (['namespace', 'key', 'mount'].includes(response.next)) {
+    const [range] = response.wanted;
+    if (response.next === 'key') {
+      const record = range && snapshot.keyRecord(range.start);
+      if (record !== undefined) seal.push(record);
+    } else parents.push(...(await allOf(snapshot, range)));
     response = await step(response.next);
   }
   const picked: Picked[] = [];

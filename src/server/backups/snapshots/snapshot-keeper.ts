@@ -26,7 +26,7 @@ import {
   type Write,
 } from '../../../store/index.ts';
 import { bringsForeignRights, type SpendableRange, type Survival } from '../../../vault/index.ts';
-import { LINKS_RECORD } from '../../cluster/formats-in-use.ts';
+import { type Feature, KEY_RECORDS, LINKS } from '../../cluster/formats-in-use.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import { READ_ONCE } from './read-once.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
@@ -72,8 +72,8 @@ export interface SnapshotKeeperOptions {
   >;
   /** @throws StrongroomError `store.disk-full` if the voters have no space for a snapshot of this size. */
   readonly requireSpace?: (snapshotBytes: number) => void;
-  /** Runs before a snapshot with links is restored. @throws StrongroomError `cluster.change-refused` */
-  readonly prepareLinks?: (signal: Cancellation) => Promise<void>;
+  /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
+  readonly prepareFormat?: (feature: Feature, signal: Cancellation) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -158,7 +158,9 @@ export class SnapshotKeeper {
         { store: staged, clusterId, isOfPresentRoot },
         options.shares,
       );
-      if (this.#has(LINKS_RECORD, staged)) await this.#options.prepareLinks?.(signal);
+      for (const feature of [KEY_RECORDS, LINKS]) {
+        if (this.#has(feature.record, staged)) await this.#options.prepareFormat?.(feature, signal);
+      }
       const undone = isForeign ? [] : await this.#endedSince(takenAtMs);
       // The state may be damaged, or half replaced by an interrupted restore.
       const counters = await this.#options.survival

@@ -3,16 +3,20 @@ import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { loadSodium } from '../../../../src/barrier/index.ts';
 import { createPinGuard } from '../../../../src/hsm/index.ts';
-import { SystemRandom, systemClock } from '../../../../src/lib/index.ts';
+import { SecretBytes, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
-import { type FormatDeps, prepareLinks } from '../../../../src/server/cluster/formats-in-use.ts';
+import {
+  type FormatDeps,
+  KEY_RECORDS,
+  prepareFormat,
+} from '../../../../src/server/cluster/formats-in-use.ts';
 import { ReplicatedSealRecords } from '../../../../src/server/cluster/seal-records.ts';
-import { SystemRecords } from '../../../../src/server/cluster/system-records.ts';
-import { KeyringKeeper } from '../../../../src/server/keys/keyring-keeper.ts';
+import { type SystemCommit, SystemRecords } from '../../../../src/server/cluster/system-records.ts';
+import { KeyringKeeper, type Root } from '../../../../src/server/keys/keyring-keeper.ts';
 import type { Foundation } from '../../../../src/server/wiring/foundation.ts';
 import {
   encodeTransaction,
@@ -27,6 +31,12 @@ import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 const membership = { voters: [1 as NodeId], learners: [], removed: [] };
 export const { signal } = new AbortController();
 
+/** A root key that outlasts a rotation, which overwrites the seal's own. */
+export const copyOfRoot = ({ key, id }: Root): Root => ({
+  key: SecretBytes.copy(key.reveal()),
+  id,
+});
+
 /** An initialised store with the slot "old", and the keeper of its snapshots. */
 export async function startKeeper(reports: FormatDeps['reports'] = async () => new Map()) {
   await loadSodium();
@@ -39,15 +49,28 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
   const folder = temporaryFolder();
   const store = await openStore({ directory: join(folder, 'state'), clock, log, metrics });
   onTestFinished(() => store[Symbol.asyncDispose]());
-  const commit = async (transaction: Transaction) => {
+  const apply = (transaction: Transaction) => {
     const index = (store.revision + 1) as LogIndex;
     const data = encodeTransaction(transaction);
     const entry = { index, term: 1 as Term, kind: 'command' as const, data };
     return store.apply([entry], membership)[0] as TransactionResult;
   };
+  /** A test replaces `commit` to lose or delay the entries of the first keyring and of the seal. */
+  const raft = { commit: async (transaction: Transaction) => apply(transaction) };
+  const commit = (transaction: Transaction) => raft.commit(transaction);
   const records = new SystemRecords(store, commit);
-  const keyring = new KeyringKeeper({ records, clusterId: CLUSTER_ID, random, log });
-  onTestFinished(() => keyring[Symbol.dispose]());
+  const keyringOver = (own: SystemRecords) => {
+    const made = new KeyringKeeper({
+      records: own,
+      clusterId: CLUSTER_ID,
+      random,
+      prepareKeyRecords: (limit) => prepareFormat({ records: own, reports }, KEY_RECORDS, limit),
+      log,
+    });
+    onTestFinished(() => made[Symbol.dispose]());
+    return made;
+  };
+  const keyring = keyringOver(records);
   const slot = (name: string) => ({ kind: 'dev' as const, name, path: join(folder, name) });
   const pinGuard = createPinGuard(random);
   const seal = createSeal({
@@ -87,7 +110,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     clusterId: CLUSTER_ID,
     folder,
     takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
-    prepareLinks: (cancelled) => prepareLinks({ records, reports }, cancelled),
+    prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
     survival: {
       keyOf: () => undefined,
       survives: () => false,
@@ -102,9 +125,17 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
   const asked = { foreign: false, shares: [], reviveTokens: true, token: 't', signal };
   return {
     store,
+    apply,
+    raft,
     commit,
     records,
     keyring,
+    /** The keyring of another process on the same state, unsealed with the present root key. */
+    anotherKeyring(itsCommit: SystemCommit = async (transaction) => apply(transaction)) {
+      const other = keyringOver(new SystemRecords(store, itsCommit));
+      if (keyring.root !== undefined) other.open(copyOfRoot(keyring.root));
+      return other;
+    },
     seal,
     slot,
     save: async () => (await Readable.from(keeper.save()).toArray()) as Uint8Array[],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LINKS_RECORD } from '../../../../src/server/cluster/formats-in-use.ts';
+import { LINKS } from '../../../../src/server/cluster/formats-in-use.ts';
 import type { NodeReport } from '../../../../src/server/cluster/peer-request.ts';
 import { signal, startKeeper } from './keeper-fixture.ts';
 
@@ -7,9 +7,9 @@ it('a snapshot with links is refused, and changes nothing, until every node know
   let node = { version: '2.0', details: { dataFormat: 2 } };
   const started = await startKeeper(async () => new Map([[1, node as unknown as NodeReport]]));
   const { store, records, save, restore } = started;
-  await records.update(new Map([[LINKS_RECORD, Uint8Array.of(1)]]), signal);
+  await records.update(new Map([[LINKS.record, Uint8Array.of(1)]]), signal);
   const withLinks = await save();
-  await records.write(new Map([[LINKS_RECORD, undefined]]), new Map(), signal);
+  await records.write(new Map([[LINKS.record, undefined]]), new Map(), signal);
   await restore(await save());
 
   const { revision } = store;
@@ -18,5 +18,5 @@ it('a snapshot with links is refused, and changes nothing, until every node know
 
   node = { version: '3.0', details: { dataFormat: 3 } };
   await restore(withLinks);
-  expect(records.get(LINKS_RECORD)).toBeDefined();
+  expect(records.get(LINKS.record)).toBeDefined();
 });
