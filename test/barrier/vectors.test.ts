@@ -22,6 +22,7 @@ const vectors = z
     context: z.string(),
     keyringSeed: z.number(),
     keyring: z.string(),
+    withKeyRecords: z.object({ keyring: z.string(), records: z.record(z.string(), z.string()) }),
     secrets: z.array(z.object({ label: z.string(), secret: z.string() })),
     places: z.array(
       z.object({
@@ -70,6 +71,19 @@ describe('stored formats', () => {
       expect(hex(derived.reveal())).toBe(secret);
     }
     expect(vectors.places.length).toBeGreaterThan(3);
+  });
+
+  test('the same values open with the keyring and the key records of data format 4', () => {
+    using root = SecretBytes.take(fromHex(vectors.root));
+    const { keyring: blob, records } = vectors.withKeyRecords;
+    using keyring = openKeyring(root, fromHex(blob), utf8Bytes(vectors.context));
+    expect(keyring.namespaces).toEqual([]);
+    const readKeyRecord = (name: string) => fromHex(records[name] ?? '');
+    using barrier = createBarrier({ keyring, readKeyRecord, random: new SeededRandom(6) });
+    for (const { key, sealed, plaintext } of vectors.places) {
+      const place = barrier.openLocation(fromHex(key));
+      expect(hex(barrier.openValue(place, fromHex(sealed)))).toBe(plaintext);
+    }
   });
 
   test('the underlying hash is keyed BLAKE2b as in the reference', () => {

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type * as clientModule from '../../src/client/index.ts';
 import { connect, type StrongroomClient } from '../../src/client/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
+import { untilKeyRecords } from '../harness/key-records.ts';
 import { buildRelease, programIn } from './build-release.ts';
 import { factsFrom, metricFacts, nodeBreaks } from './interfaces/index.ts';
 import { expectOldPrograms } from './old-programs/index.ts';
@@ -69,6 +70,21 @@ test.each(releases)(
         one.hasEnded || one.acknowledged >= (goals[at] ?? 0);
       await eventually(async () => writers.every(isDone), 'all writers go on');
     };
+    // An old node could not read the tenants of a mixed cluster if their keys had already left the keyring.
+    const tenants: string[] = [];
+    const addTenant = async () => {
+      const namespace = `tenant-${tenants.length}`;
+      await client.call('namespace.create', { path: namespace });
+      tenants.push(namespace);
+      for (const { ready } of cluster.nodes)
+        for (const one of tenants)
+          await client.call(
+            'policy.get',
+            { name: 'default' },
+            { namespace: one, address: ready.apiAddress },
+          );
+    };
+    await addTenant();
     await untilWritten();
     const metricsBefore = await metricsOf(cluster);
 
@@ -84,6 +100,7 @@ test.each(releases)(
       node.useProgram(present);
       await node.start();
       await cluster.untilSettled();
+      await addTenant();
       await untilWritten();
       for (const { version } of (await client.call('cluster.status', {})).members)
         versions.add(version);
@@ -154,6 +171,34 @@ async function metricsOf({ nodes }: TestCluster) {
   const all = await Promise.all(nodes.map(({ ready }) => metricFacts(ready.metricsAddress ?? '')));
   return factsFrom(all.flat());
 }
+
+test('a new leader leaves namespace keys in the keyring until the last old node is updated, which then cannot go back', async () => {
+  const program = programIn(await buildRelease(releases.at(-1) ?? ''));
+  await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'], program });
+  await using client = await cluster.client();
+  const [voter, replica] = [cluster.node(1), cluster.node(2)];
+  const restart = async (node: typeof voter, next: string) => {
+    await node.stop();
+    node.useProgram(next);
+    await node.start();
+    await cluster.untilSettled();
+  };
+  const readAtReplica = (namespace: string) =>
+    client.call(
+      'policy.get',
+      { name: 'default' },
+      { namespace, address: replica.ready.apiAddress },
+    );
+  await restart(voter, present);
+  await client.call('namespace.create', { path: 'mixed' });
+  await readAtReplica('mixed');
+
+  await restart(replica, present);
+  await untilKeyRecords(cluster, client);
+  await client.call('namespace.create', { path: 'updated' });
+  await Promise.all(['mixed', 'updated'].map(readAtReplica));
+  await expect(restart(replica, program)).rejects.toThrow('format 4');
+});
 
 test('the first release does not start on the data of a cluster with seal-wrapped mounts, which is unharmed', async () => {
   const program = programIn(await buildRelease('e124c21'));

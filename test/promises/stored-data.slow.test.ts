@@ -1,4 +1,7 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { KEY_RECORDS_FORMAT } from '../../src/server/data-directory/format.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { withoutExceptions } from './exceptions.ts';
 import { inProcess } from './in-process.ts';
@@ -53,6 +56,31 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       expect(await node.run(verify)).toMatchObject({ status: 0 });
     });
   });
+
+  test.runIf(softHsmInstalled)(
+    'keeps its namespaces when their keys leave the keyring',
+    async () => {
+      await using node = await open(hsm);
+      await node.untilUnsealed();
+      const inTenants = read.filter(({ step }) => nameOf(step).includes('--namespace acme'));
+      expect(inTenants.length).toBeGreaterThan(2);
+      await node.must(command('namespace create later'));
+      const note = join(node.folder, 'data/format.json');
+      await expect
+        .poll(async () => JSON.parse(await readFile(note, 'utf8')) as unknown)
+        .toMatchObject({ version: KEY_RECORDS_FORMAT });
+      await node.must(command('operator rotate root'));
+      await node.process.stop('SIGKILL');
+      await node.start();
+      await node.untilUnsealed();
+      expect(withoutExceptions(release, await replay(inTenants, node))).toEqual([]);
+
+      // Its own backup brings back a keyring that holds the keys, and the next change moves them again.
+      await node.must(command(`operator snapshot restore --yes {folder}/${backups[0]}`));
+      await node.must(command('namespace create later'));
+      expect(withoutExceptions(release, await replay(inTenants, node))).toEqual([]);
+    },
+  );
 
   test.runIf(softHsmInstalled).each(backups)('comes back from its backup in %s', async (backup) => {
     await using node = await open(hsm);

@@ -1,11 +1,15 @@
 import { join } from 'node:path';
 import {
   addNamespaceKey,
+  addWrappingKey,
   createBarrier,
   loadSodium,
+  namespaceKeyRecord,
   newKeyring,
+  newNamespaceKeyRecord,
   sealKeyring,
   systemKey,
+  type Uuid,
 } from '../../../src/barrier/index.ts';
 import {
   CancelSource,
@@ -27,23 +31,26 @@ import { commit, open } from '../../store/harness.ts';
 const ROOT_ID = 'ab'.repeat(16);
 
 /** A state with encrypted records, a depot, and the order for a proof of its backups. */
-export async function backedUpState(records: number) {
+export async function backedUpState(records: number, namespace: Uuid = ROOT_NAMESPACE) {
   await loadSodium();
   const folder = temporaryFolder();
   const random = new SystemRandom();
   const store = await open(join(folder, 'state'));
   const root = random.bytes(32);
   using empty = newKeyring(random);
-  using keyring = addNamespaceKey(empty, ROOT_NAMESPACE, random);
+  using first = addNamespaceKey(empty, ROOT_NAMESPACE, random);
+  using keyring = addWrappingKey(first, random);
   using key = SecretBytes.copy(root);
   const context = lengthPrefixed(utf8Bytes(CLUSTER_ID), utf8Bytes(ROOT_ID));
   const blob = sealKeyring(key, keyring, context, random);
-  using barrier = createBarrier({ keyring, random });
+  const keyRecord = newNamespaceKeyRecord(keyring, namespace, random);
+  using barrier = createBarrier({ keyring, readKeyRecord: () => keyRecord, random });
   const put = (key: Uint8Array, value: Uint8Array) =>
     commit(store, { reads: [], writes: [{ kind: 'put', key, value }] });
   put(systemKey(KEYRING_RECORD), blob);
+  if (namespace !== ROOT_NAMESPACE) put(systemKey(namespaceKeyRecord(namespace)), keyRecord);
   for (let at = 0; at < records; at++) {
-    const place = { ...locationOf(`secret-${at}`), namespace: ROOT_NAMESPACE };
+    const place = { ...locationOf(`secret-${at}`), namespace };
     put(barrier.sealLocation(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
   }
   const depot = new DirectoryStorage(join(folder, 'depot'));

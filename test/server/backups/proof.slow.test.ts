@@ -1,9 +1,11 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { namespaceKeyRecord, systemKey } from '../../../src/barrier/index.ts';
 import { CancelSource } from '../../../src/lib/index.ts';
 import { proveInProcess } from '../../../src/server/backups/proof-process.ts';
 import { prove } from '../../../src/server/backups/prove.ts';
+import { tenant } from '../../barrier/fixture.ts';
 import { backedUpState } from './fixture.ts';
 
 const RECORDS = 2_000;
@@ -16,6 +18,13 @@ it('a separate process restores a backup, decrypts every secret in it, and leave
   state.put(Uint8Array.of(0x20), Uint8Array.of(1));
   expect(await proveInProcess(order, signal)).toEqual({ kind: 'proved', opened: RECORDS });
   expect(existsSync(order.folder)).toBe(false);
+});
+
+it("a proof decrypts a tenant's secrets, and reports a damaged record of its key", async () => {
+  await using state = await backedUpState(5, tenant);
+  expect(await proveInProcess(await state.take(), signal)).toEqual({ kind: 'proved', opened: 5 });
+  state.put(systemKey(namespaceKeyRecord(tenant)), Uint8Array.of(1));
+  expect(await proveInProcess(await state.take(), signal)).toMatchObject({ kind: 'damaged' });
 });
 
 it('any changed, added or lost byte counts as damage, and so does a swapped backup', async () => {

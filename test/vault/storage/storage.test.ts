@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { type Barrier, loadSodium } from '../../../src/barrier/index.ts';
+import { type Barrier, loadSodium, namespaceKeyRecord } from '../../../src/barrier/index.ts';
 import { compareBytes, utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
 import { quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import { damagedNames } from '../../../src/vault/storage/damaged-names.ts';
@@ -295,14 +295,19 @@ describe('a storage transaction', () => {
     }
   });
 
-  test('that read nothing depends on the keyring alone', () => {
+  test('that read nothing depends only on its keys', () => {
     using barrier = barrierOf(24);
     const store = storeOf(barrier, ['a']);
     using tx = openStorageTransaction({ view: store.view(), barrier });
     tx.put(area, ['a'], utf8Bytes('blind'));
     tx.get(area, ['a']);
     write(store, barrier, (other) => other.put(area, ['a'], utf8Bytes('meanwhile')));
-    expect(tx.toTransaction().reads).toEqual([{ key: systemKey('keyring'), revision: 0 }]);
+    expect(tx.toTransaction().reads).toEqual(
+      ['keyring', namespaceKeyRecord(area.namespace)].map((name) => ({
+        key: systemKey(name),
+        revision: 0,
+      })),
+    );
     expect(store.apply(tx.toTransaction()).kind).toBe('committed');
   });
 
@@ -314,6 +319,18 @@ describe('a storage transaction', () => {
     const value = utf8Bytes('with a new epoch');
     const rotated = { kind: 'put', key: systemKey('keyring'), value } as const;
     store.apply({ reads: [], rangeReads: [], writes: [rotated] });
+    expect(store.apply(tx.toTransaction()).kind).toBe('conflict');
+  });
+
+  test("is refused when its namespace's key was deleted after it sealed, so nothing is left in that namespace", () => {
+    using barrier = barrierOf(24);
+    const store = new MemoryStore();
+    const key = systemKey(namespaceKeyRecord(tenant));
+    store.apply({ reads: [], writes: [{ kind: 'put', key, value: utf8Bytes('its key') }] });
+    using tx = openStorageTransaction({ view: store.view(), barrier });
+    tx.put(area, ['first'], utf8Bytes('in another namespace'));
+    tx.put({ ...area, namespace: tenant }, ['slow'], utf8Bytes('too late'));
+    store.apply({ reads: [], writes: [{ kind: 'delete', key }] });
     expect(store.apply(tx.toTransaction()).kind).toBe('conflict');
   });
 

@@ -1,0 +1,325 @@
+import { expect, it } from 'vitest';
+import {
+  type Barrier,
+  createBarrier,
+  NAMESPACE_KEY_RECORDS,
+  NAMESPACES_MAX,
+  namespaceKeyRecord,
+  openKeyring,
+  systemKey,
+  type Uuid,
+} from '../../../src/barrier/index.ts';
+import { hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
+import { RESTORING_RECORD } from '../../../src/server/backups/snapshots/retained-records.ts';
+import { KEY_RECORDS, requireReadsAll } from '../../../src/server/cluster/formats-in-use.ts';
+import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
+import { contextOf, type KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
+import { rotateRoot } from '../../../src/server/keys/rotate-root.ts';
+import { encodeTransaction, type Transaction } from '../../../src/store/index.ts';
+import { KEYRING_RECORD } from '../../../src/vault/index.ts';
+import { codeOf, locationOf } from '../../barrier/fixture.ts';
+import { CLUSTER_ID } from '../../harness/seal.ts';
+import { copyOfRoot, signal, startKeeper } from '../backups/snapshots/keeper-fixture.ts';
+
+const random = new SeededRandom(1);
+const placeIn = (namespace: Uuid) => ({ ...locationOf('a'), namespace });
+const lost = () => new StrongroomError('raft.outcome-unknown', 'Leadership changed');
+
+interface Tenant {
+  readonly uuid: Uuid;
+  readonly secret: Uint8Array;
+}
+
+function required<T>(value: T | undefined): T {
+  if (value === undefined) throw new Error('It is missing');
+  return value;
+}
+
+async function addTenant(keyring: KeyringKeeper): Promise<Tenant> {
+  const uuid = random.bytes(16);
+  await keyring.namespaceKeys.create(uuid);
+  return { uuid, secret: required(keyring.barrier()).sealValue(placeIn(uuid), utf8Bytes('a')) };
+}
+
+const addTenants = (keyring: KeyringKeeper, length: number) =>
+  Promise.all(Array.from({ length }, () => addTenant(keyring)));
+
+/** The distinct error codes of reading each tenant's secret; `none` for success. */
+const failures = (barrier: Barrier | undefined, tenants: readonly Tenant[]) => [
+  ...new Set(
+    tenants.map(({ uuid, secret }) =>
+      codeOf(() => required(barrier).openValue(placeIn(uuid), secret)),
+    ),
+  ),
+];
+
+/** A cluster with one more node, which has an older release until `update`. */
+async function startMixed() {
+  let report = { version: '0.1.0', details: { dataFormat: 3 } };
+  const started = await startKeeper(async () => new Map([[2, report as unknown as NodeReport]]));
+  const { records, keyring } = started;
+  return {
+    ...started,
+    update() {
+      report = { version: '0.2.0', details: { dataFormat: KEY_RECORDS.format } };
+    },
+    /** Decrypts the stored keyring. */
+    stored() {
+      const root = required(keyring.root);
+      const blob = required(records.get(KEYRING_RECORD)).value;
+      return openKeyring(root.key, blob, contextOf(CLUSTER_ID, root));
+    },
+  };
+}
+
+async function startUpdated() {
+  const started = await startMixed();
+  started.update();
+  return started;
+}
+
+it('creating or deleting a namespace writes one small entry, however many there are', async () => {
+  const { keyring, raft, apply } = await startUpdated();
+  const entries = async () => {
+    const bytes: number[] = [];
+    raft.commit = async (transaction) => {
+      bytes.push(encodeTransaction(transaction).length);
+      return apply(transaction);
+    };
+    await keyring.namespaceKeys.destroy((await addTenant(keyring)).uuid);
+    return [...bytes];
+  };
+  await addTenants(keyring, 10);
+  const few = await entries();
+  const tenants = await addTenants(keyring, NAMESPACES_MAX + 1);
+  expect(await entries()).toEqual(few);
+  expect(few).toHaveLength(2);
+  expect(Math.max(...few)).toBeLessThan(300);
+  expect(failures(keyring.barrier(), tenants)).toEqual(['none']);
+});
+
+it('a key that is created again stays the same', async () => {
+  const { keyring, anotherKeyring } = await startUpdated();
+  const tenant = await addTenant(keyring);
+  await keyring.namespaceKeys.create(tenant.uuid);
+  expect(failures(anotherKeyring().barrier(), [tenant])).toEqual(['none']);
+});
+
+it('keys stay in the keyring while a node has an older release, and then leave it in bounded entries', async () => {
+  const { keyring, records, raft, apply, update, stored, anotherKeyring } = await startMixed();
+  const follower = anotherKeyring();
+  const tenants = await addTenants(keyring, NAMESPACES_MAX - 1);
+  await expect(addTenant(keyring)).rejects.toMatchObject({ code: 'barrier.keyring-full' });
+  expect(stored().hasKeyRecords).toBe(false);
+  expect(await records.list(NAMESPACE_KEY_RECORDS, 1)).toEqual([]);
+  expect(codeOf(() => requireReadsAll(records, 3))).toBe('none');
+
+  update();
+  raft.commit = async (transaction) => {
+    expect(encodeTransaction(transaction).length).toBeLessThan(300_000);
+    return apply(transaction);
+  };
+  tenants.push(await addTenant(keyring));
+  expect(stored().namespaces).toHaveLength(1);
+  expect(failures(follower.barrier(), tenants)).toEqual(['none']);
+  expect(codeOf(() => requireReadsAll(records, 3))).toBe('cluster.join-refused');
+});
+
+// The entries are the record of the format, and two steps of the migration.
+it.each([0, 1, 2].flatMap((entry) => [[entry, false] as const, [entry, true] as const]))(
+  'a migration whose leader dies at entry %i (committed: %s) loses no key, and the next leader finishes it',
+  async (entry, isCommitted) => {
+    const { keyring, apply, update, stored, anotherKeyring } = await startMixed();
+    const tenants = await addTenants(keyring, 700);
+    update();
+    let count = 0;
+    const dying = anotherKeyring(async (transaction) => {
+      if (count++ < entry) return apply(transaction);
+      if (isCommitted) apply(transaction);
+      throw lost();
+    });
+    await expect(addTenant(dying)).rejects.toThrow('Leadership changed');
+
+    const next = anotherKeyring();
+    expect(failures(next.barrier(), tenants)).toEqual(['none']);
+    const deleted = required(tenants.pop());
+    await next.namespaceKeys.destroy(deleted.uuid);
+    expect(stored().namespaces).toHaveLength(1);
+    for (const one of [keyring, next, anotherKeyring()]) {
+      expect(failures(one.barrier(), tenants)).toEqual(['none']);
+      expect(failures(one.barrier(), [deleted])).toEqual(['barrier.no-namespace-key']);
+    }
+  },
+);
+
+it.each([1, 2, 3, 4, 5, 6])(
+  'leaders whose entries are late, lost or unanswered neither lose a key nor bring one back (seed %i)',
+  async (seed) => {
+    const { keyring, apply, update, anotherKeyring } = await startMixed();
+    const chance = new SeededRandom(seed);
+    const below = (limit: number) => (chance.bytes(1)[0] ?? 0) % limit;
+    const live = await addTenants(keyring, 520);
+    const deleted: Tenant[] = [];
+    update();
+    const late: Transaction[] = [];
+    const commit = async (transaction: Transaction) => {
+      for (let turns = below(40); turns > 0; turns--) await Promise.resolve();
+      if (below(4) === 0) for (const one of late.splice(below(2))) apply(one);
+      if (below(8) > 0) return apply(transaction);
+      late.push(transaction);
+      throw lost();
+    };
+    const steps = [
+      async (leader: KeyringKeeper) => live.push(await addTenant(leader)),
+      async (leader: KeyringKeeper) => {
+        const tenant = required(live.splice(below(live.length), 1)[0]);
+        await leader.namespaceKeys.destroy(tenant.uuid);
+        deleted.push(tenant);
+      },
+      (leader: KeyringKeeper) => leader.exclusively(() => leader.namespaceKeys.rewrapAll()),
+      (leader: KeyringKeeper) => leader.rotate(),
+    ];
+    const leaders = [anotherKeyring(commit), anotherKeyring(commit)];
+    for (let round = 0; round < 15; round++) {
+      const running = leaders.map((leader) => required(steps[below(steps.length)])(leader));
+      for (const outcome of await Promise.allSettled(running))
+        if (outcome.status === 'rejected')
+          expect(outcome.reason).toHaveProperty(
+            'code',
+            expect.stringMatching(/^(?:raft\.outcome-unknown|store\.conflict)$/),
+          );
+    }
+    for (const one of late) apply(one);
+    for (const one of [...leaders, anotherKeyring()]) {
+      expect(failures(one.barrier(), live)).toEqual(['none']);
+      expect(failures(one.barrier(), deleted)).toEqual(['barrier.no-namespace-key']);
+    }
+  },
+);
+
+it('every process loses a deleted key in the entry that deletes it', async () => {
+  const { keyring, anotherKeyring } = await startUpdated();
+  const [deleted, kept] = [await addTenant(keyring), await addTenant(keyring)];
+  const other = anotherKeyring();
+  expect(failures(other.barrier(), [deleted, kept])).toEqual(['none']);
+  await keyring.namespaceKeys.destroy(deleted.uuid);
+  for (const one of [keyring, other]) {
+    expect(failures(one.barrier(), [deleted])).toEqual(['barrier.no-namespace-key']);
+    expect(failures(one.barrier(), [kept])).toEqual(['none']);
+  }
+});
+
+it('after a rotation, the new root opens no leftover of a deleted key, and the old root no later key', async () => {
+  const { keyring, seal, records, raft, apply, stored } = await startUpdated();
+  const kept = await addTenants(keyring, 600);
+  const deleted = await addTenant(keyring);
+  const leftover = required(records.get(namespaceKeyRecord(deleted.uuid))).value;
+  await keyring.namespaceKeys.destroy(deleted.uuid);
+  const oldRoot = copyOfRoot(required(keyring.root));
+  let lastOfOldRoot = leftover;
+  raft.commit = async (transaction) => {
+    lastOfOldRoot = required(records.get(KEYRING_RECORD)).value;
+    return apply(transaction);
+  };
+  await rotateRoot(seal, keyring, { compromise: true });
+  using old = openKeyring(oldRoot.key, lastOfOldRoot, contextOf(CLUSTER_ID, oldRoot));
+  const later = await addTenant(keyring);
+
+  expect(failures(keyring.barrier(), [...kept, later])).toEqual(['none']);
+  using withNewRoot = createBarrier({ keyring: stored(), readKeyRecord: () => leftover, random });
+  expect(failures(withNewRoot, [deleted])).toEqual(['barrier.tampered']);
+  const readKeyRecord = (name: string) => records.get(name)?.value;
+  using withOldRoot = createBarrier({ keyring: old, readKeyRecord, random });
+  expect(failures(withOldRoot, [later])).toEqual(['barrier.tampered']);
+});
+
+it('a node that lacks the new root key asks for a retry in new namespaces, and serves the others', async () => {
+  const { keyring, seal, anotherKeyring } = await startUpdated();
+  const earlier = await addTenant(keyring);
+  const behind = anotherKeyring();
+  await rotateRoot(seal, keyring, { compromise: false });
+  const later = await addTenant(keyring);
+  expect(failures(behind.barrier(), [earlier])).toEqual(['none']);
+  expect(failures(behind.barrier(), [later])).toEqual(['seal.sealed']);
+  behind.open(copyOfRoot(required(keyring.root)));
+  expect(failures(behind.barrier(), [earlier, later])).toEqual(['none']);
+});
+
+it('a rotation of the root does not overwrite a keyring that another leader has changed meanwhile', async () => {
+  const { keyring, seal, raft, apply, anotherKeyring } = await startUpdated();
+  const tenant = await addTenant(keyring);
+  const other = anotherKeyring();
+  const { rootId } = seal.status();
+  raft.commit = async (transaction) => {
+    if (transaction.writes.length > 2) await other.namespaceKeys.rewrapAll();
+    return apply(transaction);
+  };
+  await expect(rotateRoot(seal, keyring, { compromise: false })).rejects.toThrow(
+    'at the same time',
+  );
+  expect(seal.status().rootId).toBe(rootId);
+  expect(failures(anotherKeyring().barrier(), [tenant])).toEqual(['none']);
+});
+
+it('a damaged key record affects only its namespace, and still opens if it is repaired after a rotation', async () => {
+  const { keyring, seal, records, apply, anotherKeyring } = await startUpdated();
+  const [damaged, whole] = [await addTenant(keyring), await addTenant(keyring)];
+  const name = namespaceKeyRecord(damaged.uuid);
+  const original = required(records.get(name)).value;
+  const put = (value: Uint8Array) =>
+    apply({ reads: [], writes: [{ kind: 'put', key: systemKey(name), value }] });
+  put(Uint8Array.of(1));
+  await rotateRoot(seal, keyring, { compromise: false });
+  const barrier = anotherKeyring().barrier();
+  expect(failures(barrier, [whole])).toEqual(['none']);
+  expect(failures(barrier, [damaged])).toEqual(['barrier.tampered']);
+  put(original);
+  expect(failures(barrier, [damaged])).toEqual(['none']);
+});
+
+it('a snapshot brings back exactly the keys of its time, from before or after the migration', async () => {
+  const { keyring, seal, update, save, restore, anotherKeyring } = await startMixed();
+  const first = await addTenant(keyring);
+  const inKeyring = await save();
+  update();
+  const second = await addTenant(anotherKeyring());
+  const inRecords = await save();
+  await keyring.namespaceKeys.destroy(first.uuid);
+  await rotateRoot(seal, keyring, { compromise: false });
+  const third = await addTenant(keyring);
+
+  for (const [file, present, absent] of [
+    [inRecords, [first, second], [third]],
+    [inKeyring, [first], [second, third]],
+    [inRecords, [first, second], [third]],
+  ] as const) {
+    await restore(file);
+    keyring.renew();
+    const added = await addTenant(keyring);
+    expect(failures(keyring.barrier(), [...present, added])).toEqual(['none']);
+    expect(failures(keyring.barrier(), absent)).toEqual(['barrier.no-namespace-key']);
+  }
+});
+
+it('no key is changed during a restore, even if it begins while the entry is under way', async () => {
+  const { keyring, records, raft, apply } = await startUpdated();
+  const { uuid } = await addTenant(keyring);
+  raft.commit = async (transaction) => {
+    const key = systemKey(RESTORING_RECORD);
+    apply({ reads: [], writes: [{ kind: 'put', key, value: Uint8Array.of(1) }] });
+    return apply(transaction);
+  };
+  await expect(addTenant(keyring)).rejects.toMatchObject({ code: 'cluster.restoring' });
+  const stored = await records.list(NAMESPACE_KEY_RECORDS, 10);
+  expect(stored.map(({ name }) => name)).toEqual([NAMESPACE_KEY_RECORDS + hex(uuid)]);
+});
+
+it('a snapshot with key records is refused while a node has an older release', async () => {
+  const { records, store, save, restore } = await startMixed();
+  await records.update(new Map([[KEY_RECORDS.record, Uint8Array.of(1)]]), signal);
+  const file = await save();
+  await records.update(new Map([[KEY_RECORDS.record, undefined]]), signal);
+  const { revision } = store;
+  await expect(restore(file)).rejects.toThrow(/namespace key .* 2 \(0.1.0\)/);
+  expect(store.revision).toBe(revision);
+});

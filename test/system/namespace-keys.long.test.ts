@@ -1,0 +1,96 @@
+import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { StrongroomClient } from '../../src/client/index.ts';
+import { KEY_RECORDS } from '../../src/server/cluster/formats-in-use.ts';
+import { searchSnapshot, takeSecretsBack } from '../../src/server/index.ts';
+import { insist, TestCluster } from '../harness/cluster.ts';
+import { strongroom } from '../harness/command.ts';
+import { untilKeyRecords } from '../harness/key-records.ts';
+
+async function addTenant(client: StrongroomClient, namespace: string): Promise<void> {
+  await client.call('namespace.create', { path: namespace });
+  await client.call('namespace.mount', { path: 'secret', type: 'kv' }, { namespace });
+  await client.kv.put('db', { of: namespace }, { namespace });
+}
+
+async function expectEverywhere(
+  cluster: TestCluster,
+  client: StrongroomClient,
+  { present, absent }: { readonly present: readonly string[]; readonly absent: readonly string[] },
+): Promise<void> {
+  for (const { ready } of cluster.nodes) {
+    const read = (namespace: string) =>
+      client.kv.get('db', { namespace, address: ready.apiAddress });
+    for (const namespace of present)
+      expect((await read(namespace)).data).toEqual({ of: namespace });
+    for (const namespace of absent)
+      await expect(read(namespace)).rejects.toMatchObject({ code: 'namespace.not-found' });
+  }
+}
+
+test('tenants outlast rotations, a killed leader, a lost disk and a restore, on voters and a read replica', async () => {
+  await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
+  const client = await cluster.client();
+  // While a node is unreachable, its release is unknown, so the first keys go into the keyring.
+  const replica = cluster.node(4);
+  await replica.stop();
+  await addTenant(client, 'early');
+  const snapshot = join(cluster.folder, 'early.snapshot');
+  expect(await strongroom(cluster, ['operator', 'snapshot', 'save', snapshot])).toMatchObject({
+    status: 0,
+  });
+  await replica.start();
+  await cluster.untilSettled();
+
+  await untilKeyRecords(cluster, client);
+  for (const name of ['kept', 'deleted']) await addTenant(client, name);
+  await expectEverywhere(cluster, client, { present: ['early', 'kept', 'deleted'], absent: [] });
+  await client.call('namespace.delete', { path: 'deleted' });
+  await client.call('seal.rotateKeyring', {});
+  await client.call('seal.rotateRoot', { compromise: true });
+  await addTenant(client, 'late');
+  const now = { present: ['early', 'kept', 'late'], absent: ['deleted'] };
+  await cluster.untilSettled();
+  await expectEverywhere(cluster, client, now);
+
+  const { members } = await client.call('cluster.status', {});
+  const leader = cluster.node(Number(members.find(({ role }) => role === 'leader')?.node));
+  await leader.stop('SIGKILL');
+  await insist(() => client.call('seal.rotateRoot', {}), 'the next leader rotates the root');
+  await cluster.replace(leader);
+  await cluster.untilSettled();
+  await expectEverywhere(cluster, client, now);
+
+  const later = join(cluster.folder, 'later.snapshot');
+  expect(await strongroom(cluster, ['operator', 'snapshot', 'save', later])).toMatchObject({
+    status: 0,
+  });
+  for (const [file, expected] of [
+    [snapshot, { present: ['early'], absent: ['kept', 'late'] }],
+    [later, now],
+  ] as const) {
+    expect(
+      await strongroom(cluster, ['operator', 'snapshot', 'restore', '--yes', file]),
+    ).toMatchObject({ status: 0 });
+    await cluster.untilSettled();
+    await expectEverywhere(cluster, client, expected);
+  }
+});
+
+test('an older client that restores a secret of a tenant from a newer snapshot is told to update', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const client = await cluster.client();
+  await addTenant(client, 'tenant');
+  const file = join(cluster.folder, 'new.snapshot');
+  await strongroom(cluster, ['operator', 'snapshot', 'save', file]);
+  await using snapshot = await searchSnapshot(createReadStream(file));
+  // An older client sends only the keyring and the seal.
+  const seal = snapshot.seal.filter(({ name }) => name !== KEY_RECORDS.record);
+  const wanted = { namespace: 'tenant', mount: 'secret', path: 'db', version: 0, shares: [] };
+  const flags = { foreign: false, write: false, show: false, reviveDestroyed: false };
+  const results = takeSecretsBack({ ...snapshot, seal }, { ...wanted, ...flags }, (request) =>
+    client.call('cluster.restoreSecrets', request),
+  );
+  await expect(results.next()).rejects.toThrow('use the command line of the release');
+});
