@@ -9,7 +9,11 @@ const RECORDS_MAX = 16_384;
 const RECORD_BYTES_MAX = 2 * 1024 * 1024;
 
 const sealRecord = message('ClusterSealRecord', {
-  name: { type: 'string', max: 256, about: '"keyring", or one of "seal/"' },
+  name: {
+    type: 'string',
+    max: 256,
+    about: '"keyring", or one of "seal/", "format/" or "namespace-keys/"',
+  },
   value: { type: 'bytes', about: 'The record, as it is in the snapshot' },
 });
 
