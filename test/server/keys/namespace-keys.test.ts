@@ -9,7 +9,7 @@ import {
   systemKey,
   type Uuid,
 } from '../../../src/barrier/index.ts';
-import { hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
+import { hasCode, hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import { RESTORING_RECORD } from '../../../src/server/backups/snapshots/retained-records.ts';
 import { KEY_RECORDS, requireReadsAll } from '../../../src/server/cluster/formats-in-use.ts';
 import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
@@ -33,6 +33,10 @@ interface Tenant {
 function required<T>(value: T | undefined): T {
   if (value === undefined) throw new Error('It is missing');
   return value;
+}
+
+function rethrowUnlessInterrupted(error: unknown): void {
+  if (!hasCode(error, 'raft.outcome-unknown', 'store.conflict')) throw error;
 }
 
 async function addTenant(keyring: KeyringKeeper): Promise<Tenant> {
@@ -60,11 +64,11 @@ async function startMixed() {
   const { records, keyring } = started;
   return {
     ...started,
-    update() {
+    update: () => {
       report = { version: '0.2.0', details: { dataFormat: KEY_RECORDS.format } };
     },
     /** Decrypts the stored keyring. */
-    stored() {
+    stored: () => {
       const root = required(keyring.root);
       const blob = required(records.get(KEYRING_RECORD)).value;
       return openKeyring(root.key, blob, contextOf(CLUSTER_ID, root));
@@ -182,12 +186,7 @@ it.each([1, 2, 3, 4, 5, 6])(
     const leaders = [anotherKeyring(commit), anotherKeyring(commit)];
     for (let round = 0; round < 15; round++) {
       const running = leaders.map((leader) => required(steps[below(steps.length)])(leader));
-      for (const outcome of await Promise.allSettled(running))
-        if (outcome.status === 'rejected')
-          expect(outcome.reason).toHaveProperty(
-            'code',
-            expect.stringMatching(/^(?:raft\.outcome-unknown|store\.conflict)$/),
-          );
+      await Promise.all(running.map((step) => step.catch(rethrowUnlessInterrupted)));
     }
     for (const one of late) apply(one);
     for (const one of [...leaders, anotherKeyring()]) {

@@ -131,7 +131,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     records,
     keyring,
     /** The keyring of another process on the same state, unsealed with the present root key. */
-    anotherKeyring(itsCommit: SystemCommit = async (transaction) => apply(transaction)) {
+    anotherKeyring: (itsCommit: SystemCommit = async (transaction) => apply(transaction)) => {
       const other = keyringOver(new SystemRecords(store, itsCommit));
       if (keyring.root !== undefined) other.open(copyOfRoot(keyring.root));
       return other;
