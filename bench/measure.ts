@@ -56,3 +56,9 @@ export function spread(values: readonly number[]): string {
   );
   return `${median(values).toFixed(2)} (${low} to ${high})`;
 }
+
+/** The memory of a process without mapped files, which the system can reclaim. */
+export function privateMegabytes(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
+}

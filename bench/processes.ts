@@ -100,7 +100,7 @@ async function startNode(port: number, processes: number): Promise<Node> {
   };
   await writeFile(join(folder, 'node.json'), JSON.stringify(config));
   // The same flag as in the systemd unit.
-  const args = ['--max-semi-space-size=64', program, 'server', '-c', join(folder, 'node.json')];
+  const args = [program, 'server', '-c', join(folder, 'node.json')];
   const server = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -1,5 +1,6 @@
-// Compiles the two native libraries from the sources in their npm packages: LevelDB with `leveldb.patch`, and the
-// PKCS#11 binding. Set-up uses the machine's compiler, and a release uses one for old systems and other processors.
+// Compiles the native libraries: from the sources in their npm packages LevelDB with `leveldb.patch` and the PKCS#11
+// binding, and our `allocator.cc`. Set-up uses the machine's compiler, and a release uses one for old systems and other
+// processors.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,6 +17,13 @@ const PKCS11 = 'node_modules/pkcs11js';
 export const LIBRARIES = {
   leveldb: `${LEVEL}/build/Release/classic_level.node`,
   pkcs11: `${PKCS11}/build/Release/pkcs11.node`,
+  allocator: `${LEVEL}/build/Release/allocator.node`,
+};
+
+const UNITS = {
+  leveldb: levelDbUnits,
+  pkcs11: pkcs11Units,
+  allocator: () => [{ files: ['scripts/allocator.cc'], flags: [] }],
 };
 
 const COMMON = [
@@ -34,7 +42,7 @@ export async function compileLibrary(name, file, compiler = ['c++'], arch = proc
   const folder = mkdtempSync(join(dirname(file), 'compiling-'));
   const compile = (...args) => run([...compiler, ...args]);
   try {
-    const units = name === 'leveldb' ? await levelDbUnits(folder, arch) : pkcs11Units();
+    const units = await UNITS[name](folder, arch);
     const compiled = await Promise.allSettled(
       // Many sources are compiled as one, which is much faster.
       units.map(async ({ files, flags }, at) => {

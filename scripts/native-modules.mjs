@@ -1,8 +1,8 @@
-// The npm packages with machine code. Most include it for the usual systems. Two libraries are compiled here, and a
+// The npm packages with machine code. Most include it for the usual systems. Three libraries are compiled here, and a
 // machine without a compiler must still get everything except HSMs.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { compileLibrary, LIBRARIES } from './native-code.mjs';
 
@@ -15,6 +15,7 @@ const ownScripts = ['@bufbuild/buf', '@swc/core', 'esbuild'];
 const WITHOUT = {
   leveldb: 'nodes with many secrets are slower',
   pkcs11: 'no HSM can be used',
+  allocator: 'nodes return less memory to the system',
 };
 const SAID_LINES = 12;
 
@@ -38,13 +39,15 @@ export function prepareModules(say) {
 /** Compiles the libraries that are missing or outdated, or says what won't work without them. */
 export async function compileNativeCode(say) {
   for (const [name, file] of Object.entries(LIBRARIES)) {
-    if (isCurrent(file) || (name === 'leveldb' && process.platform !== 'linux')) continue;
+    if (isCurrent(file) || (name !== 'pkcs11' && process.platform !== 'linux')) continue;
     try {
       const missing = toolsMissing();
       if (missing.length > 0) throw new Error(`install ${missing.join(' and ')}`);
       say(`compiling ${name}`);
       mkdirSync(dirname(file), { recursive: true });
       await compileLibrary(name, resolve(file));
+      // The file is replaced, because copies of a checkout may share it by a hard link.
+      rmSync(`${file}.recipe`, { force: true });
       writeFileSync(`${file}.recipe`, recipe());
     } catch (error) {
       say(`${name} is not compiled, so ${WITHOUT[name]}: ${lastLines(error.message)}`);
@@ -57,7 +60,7 @@ function isCurrent(file) {
 }
 
 function recipe() {
-  const files = ['native-code.mjs', 'leveldb.patch'];
+  const files = ['native-code.mjs', 'leveldb.patch', 'allocator.cc'];
   const texts = files.map((file) => readFileSync(new URL(file, import.meta.url), 'utf8'));
   return createHash('sha256').update(texts.join()).digest('hex');
 }

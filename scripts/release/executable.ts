@@ -85,8 +85,6 @@ export function buildExecutable(platform: Platform, file: string, work: string):
     main: 'main.cjs',
     output: 'application.blob',
     disableExperimentalSEAWarning: true,
-    // Room for what lives as long as a request: a tenth less work for each write.
-    execArgv: ['--max-semi-space-size=64'],
     assets,
   };
   writeFileSync(join(work, 'sea.json'), JSON.stringify(config));

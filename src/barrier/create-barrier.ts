@@ -98,7 +98,10 @@ class KeyringBarrier implements Barrier {
     this.#held = held;
     this.#keysOfNames = held.keys;
     this.#sealedLocations = new LocationCache(this.#locationSealer(), namesMax.sealed);
-    this.#openedNames = new RecentCache({ sizeMax: namesMax.opened });
+    this.#openedNames = new RecentCache({
+      sizeMax: namesMax.opened,
+      budget: { part: 'names', entryBytes: 250 },
+    });
   }
 
   aside(): Barrier {

@@ -1,9 +1,12 @@
-import { latin1Text } from '../lib/index.ts';
+import { type BudgetedCache, latin1Text, memoryBudget } from '../lib/index.ts';
 import { UUID_BYTES } from './keyring.ts';
 import { isSameUuid, type Location, type Uuid } from './location.ts';
 
 /** The total size of the store keys of one generation, because long paths must not fill the memory. */
 const GENERATION_BYTES_MAX = 8 * 1024 * 1024;
+
+/** The memory of a name without its key: its objects, and on average a decoded record. */
+const NAME_BYTES = 700;
 
 /** A sealed name: its store key, and the cached names below it. */
 export interface SealedName {
@@ -46,7 +49,7 @@ export interface LocationSealer {
  * name to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only
  * locations that `check` accepted.
  */
-export class LocationCache {
+export class LocationCache implements BudgetedCache {
   readonly #sealer: LocationSealer;
   readonly #generationMax: number;
   #young = new Generation();
@@ -57,6 +60,19 @@ export class LocationCache {
   constructor(sealer: LocationSealer, namesMax: number) {
     this.#sealer = sealer;
     this.#generationMax = Math.ceil(namesMax / 2);
+    memoryBudget.add('names', this);
+  }
+
+  get bytes(): number {
+    const [young, old] = [this.#young, this.#old];
+    return young.bytes + old.bytes + (young.names + old.names) * NAME_BYTES;
+  }
+
+  /** Forgets the oldest generation that has names. */
+  shrink(): void {
+    this.#old = this.#old.names === 0 ? new Generation() : this.#young;
+    this.#young = new Generation();
+    this.#latest = undefined;
   }
 
   /** The store key of `location`, shared: never change its bytes. */

@@ -47,7 +47,7 @@ export async function runServer(
     shouldRestart,
     RetainedRoot,
     KindChange,
-    tuneHeapGrowth,
+    MemoryKeeper,
     LiveConfig,
     removeAbandoned,
     startNode,
@@ -90,9 +90,7 @@ export async function runServer(
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
-      // The heap setting changes only after all code is loaded, because V8 rejects cached code that was compiled with
-      // another.
-      tuneHeapGrowth();
+      using _memory = new MemoryKeeper();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'requested') {
         await node.stop();

@@ -60,7 +60,7 @@ export {
 export type { ErrorTraits } from './errors/traits.ts';
 export { parseExactly, plainNumber, stringifyExactly } from './exact-json.ts';
 export { isOpenToOthers } from './file-readers.ts';
-export { forkProgram } from './fork-program.ts';
+export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
 export { goDuration } from './go-duration.ts';
 export { guessCosts } from './guess-costs.ts';
@@ -69,7 +69,8 @@ export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
-export { allowUnpackingIn, loadLevelDb, nativeFault } from './native-code.ts';
+export { type BudgetedCache, memoryBudget } from './memory-budget.ts';
+export { allowUnpackingIn, loadLevelDb, loadNative, nativeFault } from './native-code.ts';
 export { nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
 export { NumberMap } from './number-map.ts';
@@ -81,6 +82,7 @@ export { faultOfName } from './plain-name.ts';
 export { POD_ACCOUNT, podApiServer } from './pod-account.ts';
 export { takeProcessLock } from './process-lock.ts';
 export {
+  type ChildProgram,
   childProgram,
   isExecutable,
   listProgramFolder,

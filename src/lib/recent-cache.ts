@@ -1,3 +1,5 @@
+import { type CachePart, memoryBudget } from './memory-budget.ts';
+
 /**
  * A cache of recently used entries, in two generations. When the young generation has filled half of the cache, it
  * becomes the old one, and a hit in the old one moves the entry to the young. So an entry survives at least `sizeMax` /
@@ -6,11 +8,28 @@
  */
 export class RecentCache<K, V> {
   readonly #halfSize: number;
+  readonly #entryBytes: number;
   #young = new Map<K, V>();
   #old = new Map<K, V>();
 
-  constructor({ sizeMax }: { readonly sizeMax: number }) {
+  /**
+   * @param budget makes the cache share the process's budget, which may empty it at any time. Leave it out if entries
+   *   limit somebody, such as counts of failed logins.
+   */
+  constructor({
+    sizeMax,
+    budget,
+  }: {
+    readonly sizeMax: number;
+    readonly budget?: { readonly part: CachePart; readonly entryBytes: number };
+  }) {
     this.#halfSize = sizeMax / 2;
+    this.#entryBytes = budget?.entryBytes ?? 0;
+    if (budget !== undefined) memoryBudget.add(budget.part, this);
+  }
+
+  get bytes(): number {
+    return (this.#young.size + this.#old.size) * this.#entryBytes;
   }
 
   get(key: K): V | undefined {
@@ -31,6 +50,12 @@ export class RecentCache<K, V> {
     this.#old = this.#young;
     this.#young = new Map();
     return this.#old.size > 0;
+  }
+
+  /** Forgets the oldest generation that has entries. */
+  shrink(): void {
+    if (this.#old.size === 0) this.age();
+    this.age();
   }
 
   clear(): void {

@@ -50,6 +50,11 @@ export class HeadCache {
     this.#table = new KeyTable(bytesMax);
   }
 
+  /** An idle node retains this cache, because only a pass over the whole state would fill it again. */
+  get bytes(): number {
+    return this.#table.bytes;
+  }
+
   /** Whether the heads of this many keys fit. */
   canHold(keys: number): boolean {
     return keys <= this.#table.entriesMax;

@@ -23,12 +23,18 @@ export class KeyTable {
   /** The numbers of the last key that `find` found. */
   first = 0;
   second = 0;
+  readonly #size = { bytes: 0 };
 
   constructor(bytesMax: number) {
     const bucketsMax = Math.floor(bytesMax / (WAYS * ENTRY_BYTES));
     this.entriesMax = bucketsMax * WAYS;
     const shards = bucketsMax < SHARDS ? Math.min(1, bucketsMax) : SHARDS;
-    this.#shards = Array.from({ length: shards }, () => new Shard(bucketsMax / shards));
+    this.#shards = Array.from({ length: shards }, () => new Shard(bucketsMax / shards, this.#size));
+  }
+
+  /** The memory by which the table has grown. */
+  get bytes(): number {
+    return this.#size.bytes;
   }
 
   /** Whether the table has no capacity at all. */
@@ -68,13 +74,16 @@ export class KeyTable {
 /** A hash table with a fixed number of slots per bucket. */
 class Shard {
   readonly #bucketsMax: number;
+  readonly #size: { bytes: number };
   #buckets = 1;
   #count = 0;
   #marks = new Int32Array(WAYS * 4);
   /** For each entry its first number plus one, 0 for an empty slot; then its second number. */
   #numbers = new Float64Array(WAYS * 2);
 
-  constructor(bucketsMax: number) {
+  /** @param size counts the growth of all shards */
+  constructor(bucketsMax: number, size: { bytes: number }) {
+    this.#size = size;
     this.#bucketsMax = bucketsMax;
   }
 
@@ -152,6 +161,7 @@ class Shard {
 
   #grow(): void {
     const [marks, numbers] = [this.#marks, this.#numbers];
+    this.#size.bytes += this.#buckets * WAYS * ENTRY_BYTES;
     this.#buckets *= 2;
     this.#count = 0;
     this.#marks = new Int32Array(this.#buckets * WAYS * 4);

@@ -1,4 +1,4 @@
-import { totalmem } from 'node:os';
+import { memoryBudget } from '../lib/index.ts';
 
 /**
  * The limits of one transaction. They are checked when it is encoded and again when it is decoded, so they are a part
@@ -42,27 +42,16 @@ export interface CacheLimits {
   readonly filterBytesMax: number;
 }
 
-const MIB = 1024 * 1024;
-
 /**
- * The size of one cache: a thirty-second part of the memory, which is only allocated as it fills. With 16 GiB, the
- * heads of eight million secrets with one version, or of one and a half million with ten, are looked up without the
- * disk, and a million secrets are put and read without it.
- *
- * @param memoryBytes the memory that this process may use
- * @returns a power of two, because the tables grow by doubling
+ * The caches' limits in this process. Memory is only allocated as they fill. With 8 GiB, the heads of eight million
+ * secrets with one version, or of one and a half million with ten, are looked up without the disk.
  */
-export function cacheBytesFor(memoryBytes: number): number {
-  const share = 2 ** Math.floor(Math.log2(Math.max(1, memoryBytes / 32)));
-  return Math.min(512 * MIB, Math.max(64 * MIB, share));
+export function cacheLimits(budgetBytes = memoryBudget.cacheBytesMax): CacheLimits {
+  return {
+    // A power of two, because the table grows by doubling.
+    headBytes: 2 ** Math.floor(Math.log2(budgetBytes / 2)),
+    valueBytes: Math.floor(budgetBytes / 2),
+    filterKeysMin: 200_000,
+    filterBytesMax: memoryBudget.scaled(64 * 1024 * 1024),
+  };
 }
-
-/** The memory limit of the container or machine. Without a limit, `constrainedMemory` returns 0 or far too much. */
-const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
-
-export const cacheLimits: CacheLimits = {
-  headBytes: cacheBytesFor(memoryBytes),
-  valueBytes: cacheBytesFor(memoryBytes),
-  filterKeysMin: 1_000_000,
-  filterBytesMax: 64 * 1024 * 1024,
-};

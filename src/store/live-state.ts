@@ -1,4 +1,4 @@
-import type { Clock, StrongroomError } from '../lib/index.ts';
+import { type Clock, memoryBudget, type StrongroomError } from '../lib/index.ts';
 import type { Membership } from '../raft/index.ts';
 import { decodeRange, type MetaRecord } from './codec/records.ts';
 import { firstDigest } from './digest.ts';
@@ -102,6 +102,7 @@ export async function loadState(
   history = await History.load(options.history, view, since, options.spent);
   const hash = new KeyHash();
   const heads = new HeadCache(options.cache.headBytes, hash);
+  memoryBudget.add('heads', heads);
   const onFailed = (error: unknown): void =>
     options.onFailed(error instanceof Error ? error : new Error(String(error)));
   const records = () => progress.records;

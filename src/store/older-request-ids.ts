@@ -1,4 +1,4 @@
-import { type Clock, latin1Text } from '../lib/index.ts';
+import { type Clock, latin1Text, memoryBudget } from '../lib/index.ts';
 import type { Entry } from '../raft/index.ts';
 import { requestIdIn } from './codec/transaction-codec.ts';
 import type { openBlock } from './history-blocks.ts';
@@ -113,7 +113,7 @@ export class OlderRequestIds {
   #drop(nowMs: number): void {
     let count = 0;
     for (const { ids, bytes, untilMs } of this.#blocks) {
-      if (untilMs > nowMs && this.#bytes <= RETAINED_BYTES_MAX) break;
+      if (untilMs > nowMs && this.#bytes <= memoryBudget.scaled(RETAINED_BYTES_MAX)) break;
       for (const id of ids) this.#receipts.delete(id);
       if (untilMs > nowMs) this.#completeSinceMs = untilMs - RETENTION_MS;
       this.#bytes -= bytes;

@@ -1,4 +1,4 @@
-import type { Clock } from '../lib/index.ts';
+import { type Clock, memoryBudget } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import { LevelDisk, type OpenDisk } from './disk/level-disk.ts';
 import { StateDirectory } from './disk/state-directory.ts';
@@ -45,10 +45,10 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
   const stateOptions: LiveStateOptions = {
     openDisk,
     clock,
-    flush: { ...flushLimits, ...options.flush },
+    flush: { ...flushLimits(), ...options.flush },
     history: { ...historyLimits, ...options.history },
     spent: new SpentIds(),
-    cache: { ...cacheLimits, ...options.cache },
+    cache: { ...cacheLimits(), ...options.cache },
     folders: options.folders ?? {},
     scans: new ScanPace(clock),
     onFlushed: (durationMs) => metrics.flushed(durationMs),
@@ -71,7 +71,11 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
     await directory.tidy();
     const name = directory.liveName;
     const state = await loadState(name, disk, meta, stateOptions);
-    const window = { ...watchWindow, ...options.watchWindow };
+    const window = {
+      ...watchWindow,
+      bytes: memoryBudget.scaled(watchWindow.bytes),
+      ...options.watchWindow,
+    };
     const hub = new WatchHub(window, clock, state.progress.index);
     const { onFailed: onCorrupt } = stateOptions;
     return new LevelStore(state, { directory, stateOptions, hub, log, metrics, onCorrupt });

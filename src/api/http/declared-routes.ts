@@ -50,7 +50,26 @@ export function declaredRoutes(operations: Iterable<OperationFace>): readonly Ro
 }
 
 function declaredRoute(operation: OperationFace, verb: Verb, path: string): Route {
-  const { name, request, pathTemplate, namedBy = {}, access, http = {} } = operation;
+  const { name, access, http = {} } = operation;
+  // The handler is created at its first request, because those of all routes take 3 MB.
+  let handle: Route['handle'] | undefined;
+  const [type = ''] = name.split('.');
+  const isAlias = http.alsoAt?.includes(path) === true;
+  const alias = isAlias ? { aliasOf: name } : {};
+  return {
+    ...route(verb, path, (c) => {
+      handle ??= handlerOf(operation, verb, path);
+      return handle(c);
+    }),
+    type,
+    isOpen: access === 'anonymous',
+    timeoutMs: http.timeoutMs,
+    ...alias,
+  };
+}
+
+function handlerOf(operation: OperationFace, verb: Verb, path: string): Route['handle'] {
+  const { request, pathTemplate, namedBy = {}, http = {} } = operation;
   const inPath = fieldsIn(path).filter((field) => field in request);
   const ways = Object.keys(namedBy);
   // The body must not override what the path names, neither by the same field nor by an alternative one.
@@ -73,7 +92,7 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
   // A request that creates something is refused with the rule for names, which helps more.
   const isLookup = operation.capability !== 'create-or-update' && !isListing(verb);
   const names = inPath.filter((field) => isLookup && request[field]?.isName === true);
-  const handle = (c: RouteCall) => {
+  return (c: RouteCall) => {
     const payload = payloadOf(c);
     for (const field of inPath) payload[field] = c.path[field];
     for (const field of numbers) payload[field] = Number(payload[field]);
@@ -81,16 +100,6 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
       payload[field] = new Uint8Array(Buffer.from(String(payload[field]), 'base64'));
     const reply = answer(c, payload);
     return names.every((field) => NAME.test(String(payload[field]))) ? reply : asNoPath(reply);
-  };
-  const [type = ''] = name.split('.');
-  const isAlias = http.alsoAt?.includes(path) === true;
-  const alias = isAlias ? { aliasOf: name } : {};
-  return {
-    ...route(verb, path, handle),
-    type,
-    isOpen: access === 'anonymous',
-    timeoutMs: http.timeoutMs,
-    ...alias,
   };
 }
 

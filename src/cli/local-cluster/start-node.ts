@@ -10,12 +10,6 @@ const READY_MS = 60_000;
 const LOG_TAIL = 600;
 const LOG_READ = 100_000;
 
-/**
- * Memory for short-lived objects. With V8's default of 16 MiB, a busy node collects garbage so often that many objects
- * are still in use, which costs a tenth more processor time for each write. These flags cannot be set later.
- */
-const YOUNG_SPACE = ['--min-semi-space-size=16', '--max-semi-space-size=64'];
-
 /** The state that a node writes to a file while it serves. */
 export interface Ready {
   readonly node: number;
@@ -45,7 +39,7 @@ export function nodeProgram(
   script: string,
   flags: readonly string[] = process.execArgv,
 ): readonly string[] {
-  return [...YOUNG_SPACE, ...flags, script];
+  return [...flags, script];
 }
 
 const readyFile = ({ dataDir }: NodeFiles) => join(dataDir, 'ready.json');

@@ -53,7 +53,7 @@ export const DEFAULT_TUNING: RaftTuning = {
   proposalsMax: 16_384,
   readersMax: 65_536,
   segmentBytesMax: 32 * MIB,
-  windowBytesMax: 64 * MIB,
+  windowBytesMax: 2 * MIB,
   logKeepBytes: 128 * MIB,
   catchUpKeepBytes: 1024 * MIB,
   persistBytes: 32 * MIB,

@@ -1,4 +1,10 @@
-import { type Cancellation, type Deferred, deferred, StrongroomError } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  type Deferred,
+  deferred,
+  memoryBudget,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Entry, LogIndex } from '../../raft/index.ts';
 import { raceAbort } from '../shared-round.ts';
 import type { EntrySource } from './entry-source.ts';
@@ -31,7 +37,8 @@ export class RecentEntries implements EntrySource {
       this.#entries.push(entry);
       this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
     }
-    while (this.#bytes > BYTES_MAX && this.#count > 0) {
+    const bytesMax = memoryBudget.scaled(BYTES_MAX);
+    while (this.#bytes > bytesMax && this.#count > 0) {
       const dropped = this.#entries[this.#first];
       this.#bytes -= (dropped?.data.length ?? 0) + ENTRY_OVERHEAD_BYTES;
       this.#entries[this.#first++] = undefined;

@@ -12,7 +12,10 @@ export class AuditKey implements Disposable {
   readonly #passing = digestUnder(randomBytes(32));
   #digest: KeyedDigest | undefined;
   /** Cached hashes of names under the present key. */
-  readonly #names = new RecentCache<string, string>({ sizeMax: NAMES_MAX });
+  readonly #names = new RecentCache<string, string>({
+    sizeMax: NAMES_MAX,
+    budget: { part: 'names', entryBytes: 200 },
+  });
 
   use(barrier: Barrier | undefined): void {
     this.#digest?.[Symbol.dispose]();

@@ -119,6 +119,10 @@ export const nodeConfigSchema = z
     dataDir: path,
     sidecarDir: path.optional(),
     processes: z.union([z.literal('auto'), z.int().min(1).max(PROCESSES_MAX)]).default('auto'),
+    memoryBytesMax: z
+      .int()
+      .min(128 * 1024 * 1024)
+      .optional(),
     api: z.strictObject({
       ...listener,
       insecurePlaintext: z.boolean().default(false),

@@ -2,7 +2,13 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ChannelCredentials, Server } from '@grpc/grpc-js';
-import type { Cancellation, Clock, Random, ReachabilityProbes } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  type Clock,
+  memoryBudget,
+  type Random,
+  type ReachabilityProbes,
+} from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import {
   DEFAULT_TUNING,
@@ -170,6 +176,7 @@ function tuningOf(raft: NodeConfig['raft']) {
     ...raft,
     segmentBytesMax: Math.min(DEFAULT_TUNING.segmentBytesMax, share),
     persistBytes: Math.min(DEFAULT_TUNING.persistBytes, share),
+    unappliedBytesMax: memoryBudget.scaled(DEFAULT_TUNING.unappliedBytesMax),
     windowBytesMax: Math.min(DEFAULT_TUNING.windowBytesMax, raft.logKeepBytes),
   };
 }

@@ -1,4 +1,4 @@
-import { latin1Text } from '../../lib/index.ts';
+import { type BudgetedCache, latin1Text } from '../../lib/index.ts';
 import { KeyHash } from '../key-hash.ts';
 import { LayerIndex } from './layer-index.ts';
 import { inOrder, OrderedNames } from './ordered-names.ts';
@@ -69,9 +69,9 @@ export class Layer {
    * @param spares blocks to reuse, which return there when all users have released this layer. If new memory were
    *   allocated every second, V8 would mark all live objects every few seconds.
    */
-  constructor(hash = new KeyHash(), spares: Buffer[] = []) {
+  constructor(hash = new KeyHash(), spares = new SpareBlocks()) {
     this.#hash = hash;
-    this.#spares = spares;
+    this.#spares = spares.blocks;
   }
 
   hold(): void {
@@ -237,6 +237,23 @@ export class Layer {
 
   #blockOf(position: number): Buffer {
     return this.#blocks[Math.floor(position / BLOCK_POSITIONS)] as Buffer;
+  }
+}
+
+/** Blocks that released layers have left for later ones. */
+export class SpareBlocks implements BudgetedCache {
+  readonly blocks: Buffer[] = [];
+
+  get bytes(): number {
+    return this.blocks.length * BLOCK_BYTES.max;
+  }
+
+  shrink(): void {
+    this.blocks.pop();
+  }
+
+  clear(): void {
+    this.blocks.length = 0;
   }
 }
 

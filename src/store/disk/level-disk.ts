@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { ClassicLevel } from 'classic-level';
-import { ByteWriter, invariant, StrongroomError } from '../../lib/index.ts';
+import { ByteWriter, invariant, memoryBudget, StrongroomError } from '../../lib/index.ts';
 import {
   corrupt,
   decodeMeta,
@@ -34,6 +34,7 @@ const UNSORTED_MAX = 2 * 1024 * 1024;
 /** A key after all others. Compacting at this key makes LevelDB sort its write buffer without touching any table. */
 const AFTER_ALL = Buffer.of(0xff);
 const NO_BYTES = Buffer.alloc(0);
+/** LevelDB only caches blocks of tables that it has not mapped, which are those beyond the first thousand. */
 const CACHE_BYTES = 32 * 1024 * 1024;
 /** LevelDB's block size, eight times the default: it writes each block separately, but can read a part. */
 const BLOCK_BYTES = 32 * 1024;
@@ -127,7 +128,10 @@ export class LevelDisk {
    */
   static async open(
     location: string,
-    { fileBatchesMax = FILE_BATCHES_MAX, writeBufferBytes = WRITE_BUFFER_BYTES } = {},
+    {
+      fileBatchesMax = FILE_BATCHES_MAX,
+      writeBufferBytes = memoryBudget.scaled(WRITE_BUFFER_BYTES),
+    } = {},
   ): Promise<{
     readonly disk: LevelDisk;
     readonly meta: MetaRecord | undefined;
@@ -139,7 +143,7 @@ export class LevelDisk {
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
       writeBufferSize: Math.round(writeBufferBytes * randomPart(0.75)),
-      cacheSize: CACHE_BYTES,
+      cacheSize: memoryBudget.scaled(CACHE_BYTES),
       ...tableOptions,
     }) as Db;
     try {

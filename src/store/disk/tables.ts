@@ -1,9 +1,9 @@
-import { type Clock, StrongroomError, type Timer } from '../../lib/index.ts';
+import { type Clock, memoryBudget, StrongroomError, type Timer } from '../../lib/index.ts';
 import type { MetaRecord } from '../codec/records.ts';
 import { KeyHash } from '../key-hash.ts';
 import { DiskReads } from './disk-reads.ts';
 import { dataText, keySpaces } from './key-spaces.ts';
-import { keyBytes, Layer } from './layer.ts';
+import { keyBytes, Layer, SpareBlocks } from './layer.ts';
 import type { Disk } from './level-disk.ts';
 import { type MayHold, PhysicalView } from './physical-view.ts';
 import { randomPart } from './random-part.ts';
@@ -25,12 +25,14 @@ export interface FlushLimits {
  * overwritten since the last flush are never written. But after a crash, a node first has to apply all changes again
  * that were not flushed.
  */
-export const flushLimits: FlushLimits = {
-  layerBytes: 16 * 1024 * 1024,
-  layerKeys: 131_072,
-  layerAgeMs: 2_000,
-  unflushedBytesMax: 48 * 1024 * 1024,
-};
+export function flushLimits(): FlushLimits {
+  return {
+    layerBytes: memoryBudget.scaled(16 * 1024 * 1024),
+    layerKeys: 131_072,
+    layerAgeMs: 2_000,
+    unflushedBytesMax: memoryBudget.scaled(48 * 1024 * 1024),
+  };
+}
 
 /** Each layer uses its own random share of the limits, at least this. */
 const PART_MIN = 0.5;
@@ -56,7 +58,7 @@ export class Tables implements AsyncDisposable {
   readonly #hash = new KeyHash();
   readonly #values: ValueCache;
   readonly #reads: DiskReads;
-  readonly #spares: Buffer[] = [];
+  readonly #spares = new SpareBlocks();
   #active = new Layer(this.#hash, this.#spares);
   #part = randomPart(PART_MIN);
   #sealed: Layer | undefined;
@@ -70,6 +72,8 @@ export class Tables implements AsyncDisposable {
     this.#durable = options.meta().index;
     this.#values = new ValueCache(options.cacheBytes, this.#hash);
     this.#reads = new DiskReads(options.clock);
+    memoryBudget.add('values', this.#values);
+    memoryBudget.add('other', this.#spares);
   }
 
   get isDiskSlow(): boolean {

@@ -1,3 +1,4 @@
+import { type BudgetedCache } from '../../lib/index.ts';
 import { KeyHash } from '../key-hash.ts';
 import { KeyTable } from '../key-table.ts';
 
@@ -27,17 +28,22 @@ const CAPACITY_STEP = 16;
  * Values are stored one after the other in large blocks of memory, which are used in rotation, so that a million of
  * them cost the garbage collector nothing.
  */
-export class ValueCache {
+export class ValueCache implements BudgetedCache {
   readonly #hash: KeyHash;
   /** For each key the position of its value, and the revision. */
-  readonly #table: KeyTable;
+  #table: KeyTable;
+  readonly #tableBytesMax: number;
   readonly #slabBytes: number;
   readonly #slabsMax: number;
-  readonly #slabs: Buffer[] = [];
+  readonly #slabs: (Buffer | undefined)[] = [];
   /** How many bytes of each block are used. */
   readonly #ends: number[] = [];
   /** The running number of the current block. Positions are counted from it, so they never repeat. */
   #turn = 0;
+  /** The running number of the oldest block that has values. */
+  #oldest = 0;
+  /** Whether blocks are being forgotten, so that values in use have to move. */
+  #isFull = false;
   #used = 0;
   #writes = 0;
   #holdsAny = false;
@@ -45,7 +51,8 @@ export class ValueCache {
   /** @param hash shared with the other tables that look up the same key, so that it is hashed once */
   constructor(bytesMax: number, hash = new KeyHash()) {
     this.#hash = hash;
-    this.#table = new KeyTable(bytesMax * TABLE_SHARE);
+    this.#tableBytesMax = bytesMax * TABLE_SHARE;
+    this.#table = new KeyTable(this.#tableBytesMax);
     const bytes = bytesMax * (1 - TABLE_SHARE);
     this.#slabBytes = Math.min(SLAB_BYTES_MAX, Math.floor(bytes / SLABS_MIN));
     this.#slabsMax = this.#slabBytes === 0 ? 0 : Math.floor(bytes / this.#slabBytes);
@@ -56,6 +63,27 @@ export class ValueCache {
     return this.#writes;
   }
 
+  get bytes(): number {
+    if (!this.#holdsAny) return 0;
+    return this.#table.bytes + (this.#turn - this.#oldest + 1) * this.#slabBytes;
+  }
+
+  /** Frees the oldest block. */
+  shrink(): void {
+    if (this.#oldest === this.#turn) this.clear();
+    else this.#slabs[this.#forgetOldest()] = undefined;
+  }
+
+  clear(): void {
+    if (!this.#holdsAny) return;
+    this.#table = new KeyTable(this.#tableBytesMax);
+    this.#slabs.length = 0;
+    this.#oldest = this.#turn;
+    this.#used = 0;
+    this.#holdsAny = false;
+    this.#isFull = false;
+  }
+
   get(text: string): CachedValue | undefined {
     if (!this.#holdsAny) return undefined;
     this.#hash.takeText(text);
@@ -63,9 +91,10 @@ export class ValueCache {
     const { first: position, second: revision } = this.#table;
     const bytes = this.#read(position);
     // A value that is still in use shortly before its block is reused moves to the newest block.
-    const isFull = this.#turn >= this.#slabsMax - 1;
+    const count = this.#turn - this.#oldest + 1;
+    const isFull = this.#isFull || count === this.#slabsMax;
     const turns = this.#turn - Math.floor(position / this.#slabBytes);
-    if (isFull && turns > this.#slabsMax * YOUNG_SHARE) this.#append(revision, bytes);
+    if (isFull && turns > count * YOUNG_SHARE) this.#append(revision, bytes);
     return { revision, bytes };
   }
 
@@ -119,15 +148,21 @@ export class ValueCache {
     this.#table.set(this.#hash, position, revision);
   }
 
-  /** Forgets everything in the oldest block, and reuses it. */
+  /** Continues in the next block. If all are in use, that is the oldest. */
   #beginSlab(): void {
     this.#ends[this.#turn % this.#slabsMax] = this.#used;
     this.#turn++;
     this.#used = 0;
-    const first = (this.#turn - this.#slabsMax) * this.#slabBytes;
-    if (first < 0) return;
+    if (this.#turn - this.#oldest === this.#slabsMax) this.#forgetOldest();
+  }
+
+  /** Forgets everything in the oldest block. @returns its index */
+  #forgetOldest(): number {
+    const index = this.#oldest % this.#slabsMax;
+    const first = this.#oldest++ * this.#slabBytes;
+    this.#isFull = true;
     const { slab } = this.#at(first);
-    const last = this.#ends[this.#turn % this.#slabsMax] ?? 0;
+    const last = this.#ends[index] ?? 0;
     for (let at = 0; at < last; at += HEADER_BYTES + slab.readInt32LE(at + 16)) {
       const key = {
         a: slab.readInt32LE(at),
@@ -138,6 +173,7 @@ export class ValueCache {
       // The key is removed only if its value has not moved to another block since.
       if (this.#table.find(key) && this.#table.first === first + at) this.#table.delete(key);
     }
+    return index;
   }
 
   /** Copies a cached value, because its block will be overwritten. */

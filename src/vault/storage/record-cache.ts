@@ -1,12 +1,23 @@
 import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
-import { invariant, latin1Text, oldestKeys, StrongroomError } from '../../lib/index.ts';
+import {
+  type BudgetedCache,
+  invariant,
+  latin1Text,
+  memoryBudget,
+  oldestKeys,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
 
 /** Limit on all kinds of entries together. The oldest are removed first. */
 export const CACHE_ENTRIES_MAX = 100_000;
 
+/** The memory of an entry: its texts and its slots in two maps, and a decoded record of twice its stored size. */
+const ENTRY_BYTES = 400;
+
 interface Entry {
+  readonly bytes: number;
   readonly prefix: string;
   readonly id: string;
   readonly storeKey: string;
@@ -34,7 +45,7 @@ export interface RecordKind<T> {
  * state. An entry is removed as soon as its record changes, on every node, because the store reports each applied key
  * synchronously. Reading and caching happen in one turn of the event loop, so no change can be missed.
  */
-export class RecordCache implements Disposable {
+export class RecordCache implements BudgetedCache, Disposable {
   readonly #store: Store;
   readonly #currentBarrier: () => Barrier | undefined;
   readonly #entriesMax: number;
@@ -44,6 +55,7 @@ export class RecordCache implements Disposable {
   readonly #byStoreKey = new Map<string, Entry>();
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
+  #bytes = 0;
   #policies = 0;
   #groups = 0;
 
@@ -60,6 +72,11 @@ export class RecordCache implements Disposable {
       if (ranges.length > 0) this.clear();
       else this.#onApplied(keys);
     });
+    memoryBudget.add('records', this);
+  }
+
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Increases when a policy is dropped from the cache, which makes everything derived from it stale. */
@@ -93,6 +110,7 @@ export class RecordCache implements Disposable {
     const value =
       stored === undefined ? undefined : kind.decode(barrier.openValue(location, stored.value), id);
     this.#remember({
+      bytes: ENTRY_BYTES + 2 * (stored?.value.length ?? 0),
       prefix: kind.prefix,
       id,
       storeKey: latin1Text(key),
@@ -122,6 +140,7 @@ export class RecordCache implements Disposable {
   clear(): void {
     this.#byPrefix.clear();
     this.#byStoreKey.clear();
+    this.#bytes = 0;
     this.#policies++;
     this.#groups++;
   }
@@ -131,13 +150,17 @@ export class RecordCache implements Disposable {
     this.clear();
   }
 
-  #remember(entry: Entry): void {
-    if (this.#byStoreKey.size >= this.#entriesMax) {
-      for (const key of oldestKeys(this.#byStoreKey)) {
-        const oldest = this.#byStoreKey.get(key);
-        if (oldest !== undefined) this.#forget(oldest);
-      }
+  /** Forgets the oldest entries. */
+  shrink(): void {
+    for (const key of oldestKeys(this.#byStoreKey)) {
+      const oldest = this.#byStoreKey.get(key);
+      if (oldest !== undefined) this.#forget(oldest);
     }
+  }
+
+  #remember(entry: Entry): void {
+    if (this.#byStoreKey.size >= this.#entriesMax) this.shrink();
+    this.#bytes += entry.bytes - (this.#byStoreKey.get(entry.storeKey)?.bytes ?? 0);
     let sameKind = this.#byPrefix.get(entry.prefix);
     if (sameKind === undefined) {
       sameKind = new Map();
@@ -152,6 +175,7 @@ export class RecordCache implements Disposable {
     sameKind?.delete(entry.id);
     if (sameKind?.size === 0) this.#byPrefix.delete(entry.prefix);
     this.#byStoreKey.delete(entry.storeKey);
+    this.#bytes -= entry.bytes;
     if (entry.startsGeneration === 'policies') this.#policies++;
     if (entry.startsGeneration === 'groups') this.#groups++;
   }

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { keyText, Layer } from '../../../src/store/disk/layer.ts';
+import { keyText, Layer, SpareBlocks } from '../../../src/store/disk/layer.ts';
 
 const changes = fc.array(
   fc.record({
@@ -117,7 +117,7 @@ describe('a layer of the state', () => {
   });
 
   it('releases its memory only when its last user has released it', () => {
-    const spares: Buffer[] = [];
+    const spares = new SpareBlocks();
     const fill = (byte: number) => {
       const layer = new Layer(undefined, spares);
       for (let i = 0; i < 1000; i++) layer.put(`key ${i}`, 1, new Uint8Array(1000).fill(byte));
@@ -130,9 +130,9 @@ describe('a layer of the state', () => {
     expect(first.read('key 999', 1)?.bytes?.[0]).toBe(1);
     const stored = first.read('key 999', 1)?.bytes;
     first.release();
-    expect(spares.length).toBeGreaterThan(0);
+    expect(spares.bytes).toBeGreaterThan(0);
     const third = fill(3);
-    expect(spares).toHaveLength(0);
+    expect(spares.bytes).toBe(0);
     expect(stored?.[0]).toBe(1);
     expect(second.read('key 500', 1)?.bytes?.[0]).toBe(2);
     expect(third.read('key 500', 1)?.bytes?.[0]).toBe(3);

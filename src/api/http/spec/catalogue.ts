@@ -28,7 +28,10 @@ export class Catalogue {
    * OpenAPI documents are cached, because anybody may request one, and generating it takes a tenth of a second. The key
    * contains everything that it depends on.
    */
-  readonly #documents = new RecentCache<string, Promise<Uint8Array>>({ sizeMax: DOCUMENTS_MAX });
+  readonly #documents = new RecentCache<string, Promise<Uint8Array>>({
+    sizeMax: DOCUMENTS_MAX,
+    budget: { part: 'other', entryBytes: 700_000 },
+  });
 
   constructor(routes: readonly Route[], operations: ReadonlyMap<string, OperationFace>) {
     this.#routes = routes.filter(({ isHint }) => isHint !== true);

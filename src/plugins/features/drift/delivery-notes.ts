@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { hex, RecentCache } from '../../../lib/index.ts';
+import { hex, memoryBudget, RecentCache } from '../../../lib/index.ts';
 import { knownName } from '../../../vault/index.ts';
 import type { DeliveredVersion, Recipient } from '../../../vault/plugin/index.ts';
 
@@ -44,7 +44,7 @@ const AGAIN_MS = 6 * 3_600_000;
 export class DeliveryNotes {
   readonly #ids = new WeakMap<Uuid, string>();
   readonly #reported = new RecentCache<string, Pick<Delivery, 'version' | 'atMs'>>({
-    sizeMax: REPORTED_MAX,
+    sizeMax: memoryBudget.scaled(REPORTED_MAX),
   });
   readonly #waiting = new Map<string, Delivery>();
 

@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { memoryBudget, type Payload } from '../../../lib/index.ts';
 
 /** Limit for the responses that wait for their audit records. One more response may exceed it. */
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -16,7 +16,7 @@ export class ResponseBudget {
   #waiting: (() => void)[] = [];
   #isWaking = false;
 
-  constructor(bytesMax = BYTES_MAX) {
+  constructor(bytesMax = memoryBudget.scaled(BYTES_MAX)) {
     this.#bytesMax = bytesMax;
   }
 

@@ -30,7 +30,10 @@ interface StoredResponse {
  * time, so signed responses are reused while the status stays the same.
  */
 export class OcspResponder {
-  readonly #responses = new RecentCache<string, StoredResponse>({ sizeMax: CACHED_RESPONSES_MAX });
+  readonly #responses = new RecentCache<string, StoredResponse>({
+    sizeMax: CACHED_RESPONSES_MAX,
+    budget: { part: 'other', entryBytes: 2_000 },
+  });
   /** Caches the ids of issuers by the hashes that OCSP requests name them with. */
   readonly #issuers = new RecentCache<string, string>({ sizeMax: CACHED_ISSUERS_MAX });
 

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
-const module = new URL('../../../src/server/process/heap-growth.ts', import.meta.url).href;
+const module = new URL('../../../src/server/memory/heap-growth.ts', import.meta.url).href;
 
 function runTuned(script = '') {
   const tuned = `import { tuneHeapGrowth } from '${module}'; tuneHeapGrowth(); ${script}`;

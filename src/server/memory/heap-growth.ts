@@ -1,0 +1,50 @@
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+
+/** Size of the pool for small buffers. With Node's 8 KiB, a node spent a fifteenth of its time on new pools. */
+const BLOCK_BYTES = 64 * 1024;
+
+/** Sets V8's garbage collector for a server, most of whose objects live as long as one request. */
+export function tuneHeapGrowth(): void {
+  // The heap may grow by this much between two full collections. V8 would allow up to four times its size, or only a
+  // tenth if few new objects survive, so that a follower under load would mark its whole heap twice a second.
+  setFlagsFromString('--heap-growing-percent=40');
+  // V8 allocates an object among the old ones if many from the same line of code once survived, as they do in a burst
+  // of writes. Such an object keeps its whole request alive until a full collection, also when the burst is long over.
+  setFlagsFromString('--no-allocation-site-pretenuring');
+  // Otherwise each 64 MB of buffers start a full collection. Other versions of V8 print an error for this flag.
+  if (process.versions.v8.startsWith('13.6.'))
+    setFlagsFromString('--external-memory-accounted-in-global-limit');
+  Buffer.poolSize = BLOCK_BYTES;
+}
+
+/**
+ * Limits V8's young generation, which would grow to twice 64 MiB. V8 reads its flag for that only at the start, when the
+ * configuration is unknown, and nobody passes flags to a command from npm. But it reads the factor at each growth.
+ */
+export class YoungGeneration {
+  readonly #bytesMax: number;
+  #mayGrow = true;
+
+  /** @param bytesMax the limit of each of its two halves, unless the process was started with a flag for it */
+  constructor(bytesMax: number) {
+    const flags = [...process.execArgv, process.env['NODE_OPTIONS']].join();
+    this.#bytesMax = /max.semi.space.size/.test(flags) ? Number.POSITIVE_INFINITY : bytesMax;
+  }
+
+  get isTooLarge(): boolean {
+    return capacity() > this.#bytesMax;
+  }
+
+  /** Call it after each collection. */
+  limit(): void {
+    const mayGrow = 2 * capacity() <= this.#bytesMax;
+    if (mayGrow !== this.#mayGrow)
+      setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`);
+    this.#mayGrow = mayGrow;
+  }
+}
+
+function capacity(): number {
+  const space = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space');
+  return (space?.space_used_size ?? 0) + (space?.space_available_size ?? 0);
+}

@@ -1,0 +1,87 @@
+import { totalmem } from 'node:os';
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import { loadNative, memoryBudget, nativeFault } from '../../lib/index.ts';
+import { tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
+import { IdleWatch } from './idle-watch.ts';
+import { privateBytesOf } from './memory-metrics.ts';
+
+const LOOK_MS = 2_000;
+/** Before an idle process empties its caches again, it must have grown by this much. */
+const GROWN_BYTES_MIN = 4 * 1024 * 1024;
+const YOUNG_BYTES_MAX = 16 * 1024 * 1024;
+
+/** The calls of `scripts/allocator.cc`. */
+interface Allocator {
+  tune(): void;
+  trim(): void;
+  collect(): void;
+}
+
+/** The memory that a node may use: the least of its setting, its container's limit and the machine's memory. */
+export function memoryLimitOf({
+  memoryBytesMax,
+}: {
+  readonly memoryBytesMax?: number | undefined;
+}): number {
+  // Without a limit, `constrainedMemory` returns 0 or far too much.
+  const container = process.constrainedMemory() || Number.POSITIVE_INFINITY;
+  return Math.min(totalmem(), container, memoryBytesMax ?? container);
+}
+
+/**
+ * Makes the memory of a process follow its work. After each garbage collection, it holds the caches to their budget, so
+ * the checks are as frequent as the process allocates. When the process has become idle, it empties them, and has V8
+ * and the C library return what is free.
+ *
+ * It only removes copies of what is stored, so it changes no result, whatever happens to disks, leaders and clocks.
+ */
+export class MemoryKeeper implements Disposable {
+  /** Without the library, V8 shrinks its heap later, and the C library retains more. */
+  readonly #allocator =
+    nativeFault('allocator') === undefined ? (loadNative('allocator') as Allocator) : undefined;
+  readonly #young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
+  readonly #idle = new IdleWatch();
+  readonly #observer = new PerformanceObserver((list) => {
+    const kinds = list.getEntries().map(({ detail }) => (detail as NodeGCPerformanceDetail).kind);
+    this.#collected(kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR));
+  });
+  readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
+  /** The least memory since the caches were last emptied. */
+  #leastBytes = 0;
+  /** V8 frees pages and buffers in the background, so the C library is trimmed again a little later. */
+  #isTrimDue = false;
+
+  /** Create it after the code is loaded, because V8 rejects cached code that was compiled with other settings. */
+  constructor() {
+    tuneHeapGrowth();
+    this.#allocator?.tune();
+    this.#observer.observe({ entryTypes: ['gc'] });
+    this.#young.limit();
+    // The young generation has grown without a limit until now, and only a collection shrinks it.
+    if (this.#young.isTooLarge) this.#allocator?.collect();
+  }
+
+  [Symbol.dispose](): void {
+    this.#observer.disconnect();
+    clearInterval(this.#timer);
+  }
+
+  #collected(isFull: boolean): void {
+    this.#young.limit();
+    memoryBudget.enforce();
+    this.#isTrimDue ||= isFull;
+  }
+
+  #look(): void {
+    if (this.#isTrimDue) this.#allocator?.trim();
+    this.#isTrimDue = false;
+    const { user, system } = process.cpuUsage();
+    if (!this.#idle.isIdle({ atMs: performance.now(), busyMs: (user + system) / 1000 })) return;
+    const bytes = privateBytesOf(process.pid) ?? process.memoryUsage.rss();
+    this.#leastBytes = Math.min(this.#leastBytes, bytes);
+    if (bytes < this.#leastBytes + GROWN_BYTES_MIN) return;
+    this.#leastBytes = bytes;
+    memoryBudget.release();
+    this.#allocator?.collect();
+  }
+}

@@ -1,0 +1,51 @@
+import { readFileSync } from 'node:fs';
+import { getHeapSpaceStatistics } from 'node:v8';
+import { type ChildProgram, forkedPids, memoryBudget } from '../../lib/index.ts';
+import type { PromMetrics } from '../../lib/telemetry/index.ts';
+
+/** Measures the memory by part before each scrape. @returns a function that ends this. */
+export function reportMemory(metrics: PromMetrics): () => void {
+  const gauge = (name: string, help: string, ...labels: string[]) =>
+    metrics.gauge({ name, help, labels });
+  const parts = gauge('strongroom_memory_bytes', 'Private memory of the node, by part', 'part');
+  const caches = gauge('strongroom_cache_bytes', 'Estimated memory of each cache', 'cache');
+  const limit = gauge('strongroom_memory_limit_bytes', 'Memory that the node may use');
+  const budget = gauge('strongroom_cache_budget_bytes', 'Limit of all caches together');
+  limit.set(memoryBudget.limitBytes);
+  budget.set(memoryBudget.cacheBytesMax);
+  return metrics.beforeCollect(() => {
+    for (const [part, bytes] of Object.entries(measureParts())) parts.set(bytes, { part });
+    for (const [cache, bytes] of Object.entries(memoryBudget.bytesByPart()))
+      caches.set(bytes, { cache });
+    return Promise.resolve();
+  });
+}
+
+/** The memory of a process without mapped files, which the system can reclaim. Only Linux reports it. */
+export function privateBytesOf(pid: number): number | undefined {
+  try {
+    const [, kib] = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+    return kib === undefined ? undefined : Number(kib) * 1024;
+  } catch {
+    return undefined;
+  }
+}
+
+function measureParts(): Readonly<Record<string, number>> {
+  const heap = { young: 0, old: 0, code: 0 };
+  for (const { space_name: name, physical_space_size: bytes } of getHeapSpaceStatistics()) {
+    if (name.startsWith('new_')) heap.young += bytes;
+    else heap[/^(?:code|trusted)_/.test(name) ? 'code' : 'old'] += bytes;
+  }
+  const { rss, arrayBuffers: buffers } = process.memoryUsage();
+  const rest = (privateBytesOf(process.pid) ?? rss) - heap.young - heap.old - heap.code - buffers;
+  const ofChildren = (program: ChildProgram) =>
+    forkedPids(program).reduce((sum, pid) => sum + (privateBytesOf(pid) ?? 0), 0);
+  return {
+    ...heap,
+    buffers,
+    native: Math.max(0, rest),
+    workers: ofChildren('server/workers/worker-main'),
+    hsm: ofChildren('hsm/agent-main'),
+  };
+}
