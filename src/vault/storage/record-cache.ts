@@ -15,6 +15,8 @@ export const CACHE_ENTRIES_MAX = 100_000;
 
 /** The memory of an entry: its texts and its slots in two maps, and a decoded record of twice its stored size. */
 const ENTRY_BYTES = 400;
+/** The memory of a store key in a set. */
+const KEY_BYTES = 150;
 
 interface Entry {
   readonly bytes: number;
@@ -53,6 +55,8 @@ export class RecordCache implements BudgetedCache, Disposable {
   readonly #byPrefix = new Map<string, Map<string, Entry>>();
   /** The entries by store key, the oldest first. */
   readonly #byStoreKey = new Map<string, Entry>();
+  /** The keys of evicted `dropsAll` records, because entries that were derived from them may still be cached. */
+  readonly #evictedRoots = new Set<string>();
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
   #bytes = 0;
@@ -76,7 +80,7 @@ export class RecordCache implements BudgetedCache, Disposable {
   }
 
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes + this.#evictedRoots.size * KEY_BYTES;
   }
 
   /** Increases when a policy is dropped from the cache, which makes everything derived from it stale. */
@@ -140,6 +144,7 @@ export class RecordCache implements BudgetedCache, Disposable {
   clear(): void {
     this.#byPrefix.clear();
     this.#byStoreKey.clear();
+    this.#evictedRoots.clear();
     this.#bytes = 0;
     this.#policies++;
     this.#groups++;
@@ -150,16 +155,21 @@ export class RecordCache implements BudgetedCache, Disposable {
     this.clear();
   }
 
-  /** Forgets the oldest entries. */
   shrink(): void {
+    if (this.#evictedRoots.size > this.#byStoreKey.size) this.clear();
+    else this.#evictOldest();
+  }
+
+  #evictOldest(): void {
     for (const key of oldestKeys(this.#byStoreKey)) {
       const oldest = this.#byStoreKey.get(key);
+      if (oldest?.dropsAll === true) this.#evictedRoots.add(key);
       if (oldest !== undefined) this.#forget(oldest);
     }
   }
 
   #remember(entry: Entry): void {
-    if (this.#byStoreKey.size >= this.#entriesMax) this.shrink();
+    if (this.#byStoreKey.size >= this.#entriesMax) this.#evictOldest();
     this.#bytes += entry.bytes - (this.#byStoreKey.get(entry.storeKey)?.bytes ?? 0);
     let sameKind = this.#byPrefix.get(entry.prefix);
     if (sameKind === undefined) {
@@ -181,16 +191,17 @@ export class RecordCache implements BudgetedCache, Disposable {
   }
 
   #onApplied(keys: readonly Uint8Array[]): void {
-    if (this.#byStoreKey.size === 0) return;
+    if (this.#byStoreKey.size + this.#evictedRoots.size === 0) return;
     for (const key of keys) {
       // Nearly all keys belong to engines, and building a text for each would cost more than this check.
       if (!isInMount(key, SYSTEM_MOUNT)) continue;
-      const entry = this.#byStoreKey.get(latin1Text(key));
-      if (entry === undefined) continue;
-      if (entry.dropsAll) {
+      const storeKey = latin1Text(key);
+      const entry = this.#byStoreKey.get(storeKey);
+      if (entry?.dropsAll === true || this.#evictedRoots.has(storeKey)) {
         this.clear();
         return;
       }
+      if (entry === undefined) continue;
       this.#forget(entry);
     }
   }
