@@ -24,6 +24,7 @@ import { buildConsole } from './build-console.mjs';
 import { commitOf, identityOf, sourceDateOf } from './build-identity.mjs';
 import { packageIn, packagesOf, sbomOf, textOf } from './licences.mjs';
 import { LIBRARIES } from './native-code.mjs';
+import { packedCodecs } from './packed-codecs.mjs';
 
 const project = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -62,6 +63,19 @@ const quickToLoad = {
     }));
     onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
       contents: `module.exports = $require(${JSON.stringify(path)});`,
+    }));
+  },
+};
+
+/** Keeps a node from loading the client for WebSockets with "node:http", like `quickToLoad`. */
+const httpAlone = {
+  name: 'http-alone',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^(?:node:)?http$/ }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'required' } : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'required' }, () => ({
+      contents: "module.exports = require('node:http');",
     }));
   },
 };
@@ -230,7 +244,7 @@ async function bundle(outdir, entryPoints, inNodeModules = external, options = {
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
-    plugins: [ownNativeCode],
+    plugins: [ownNativeCode, packedCodecs, httpAlone],
     ...options,
   });
   return Object.keys(metafile.inputs);
