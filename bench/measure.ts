@@ -62,3 +62,24 @@ export function privateMegabytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
 }
+
+const PEAK_LOOK_MS = 50;
+
+/** Samples the private memory of processes until it is disposed. */
+export class PeakMemory implements Disposable {
+  /** The most that each process has had. */
+  megabytes: readonly number[] = [];
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(pids: readonly number[]) {
+    this.#timer = setInterval(() => {
+      this.megabytes = pids.map((pid, at) =>
+        Math.max(privateMegabytes(pid), this.megabytes[at] ?? 0),
+      );
+    }, PEAK_LOOK_MS);
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+}

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { freePortRow } from '../src/cli/local-cluster/index.ts';
-import { privateMegabytes } from './measure.ts';
+import { PeakMemory, privateMegabytes } from './measure.ts';
 import { startStrongroom } from './peers/strongroom.ts';
 import { renderTable } from './report.ts';
 import { runLoad } from './run-load.ts';
@@ -22,7 +22,6 @@ const { values: flags } = parseArgs({
 });
 /** For three nodes. */
 const PORTS = 30;
-const LOOK_MS = 100;
 const LOAD = { inFlight: 32, connections: 32, keys: 2_000, valueBytes: 256, warmupSeconds: 0 };
 const GOALS_MB = { empty: 60, 'under load, at most': 150, 'after the rest': 90 };
 
@@ -39,10 +38,7 @@ const measure = () => pids.map(privateMegabytes);
 
 await sleep(Number(flags.settle) * 1000);
 const empty = measure();
-let peak = empty;
-using looking = setInterval(() => {
-  peak = measure().map((now, at) => Math.max(now, peak[at] ?? 0));
-}, LOOK_MS);
+using looking = new PeakMemory(pids);
 for (const call of ['http.put', 'http.get'] as const) {
   const { caFile, token } = cluster;
   const target = { urls: [cluster.urlOf(leader)], caFile, headers: { 'x-vault-token': token } };
@@ -52,7 +48,7 @@ for (const call of ['http.put', 'http.get'] as const) {
   const cost = `${serverCpuUs.toFixed(0)} us of processor time each`;
   console.log(`${call}: ${perSecond.toFixed(0)} a second, ${cost}, ${errors} errors`);
 }
-clearInterval(looking);
+const peak = looking.megabytes;
 await sleep(Number(flags.rest) * 1000);
 
 const measured = [empty, peak, measure()];

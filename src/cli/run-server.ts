@@ -74,6 +74,7 @@ export async function runServer(
     // The stop signal may have fired while the node was still being loaded.
     if (stopSignal.aborted) stop();
   });
+  using _memory = new MemoryKeeper(config);
   using retainedRoot = new RetainedRoot(systemClock);
   try {
     if (purpose?.foldersBegin !== undefined) await removeAbandoned(tmpdir(), purpose.foldersBegin);
@@ -90,7 +91,6 @@ export async function runServer(
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
-      using _memory = new MemoryKeeper();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'requested') {
         await node.stop();

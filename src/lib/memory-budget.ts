@@ -1,3 +1,5 @@
+import { totalmem } from 'node:os';
+
 const MIB = 1024 * 1024;
 /** The memory that a busy node needs without its caches. */
 const BASE_BYTES = 160 * MIB;
@@ -9,26 +11,26 @@ const CACHE_BYTES_MIN = 8 * MIB;
 const AMPLE_BYTES = 2048 * MIB;
 const SCALE_MIN = 1 / 8;
 
-/** A cache that can lose entries at any time between two turns of the event loop, without changing any result. */
+/** A cache that can lose entries at any time between two turns of the event loop, without causing a wrong result. */
 export interface BudgetedCache {
   /** The memory of its entries, which may be an estimate. */
   readonly bytes: number;
   /** Forgets some entries, the oldest first. A cache without this method has a fixed share of the budget. */
   shrink?(): void;
-  /** Forgets everything, because the process is idle. */
+  /** Forgets all that it can, because the process is idle. */
   clear?(): void;
 }
 
 /** The names of the caches in metrics. */
-export type CachePart = 'heads' | 'values' | 'records' | 'names' | 'other';
+export type CachePart = 'heads' | 'values' | 'records' | 'names' | 'changes' | 'other';
 
 /**
  * The memory that a process may use, and the one budget that its caches share. Caches only report their size. Nothing
  * is removed until `enforce` or `release` is called, so a simulation and a client are not affected.
  */
 export class MemoryBudget {
-  /** The memory of the process. Set it before anything is opened, because buffers take their size from it. */
-  limitBytes = Number.POSITIVE_INFINITY;
+  /** A limit below that of the machine. Set it before anything is opened, because buffers take their size from it. */
+  settingBytes = Number.POSITIVE_INFINITY;
   /** The number of processes that divide one budget for caches among them. */
   sharers = 1;
   /** The references are weak, so that the budget keeps no abandoned cache, and no secret in it, alive. */
@@ -36,11 +38,24 @@ export class MemoryBudget {
   readonly #abandoned = new FinalizationRegistry<WeakRef<BudgetedCache>>((reference) =>
     this.#caches.delete(reference),
   );
+  #machineBytes: number | undefined;
+
+  /** @param machineBytes by default the container's limit, or else the machine's memory */
+  constructor(machineBytes?: number) {
+    this.#machineBytes = machineBytes;
+  }
+
+  /** The memory that the process may use. */
+  get limitBytes(): number {
+    // Without a limit, `constrainedMemory` returns 0 or far too much.
+    this.#machineBytes ??= Math.min(totalmem(), process.constrainedMemory() || totalmem());
+    return Math.min(this.#machineBytes, this.settingBytes);
+  }
 
   /** The limit of all caches together. */
   get cacheBytesMax(): number {
-    const bytes = Math.min(CACHE_BYTES_MAX, (this.limitBytes - BASE_BYTES) * CACHE_SHARE);
-    return Math.floor(Math.max(CACHE_BYTES_MIN, bytes / this.sharers));
+    const bytes = ((this.limitBytes - BASE_BYTES) * CACHE_SHARE) / this.sharers;
+    return Math.floor(Math.max(CACHE_BYTES_MIN, Math.min(CACHE_BYTES_MAX, bytes)));
   }
 
   /** The limit of a buffer or queue in this process. @param bytes its limit with ample memory */
@@ -55,7 +70,7 @@ export class MemoryBudget {
   }
 
   bytesByPart(): Readonly<Record<CachePart, number>> {
-    const bytes = { heads: 0, values: 0, records: 0, names: 0, other: 0 };
+    const bytes = { heads: 0, values: 0, records: 0, names: 0, changes: 0, other: 0 };
     for (const [reference, part] of this.#caches) bytes[part] += reference.deref()?.bytes ?? 0;
     return bytes;
   }

@@ -6,7 +6,6 @@ import { PrestartedProcesses } from '../hsm/index.ts';
 import {
   type Cancellation,
   hasCode,
-  memoryBudget,
   programVersion,
   SystemRandom,
   sourceDateMs,
@@ -27,7 +26,6 @@ import type { LiveConfig, NodeConfig } from './config/index.ts';
 import { holdDataDirectory } from './data-directory/hold.ts';
 import { type AskPin, tokenAddresses } from './keys/slots.ts';
 import { bestOf } from './leader-fitness/fitness.ts';
-import { memoryLimitOf } from './memory/memory-keeper.ts';
 import { reportMemory } from './memory/memory-metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
 import { Tracing } from './monitoring/tracing.ts';
@@ -116,7 +114,6 @@ async function start(
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
   await requireNativeCode(config, log);
-  memoryBudget.limitBytes = memoryLimitOf(config);
   closers.add('memory metrics', reportMemory(metrics));
   // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));

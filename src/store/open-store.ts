@@ -77,6 +77,7 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
       ...options.watchWindow,
     };
     const hub = new WatchHub(window, clock, state.progress.index);
+    memoryBudget.add('changes', hub);
     const { onFailed: onCorrupt } = stateOptions;
     return new LevelStore(state, { directory, stateOptions, hub, log, metrics, onCorrupt });
   } catch (error) {

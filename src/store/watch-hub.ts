@@ -1,4 +1,5 @@
 import {
+  type BudgetedCache,
   type Cancellation,
   type Clock,
   type Deferred,
@@ -24,6 +25,8 @@ export const watchWindow: WatchWindow = {
   progressMs: 1000,
 };
 
+/** The newest changes stay if memory is short or the node is idle, so that an interrupted watch can continue. */
+const RETAINED_BYTES_MIN = 2 * 1024 * 1024;
 /** Revisions searched per turn of the event loop. */
 const SCAN_SLICE = 1000;
 /** A batch ends after the revision with which it reaches this many events. */
@@ -37,11 +40,18 @@ interface Moment {
   readonly events: readonly WatchEvent[] | undefined;
 }
 
+/** A running watch. */
+interface Reader {
+  /** The last revision whose changes were all reported. */
+  shown: number;
+  readonly signal: Cancellation;
+}
+
 /**
  * The recent changes, for watchers. Watchers read this shared list at their own pace and have no queues of their own.
- * One that falls behind the window gets an error.
+ * One that falls behind the window gets an error. The budget for caches only takes changes that no running watch needs.
  */
-export class WatchHub {
+export class WatchHub implements BudgetedCache {
   readonly #window: WatchWindow;
   readonly #clock: Clock;
   /** The changes by revision. Those before `#first` are dropped, and removed from time to time. */
@@ -53,6 +63,7 @@ export class WatchHub {
   /** Changes at or before this revision are no longer available. */
   #floor: number;
   #revision: number;
+  readonly #readers = new Set<Reader>();
   #changed: Deferred<void> = deferred();
 
   constructor(window: WatchWindow, clock: Clock, revision: number) {
@@ -60,6 +71,18 @@ export class WatchHub {
     this.#clock = clock;
     this.#floor = revision;
     this.#revision = revision;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  shrink(): void {
+    this.#releaseTo(this.#bytes * 0.9);
+  }
+
+  clear(): void {
+    this.#releaseTo(0);
   }
 
   /** Adds the changes of one revision. */
@@ -117,17 +140,32 @@ export class WatchHub {
     prefix: Uint8Array,
     from: Revision,
     signal: Cancellation,
-    { isMeant, quietMs }: WatchNeeds = {},
+    needs: WatchNeeds = {},
   ): AsyncGenerator<readonly WatchEvent[]> {
-    // The last revision whose changes were all reported.
-    let shown = from - 1;
+    const reader = { shown: from - 1, signal };
+    this.#readers.add(reader);
+    try {
+      yield* this.#follow(prefix, reader, needs);
+    } finally {
+      this.#readers.delete(reader);
+    }
+  }
+
+  async *#follow(
+    prefix: Uint8Array,
+    reader: Reader,
+    { isMeant, quietMs }: WatchNeeds,
+  ): AsyncGenerator<readonly WatchEvent[]> {
+    const { signal } = reader;
+    const from = reader.shown + 1;
     let reportedAtMs = Number.NEGATIVE_INFINITY;
     let reported = -1;
     const beganAtMs = this.#clock.monotonicMs();
     while (!signal.aborted) {
       const changed = this.#changed.promise;
-      const { events, upTo } = this.#read(prefix, shown, isMeant);
-      shown = Math.max(shown, upTo);
+      const { events, upTo } = this.#read(prefix, reader.shown, isMeant);
+      const shown = Math.max(reader.shown, upTo);
+      reader.shown = shown;
       if (events.length > 0) {
         yield events;
         reportedAtMs = this.#clock.monotonicMs();
@@ -233,6 +271,21 @@ export class WatchHub {
     if (this.#first > this.#window.revisions) {
       this.#moments.splice(0, this.#first);
       this.#first = 0;
+    }
+  }
+
+  #releaseTo(bytes: number): void {
+    let upTo = this.#revision;
+    for (const reader of this.#readers) {
+      // A cancelled watch may never be resumed to remove itself.
+      if (reader.signal.aborted) this.#readers.delete(reader);
+      else upTo = Math.min(upTo, reader.shown);
+    }
+    for (;;) {
+      const moment = this.#moments[this.#first];
+      if (moment === undefined || moment.revision > upTo) return;
+      if (this.#bytes <= bytes || this.#bytes - moment.bytes < RETAINED_BYTES_MIN) return;
+      this.#drop(moment);
     }
   }
 

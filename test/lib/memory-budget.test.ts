@@ -5,7 +5,7 @@ import { RecentCache } from '../../src/lib/recent-cache.ts';
 const MIB = 1024 * 1024;
 
 function budgetOf(limitMib: number): MemoryBudget {
-  return Object.assign(new MemoryBudget(), { limitBytes: limitMib * MIB });
+  return new MemoryBudget(limitMib * MIB);
 }
 
 function cacheIn(budget: MemoryBudget, mib: number): RecentCache<number, true> {

@@ -1,6 +1,7 @@
-import { totalmem } from 'node:os';
+import nodeModule from 'node:module';
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { loadNative, memoryBudget, nativeFault } from '../../lib/index.ts';
+import type { NodeConfig } from '../config/index.ts';
 import { tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
 import { IdleWatch } from './idle-watch.ts';
 import { privateBytesOf } from './memory-metrics.ts';
@@ -17,29 +18,18 @@ interface Allocator {
   collect(): void;
 }
 
-/** The memory that a node may use: the least of its setting, its container's limit and the machine's memory. */
-export function memoryLimitOf({
-  memoryBytesMax,
-}: {
-  readonly memoryBytesMax?: number | undefined;
-}): number {
-  // Without a limit, `constrainedMemory` returns 0 or far too much.
-  const container = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return Math.min(totalmem(), container, memoryBytesMax ?? container);
-}
-
 /**
  * Makes the memory of a process follow its work. After each garbage collection, it holds the caches to their budget, so
  * the checks are as frequent as the process allocates. When the process has become idle, it empties them, and has V8
  * and the C library return what is free.
  *
- * It only removes copies of what is stored, so it changes no result, whatever happens to disks, leaders and clocks.
+ * It only removes copies of what is stored, so no result becomes wrong, whatever happens to disks, leaders and clocks.
  */
 export class MemoryKeeper implements Disposable {
   /** Without the library, V8 shrinks its heap later, and the C library retains more. */
   readonly #allocator =
     nativeFault('allocator') === undefined ? (loadNative('allocator') as Allocator) : undefined;
-  readonly #young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
+  readonly #young: YoungGeneration;
   readonly #idle = new IdleWatch();
   readonly #observer = new PerformanceObserver((list) => {
     const kinds = list.getEntries().map(({ detail }) => (detail as NodeGCPerformanceDetail).kind);
@@ -51,8 +41,13 @@ export class MemoryKeeper implements Disposable {
   /** V8 frees pages and buffers in the background, so the C library is trimmed again a little later. */
   #isTrimDue = false;
 
-  /** Create it after the code is loaded, because V8 rejects cached code that was compiled with other settings. */
-  constructor() {
+  /**
+   * Create it before the node opens its files, because buffers take their size from the limit, and after the code is
+   * loaded, because V8 rejects cached code that was compiled with other settings.
+   */
+  constructor({ memoryBytesMax }: Pick<NodeConfig, 'memoryBytesMax'>) {
+    memoryBudget.settingBytes = memoryBytesMax ?? Number.POSITIVE_INFINITY;
+    this.#young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
     tuneHeapGrowth();
     this.#allocator?.tune();
     this.#observer.observe({ entryTypes: ['gc'] });
@@ -73,6 +68,8 @@ export class MemoryKeeper implements Disposable {
   }
 
   #look(): void {
+    // Node holds a copy of the compiled code of each module until then.
+    nodeModule.flushCompileCache?.();
     if (this.#isTrimDue) this.#allocator?.trim();
     this.#isTrimDue = false;
     const { user, system } = process.cpuUsage();

@@ -31,6 +31,12 @@ export function privateBytesOf(pid: number): number | undefined {
   }
 }
 
+/** How much of its limit the node has not used, with all its processes. */
+export function unusedBytes(): number {
+  const pids = [process.pid, ...forkedPids('server/workers/worker-main')];
+  return pids.reduce((rest, pid) => rest - (privateBytesOf(pid) ?? 0), memoryBudget.limitBytes);
+}
+
 function measureParts(): Readonly<Record<string, number>> {
   const heap = { young: 0, old: 0, code: 0 };
   for (const { space_name: name, physical_space_size: bytes } of getHeapSpaceStatistics()) {

@@ -1,5 +1,6 @@
 import { availableParallelism, cpus, freemem } from 'node:os';
 import { performance } from 'node:perf_hooks';
+import { unusedBytes } from '../memory/memory-metrics.ts';
 
 /** Above this share of its time, the main process is busy. */
 const BUSY = 0.75;
@@ -65,9 +66,9 @@ function wouldHelp(before: LoadSample, now: LoadSample): boolean {
   );
 }
 
-/** The memory that this process may still allocate, also considering its container's limit. */
+/** The memory that this process may still allocate, also considering its container's limit and its setting. */
 function freeMemory(): number {
-  return process.availableMemory?.() ?? freemem();
+  return Math.min(process.availableMemory?.() ?? freemem(), unusedBytes());
 }
 
 function machineTimes(): { readonly idle: number; readonly all: number } {

@@ -1,11 +1,10 @@
 /** The entry point of a worker process, which the node's main process starts and ends. */
-
 import { rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { PortIdentity } from '../../api/index.ts';
 import { memoryBudget } from '../../lib/index.ts';
 import { pinoLogger, promMetrics } from '../../lib/telemetry/index.ts';
-import { MemoryKeeper, memoryLimitOf } from '../memory/memory-keeper.ts';
+import { MemoryKeeper } from '../memory/memory-keeper.ts';
 import { Load } from './load.ts';
 import { type FromWorker, type ToWorker, type WorkerFacts, type WorkerStart } from './messages.ts';
 import { Worker } from './worker.ts';
@@ -59,14 +58,13 @@ async function run(): Promise<void> {
     report({ kind: 'alive' }, () => process.exit(because === 'stopped' ? 0 : FAILED));
   };
   const { processes } = start.config;
-  memoryBudget.limitBytes = memoryLimitOf(start.config);
-  // All workers together have as much for their caches as the main process.
+  // All workers together get the same share of the memory for their caches as the main process.
   memoryBudget.sharers = Math.max(1, (processes === 'auto' ? Load.processesMax : processes) - 1);
+  new MemoryKeeper(start.config);
   try {
     const parts = { log, metrics: promMetrics(), sendToMain: report, end };
     const started = await Worker.start(start, { facts, identity }, parts);
     worker = started;
-    new MemoryKeeper();
     for (const [message, socket] of early.splice(0)) started.receive(message, socket);
     report({ kind: 'ready' });
   } catch (error) {

@@ -1,4 +1,4 @@
-import { type BudgetedCache } from '../../lib/index.ts';
+import type { BudgetedCache } from '../../lib/index.ts';
 import { KeyHash } from '../key-hash.ts';
 import { KeyTable } from '../key-table.ts';
 
