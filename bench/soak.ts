@@ -11,8 +11,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { LocalCluster, type NodeProcess } from '../chaos/index.ts';
+import { riseOf } from './load/rise.ts';
 import { SoakRequests } from './load/soak-requests.ts';
-import { cpuMicrosecondsOfTree, median, privateMegabytes } from './measure.ts';
+import { cpuMicrosecondsOfTree, privateMegabytes } from './measure.ts';
 import { renderTable } from './report.ts';
 
 const { values: flags } = parseArgs({ options: { minutes: { type: 'string', default: '60' } } });
@@ -22,8 +23,8 @@ const rounds = Math.round((Number(flags.minutes) * 60_000) / ROUND_MS);
 if (!(rounds >= 3)) throw new Error('--minutes needs a positive number');
 
 /**
- * What must stay flat, and by how much its median may rise. Memory and disk use rise and fall with garbage collections
- * and compactions, and a node remembers its last 100,000 writes, which is more than an hour has.
+ * What must stay flat, and by how much it may rise. A node remembers the ids of its last 100,000 writes, which is more
+ * than an hour has.
  */
 const GAUGES = [
   { name: 'memory, MB', riseMax: 6, of: ({ pid }: NodeProcess) => privateMegabytes(pid) },
@@ -63,13 +64,13 @@ for (let round = 0; round < rounds; round++) {
 }
 
 const rows = series.map(({ name, node, values, riseMax }) => {
-  const third = Math.floor(values.length / 3);
-  const [before, after] = [median(values.slice(-2 * third, -third)), median(values.slice(-third))];
-  const isFlat = after - before <= riseMax;
+  const { before, after, rise } = riseOf(values);
+  const isFlat = rise <= riseMax;
   if (!isFlat) process.exitCode = 1;
-  return [name, node.name, before.toFixed(1), after.toFixed(1), isFlat ? 'flat' : 'GROWS'];
+  const levels = [before, after].map((both) => both.map((one) => one.toFixed(1)).join(' to '));
+  return [name, node.name, ...levels, isFlat ? 'flat' : 'GROWS'];
 });
-process.stdout.write(renderTable([['median', 'node', 'second third', 'last third', ''], ...rows]));
+process.stdout.write(renderTable([['', 'node', 'second third', 'last third', ''], ...rows]));
 const seconds = (performance.now() - start.atMs) / 1000;
 const percent = (cpuMicrosecondsOfTree(pids) - start.cpuUs) / seconds / 1e4;
 const rate = (requests.count - start.count) / seconds;

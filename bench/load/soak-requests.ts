@@ -6,8 +6,8 @@ import type { LocalCluster } from '../../chaos/index.ts';
 import type { StrongroomClient } from '../../src/client/index.ts';
 
 const SECRETS = 100;
-/** As many as a secret retains, so that the state has its full size from the start. */
-const VERSIONS = 10;
+/** Enough that the secrets' versions and a node's 10,000 recent changes have their full size from the start. */
+const VERSIONS = 110;
 /** How many tenants exist at a time. */
 const TENANTS = 5;
 /** Tokens expire this soon, so that their number is steady after the first minute. */

@@ -4,11 +4,13 @@ import { loadNative, memoryBudget, nativeFault } from '../../lib/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
 import { IdleWatch } from './idle-watch.ts';
-import { privateBytesOf } from './memory-metrics.ts';
+import { ownBytes } from './memory-metrics.ts';
 
 const LOOK_MS = 2_000;
-/** Before an idle process empties its caches again, it must have grown by this much. */
+/** Before a process empties its caches again, it must have grown by this much. */
 const GROWN_BYTES_MIN = 4 * 1024 * 1024;
+/** Above this share of its limit, a process gives memory back although it is busy. */
+const TIGHT_SHARE = 0.75;
 const YOUNG_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The calls of `scripts/allocator.cc`. */
@@ -20,8 +22,8 @@ interface Allocator {
 
 /**
  * Makes the memory of a process follow its work. After each garbage collection, it holds the caches to their budget, so
- * the checks are as frequent as the process allocates. When the process has become idle, it empties them, and has V8
- * and the C library return what is free.
+ * the checks are as frequent as the process allocates. When the process has become idle or is near its limit, it
+ * empties them, and has V8 and the C library return what is free.
  *
  * It only removes copies of what is stored, so no result becomes wrong, whatever happens to disks, leaders and clocks.
  */
@@ -73,9 +75,10 @@ export class MemoryKeeper implements Disposable {
     if (this.#isTrimDue) this.#allocator?.trim();
     this.#isTrimDue = false;
     const { user, system } = process.cpuUsage();
-    if (!this.#idle.isIdle({ atMs: performance.now(), busyMs: (user + system) / 1000 })) return;
-    const bytes = privateBytesOf(process.pid) ?? process.memoryUsage.rss();
+    const isIdle = this.#idle.isIdle({ atMs: performance.now(), busyMs: (user + system) / 1000 });
+    const bytes = ownBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
+    if (!isIdle && bytes < TIGHT_SHARE * memoryBudget.limitBytes) return;
     if (bytes < this.#leastBytes + GROWN_BYTES_MIN) return;
     this.#leastBytes = bytes;
     memoryBudget.release();

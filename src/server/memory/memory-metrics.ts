@@ -21,8 +21,13 @@ export function reportMemory(metrics: PromMetrics): () => void {
   });
 }
 
+/** The private memory of this process. */
+export function ownBytes(): number {
+  return privateBytesOf(process.pid) ?? process.memoryUsage.rss();
+}
+
 /** The memory of a process without mapped files, which the system can reclaim. Only Linux reports it. */
-export function privateBytesOf(pid: number): number | undefined {
+function privateBytesOf(pid: number): number | undefined {
   try {
     const [, kib] = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
     return kib === undefined ? undefined : Number(kib) * 1024;
@@ -31,10 +36,13 @@ export function privateBytesOf(pid: number): number | undefined {
   }
 }
 
-/** How much of its limit the node has not used, with all its processes. */
+/** How much of its limit the node has not used, with its workers. */
 export function unusedBytes(): number {
-  const pids = [process.pid, ...forkedPids('server/workers/worker-main')];
-  return pids.reduce((rest, pid) => rest - (privateBytesOf(pid) ?? 0), memoryBudget.limitBytes);
+  return memoryBudget.limitBytes - ownBytes() - bytesOfChildren('server/workers/worker-main');
+}
+
+function bytesOfChildren(program: ChildProgram): number {
+  return forkedPids(program).reduce((sum, pid) => sum + (privateBytesOf(pid) ?? 0), 0);
 }
 
 function measureParts(): Readonly<Record<string, number>> {
@@ -43,15 +51,13 @@ function measureParts(): Readonly<Record<string, number>> {
     if (name.startsWith('new_')) heap.young += bytes;
     else heap[/^(?:code|trusted)_/.test(name) ? 'code' : 'old'] += bytes;
   }
-  const { rss, arrayBuffers: buffers } = process.memoryUsage();
-  const rest = (privateBytesOf(process.pid) ?? rss) - heap.young - heap.old - heap.code - buffers;
-  const ofChildren = (program: ChildProgram) =>
-    forkedPids(program).reduce((sum, pid) => sum + (privateBytesOf(pid) ?? 0), 0);
+  const { arrayBuffers: buffers } = process.memoryUsage();
+  const rest = ownBytes() - heap.young - heap.old - heap.code - buffers;
   return {
     ...heap,
     buffers,
     native: Math.max(0, rest),
-    workers: ofChildren('server/workers/worker-main'),
-    hsm: ofChildren('hsm/agent-main'),
+    workers: bytesOfChildren('server/workers/worker-main'),
+    hsm: bytesOfChildren('hsm/agent-main'),
   };
 }
