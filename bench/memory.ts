@@ -3,10 +3,13 @@
 //
 //   npm run bench -- memory
 //   npm run bench -- memory --seconds 20 --rest 40 --dist ../other/dist
+//   npm run bench -- memory --floor       a bare Node process with the same I/O in the leader's place
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { freePortRow } from '../src/cli/local-cluster/index.ts';
 import { PeakMemory, privateMegabytes } from './measure.ts';
+import { startFloor } from './peers/echo.ts';
 import { startStrongroom } from './peers/strongroom.ts';
 import { renderTable } from './report.ts';
 import { runLoad } from './run-load.ts';
@@ -18,6 +21,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '60' },
     rest: { type: 'string', default: '60' },
     dist: { type: 'string' },
+    floor: { type: 'boolean', default: false },
   },
 });
 /** For three nodes. */
@@ -33,7 +37,12 @@ await using cluster = await startStrongroom({
 });
 const leader = await cluster.leader();
 await cluster.client.close();
-const pids = [leader.pid, ...cluster.pids.filter((pid) => pid !== leader.pid)];
+await using floor = flags.floor
+  ? await startFloor(join(leader.dataDir, 'tls', 'node.pem'), join(leader.dataDir, '..'))
+  : undefined;
+const followers = cluster.pids.filter((pid) => pid !== leader.pid);
+const pids = floor === undefined ? [leader.pid, ...followers] : [floor.pid];
+const names = floor === undefined ? ['leader', 'follower', 'follower'] : ['bare Node'];
 const measure = () => pids.map(privateMegabytes);
 
 await sleep(Number(flags.settle) * 1000);
@@ -41,7 +50,11 @@ const empty = measure();
 using looking = new PeakMemory(pids);
 for (const call of ['http.put', 'http.get'] as const) {
   const { caFile, token } = cluster;
-  const target = { urls: [cluster.urlOf(leader)], caFile, headers: { 'x-vault-token': token } };
+  const target = {
+    urls: [floor?.url ?? cluster.urlOf(leader)],
+    caFile,
+    headers: { 'x-vault-token': token },
+  };
   const plan = { ...LOAD, ...target, call, seconds: Number(flags.seconds) / 2 };
   const sample = await runLoad('http1', plan, pids);
   const { perSecond, serverCpuUs, errors } = sample;
@@ -57,4 +70,4 @@ const rows = Object.entries(GOALS_MB).map(([name, goal], at) => {
   if ((megabytes[0] ?? 0) > goal) process.exitCode = 1;
   return [name, ...[...megabytes, goal].map((one) => one.toFixed(0))];
 });
-process.stdout.write(renderTable([['MB', 'leader', 'follower', 'follower', 'goal'], ...rows]));
+process.stdout.write(renderTable([['MB', ...names, 'goal'], ...rows]));

@@ -17,7 +17,8 @@ const PKCS11 = 'node_modules/pkcs11js';
 export const LIBRARIES = {
   leveldb: `${LEVEL}/build/Release/classic_level.node`,
   pkcs11: `${PKCS11}/build/Release/pkcs11.node`,
-  allocator: `${LEVEL}/build/Release/allocator.node`,
+  // Not in `Release/`, where `classic-level` takes the first library that it finds for its own.
+  allocator: `${LEVEL}/build/allocator.node`,
 };
 
 const UNITS = {

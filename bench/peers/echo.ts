@@ -2,21 +2,30 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
-const program = fileURLToPath(new URL('echo-server.ts', import.meta.url));
-
-/** A bare `node:http` server that echoes JSON, in a process of its own. */
+/** A bare server of Node, in a process of its own. */
 export interface Echo extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
 }
 
-export async function startEcho(): Promise<Echo> {
-  const child = spawn(process.execPath, [program], {
+/** Starts a server that echoes JSON. */
+export function startEcho(): Promise<Echo> {
+  return start('http', 'echo-server.ts', []);
+}
+
+/** Starts a server with the I/O of a vault. @param pemFile its key and certificate */
+export function startFloor(pemFile: string, folder: string): Promise<Echo> {
+  return start('https', 'floor-server.mjs', [pemFile, folder]);
+}
+
+async function start(scheme: string, file: string, args: readonly string[]): Promise<Echo> {
+  const program = fileURLToPath(new URL(file, import.meta.url));
+  const child = spawn(process.execPath, [program, ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const [port] = (await once(child.stdout, 'data')) as [Buffer];
   return {
-    url: `http://127.0.0.1:${Number(port.toString())}`,
+    url: `${scheme}://127.0.0.1:${Number(port.toString())}`,
     pid: child.pid ?? 0,
     async [Symbol.asyncDispose]() {
       const ended = once(child, 'exit');

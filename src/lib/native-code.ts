@@ -10,7 +10,7 @@ import { isExecutable, isSource, programFile, readProgramFile } from './program-
 const LIBRARIES = {
   leveldb: 'classic-level/build/Release/classic_level.node',
   pkcs11: 'pkcs11js/build/Release/pkcs11.node',
-  allocator: 'classic-level/build/Release/allocator.node',
+  allocator: 'classic-level/build/allocator.node',
 } as const;
 
 type Library = keyof typeof LIBRARIES;

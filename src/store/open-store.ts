@@ -1,3 +1,10 @@
+/**
+ * Caches, unflushed layers and the watch window take their size from the node's memory, so they differ between nodes.
+ * The limits that decide the result of an entry (`transactionLimits`, `historyLimits`) never do, so any leader's entries
+ * are applied identically everywhere. Caches hold only copies, which a node with a lost disk doesn't have, and smaller
+ * layers are flushed sooner. No clock decides what is stored. A node that had to forget a change or a request id early
+ * knows it, and refuses the watch or the retry.
+ */
 import { type Clock, memoryBudget } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import { LevelDisk, type OpenDisk } from './disk/level-disk.ts';

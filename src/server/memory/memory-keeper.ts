@@ -29,8 +29,7 @@ interface Allocator {
  */
 export class MemoryKeeper implements Disposable {
   /** Without the library, V8 shrinks its heap later, and the C library retains more. */
-  readonly #allocator =
-    nativeFault('allocator') === undefined ? (loadNative('allocator') as Allocator) : undefined;
+  #allocator = loadAllocator();
   readonly #young: YoungGeneration;
   readonly #idle = new IdleWatch();
   readonly #observer = new PerformanceObserver((list) => {
@@ -51,7 +50,6 @@ export class MemoryKeeper implements Disposable {
     memoryBudget.settingBytes = memoryBytesMax ?? Number.POSITIVE_INFINITY;
     this.#young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
     tuneHeapGrowth();
-    this.#allocator?.tune();
     this.#observer.observe({ entryTypes: ['gc'] });
     this.#young.limit();
     // The young generation has grown without a limit until now, and only a collection shrinks it.
@@ -82,6 +80,15 @@ export class MemoryKeeper implements Disposable {
     if (bytes < this.#leastBytes + GROWN_BYTES_MIN) return;
     this.#leastBytes = bytes;
     memoryBudget.release();
+    // The executable may only have been able to unpack it since the node has its data directory.
+    this.#allocator ??= loadAllocator();
     this.#allocator?.collect();
   }
+}
+
+function loadAllocator(): Allocator | undefined {
+  if (nativeFault('allocator') !== undefined) return undefined;
+  const allocator = loadNative('allocator') as Allocator;
+  allocator.tune();
+  return allocator;
 }

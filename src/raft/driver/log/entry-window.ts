@@ -12,6 +12,10 @@ interface TermRun {
 /**
  * The part of the log in memory: the term of every entry, and the entries themselves from `heldFrom` on. Older ones are
  * freed if they exceed the limit.
+ *
+ * The limit may be small, and differ between nodes. Only applied entries are freed. They are committed, so no later
+ * leader replaces them, and a peer that lags gets them from the log on disk, where their checksums are verified. A node
+ * that has lost its disk starts with an empty window whatever the limit is, and no clock takes part.
  */
 export class EntryWindow {
   #baseIndex: LogIndex;

@@ -1,0 +1,30 @@
+// The least that a vault in Node does: it speaks TLS and JSON, syncs writes to a log, records each request in 2 KB, and
+// holds the values in a map. It has no peers, encryption or policies. It is JavaScript, because Node would load a compiler
+// for TypeScript. It prints its port.
+//
+//   node floor-server.mjs KEY_AND_CERTIFICATE FOLDER
+import { openSync, readFileSync, writeSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { createServer } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+
+const [pemFile, folder] = process.argv.slice(2);
+const pem = readFileSync(pemFile);
+const log = await open(join(folder, 'floor.log'), 'a');
+const audit = openSync(join(folder, 'floor.audit'), 'a');
+const values = new Map();
+
+const server = createServer({ key: pem, cert: pem }, async (request, response) => {
+  const body = await text(request);
+  if (body !== '') {
+    await log.write(body);
+    await log.datasync();
+    values.set(request.url, JSON.parse(body));
+  }
+  writeSync(audit, JSON.stringify({ path: request.url, headers: request.headers }).padEnd(2_000));
+  response.end(JSON.stringify({ data: values.get(request.url) }));
+});
+server.listen(0, '127.0.0.1', () => console.log(server.address().port));
+// The parent process has ended.
+process.stdin.on('end', () => process.exit()).resume();
