@@ -350,6 +350,12 @@
           show:
             - query: process_resident_memory_bytes{job="strongroom",$in}
               name: "{{instance}}"
+        - title: Private memory by part
+          as: lines
+          unit: bytes
+          show:
+            - query: strongroom_memory_bytes{job="strongroom",$in}
+              name: "{{instance}} {{part}}"
         - title: Garbage collection
           about: The share of the time.
           as: lines

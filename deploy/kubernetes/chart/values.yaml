@@ -41,7 +41,8 @@ server:
     accessMode: ReadWriteOncePod
 
   resources:
-    # A busy node needs up to 0.8 GB. With a million secrets in use, request 2Gi and limit to 4Gi.
+    # A node sizes its caches for the limit. With few secrets in use, 512Mi are enough for both values. With a million,
+    # request 2Gi and limit to 4Gi.
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 2Gi }
 
