@@ -99,7 +99,6 @@ async function startNode(port: number, processes: number): Promise<Node> {
     seal: { slots: [{ name: 'dev', kind: 'dev' }] },
   };
   await writeFile(join(folder, 'node.json'), JSON.stringify(config));
-  // The same flag as in the systemd unit.
   const args = [program, 'server', '-c', join(folder, 'node.json')];
   const server = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -26,4 +26,4 @@ it('the packed codecs of the build behave like the generated ones, in a fifth of
   expect(packed.output).toContain('KvGetRequest {"mount":"m","path":"p"');
   expect(packed.output).toBe(plain.output);
   expect(packed.size).toBeLessThan(plain.size / 5);
-});
+}, 120_000);

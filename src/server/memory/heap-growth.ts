@@ -2,12 +2,14 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /** Size of the pool for small buffers. With Node's 8 KiB, a node spent a fifteenth of its time on new pools. */
 const BLOCK_BYTES = 64 * 1024;
+/** With a lower limit, memory matters more than the time for collections. */
+const SMALL_BYTES = 512 * 1024 * 1024;
 
 /** Sets V8's garbage collector for a server, most of whose objects live as long as one request. */
-export function tuneHeapGrowth(): void {
+export function tuneHeapGrowth(limitBytes = Number.POSITIVE_INFINITY): void {
   // The heap may grow by this much between two full collections. V8 would allow up to four times its size, or only a
   // tenth if few new objects survive, so that a follower under load would mark its whole heap twice a second.
-  setFlagsFromString('--heap-growing-percent=40');
+  setFlagsFromString(`--heap-growing-percent=${limitBytes < SMALL_BYTES ? 20 : 40}`);
   // V8 allocates an object among the old ones if many from the same line of code once survived, as they do in a burst
   // of writes. Such an object keeps its whole request alive until a full collection, also when the burst is long over.
   setFlagsFromString('--no-allocation-site-pretenuring');

@@ -33,7 +33,9 @@ export class MemoryKeeper implements Disposable {
   readonly #young: YoungGeneration;
   readonly #idle = new IdleWatch();
   readonly #observer = new PerformanceObserver((list) => {
-    const kinds = list.getEntries().map(({ detail }) => (detail as NodeGCPerformanceDetail).kind);
+    const entries: readonly { name: string; detail?: NodeGCPerformanceDetail }[] =
+      list.getEntries();
+    const kinds = entries.map(({ detail }) => detail?.kind);
     this.#collected(kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR));
   });
   readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
@@ -49,7 +51,7 @@ export class MemoryKeeper implements Disposable {
   constructor({ memoryBytesMax }: Pick<NodeConfig, 'memoryBytesMax'>) {
     memoryBudget.settingBytes = memoryBytesMax ?? Number.POSITIVE_INFINITY;
     this.#young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
-    tuneHeapGrowth();
+    tuneHeapGrowth(memoryBudget.limitBytes);
     this.#observer.observe({ entryTypes: ['gc'] });
     this.#young.limit();
     // The young generation has grown without a limit until now, and only a collection shrinks it.
@@ -65,6 +67,11 @@ export class MemoryKeeper implements Disposable {
     this.#young.limit();
     memoryBudget.enforce();
     this.#isTrimDue ||= isFull;
+    const bytes = ownBytes();
+    if (bytes < TIGHT_SHARE * memoryBudget.limitBytes) return;
+    // A restore can reach the limit before the next look.
+    if (isFull) this.#allocator?.trim();
+    else this.#giveBack(bytes);
   }
 
   #look(): void {
@@ -76,7 +83,11 @@ export class MemoryKeeper implements Disposable {
     const isIdle = this.#idle.isIdle({ atMs: performance.now(), busyMs: (user + system) / 1000 });
     const bytes = ownBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    if (!isIdle && bytes < TIGHT_SHARE * memoryBudget.limitBytes) return;
+    if (isIdle) this.#giveBack(bytes);
+  }
+
+  #giveBack(bytes: number): void {
+    this.#leastBytes = Math.min(this.#leastBytes, bytes);
     if (bytes < this.#leastBytes + GROWN_BYTES_MIN) return;
     this.#leastBytes = bytes;
     memoryBudget.release();

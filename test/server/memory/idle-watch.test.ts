@@ -11,7 +11,7 @@ function idleAt(shares: readonly number[]): number[] {
   });
 }
 
-const lasting = (seconds: number, share: number) => new Array<number>(seconds).fill(share);
+const lasting = (seconds: number, share: number) => Array.from({ length: seconds }, () => share);
 
 it('a process is idle fifteen seconds after its work, and no longer when work returns', () => {
   expect(idleAt([...lasting(20, 1), ...lasting(16, 0.02), ...lasting(5, 1)])).toEqual([34, 35]);

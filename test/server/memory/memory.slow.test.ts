@@ -32,7 +32,7 @@ it.runIf(process.platform === 'linux')(
     const dataOf = (path: string) => Buffer.from(JSON.stringify({ a: path.padEnd(40_000, 'x') }));
     const isIntact = async (path: string) => {
       const { data } = await client.call('kv.get', { mount: 'secret', path });
-      return dataOf(path).equals(data);
+      return data !== undefined && dataOf(path).equals(data);
     };
     const write = async (folder: number) => {
       for (let secret = 0; secret < 200; secret++) {
