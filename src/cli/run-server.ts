@@ -47,7 +47,7 @@ export async function runServer(
     shouldRestart,
     RetainedRoot,
     KindChange,
-    tuneHeapGrowth,
+    MemoryKeeper,
     LiveConfig,
     removeAbandoned,
     startNode,
@@ -74,6 +74,7 @@ export async function runServer(
     // The stop signal may have fired while the node was still being loaded.
     if (stopSignal.aborted) stop();
   });
+  using _memory = new MemoryKeeper(config);
   using retainedRoot = new RetainedRoot(systemClock);
   try {
     if (purpose?.foldersBegin !== undefined) await removeAbandoned(tmpdir(), purpose.foldersBegin);
@@ -90,9 +91,6 @@ export async function runServer(
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
-      // The heap setting changes only after all code is loaded, because V8 rejects cached code that was compiled with
-      // another.
-      tuneHeapGrowth();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'requested') {
         await node.stop();

@@ -1,4 +1,11 @@
-import type { Clock } from '../lib/index.ts';
+/**
+ * Caches, unflushed layers and the watch window take their size from the node's memory, so they differ between nodes.
+ * The limits that decide the result of an entry (`transactionLimits`, `historyLimits`) never do, so any leader's entries
+ * are applied identically everywhere. Caches hold only copies, which a node with a lost disk doesn't have, and smaller
+ * layers are flushed sooner. No clock decides what is stored. A node that had to forget a change or a request id early
+ * knows it, and refuses the watch or the retry.
+ */
+import { type Clock, memoryBudget } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import { LevelDisk, type OpenDisk } from './disk/level-disk.ts';
 import { StateDirectory } from './disk/state-directory.ts';
@@ -45,10 +52,10 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
   const stateOptions: LiveStateOptions = {
     openDisk,
     clock,
-    flush: { ...flushLimits, ...options.flush },
+    flush: { ...flushLimits(), ...options.flush },
     history: { ...historyLimits, ...options.history },
     spent: new SpentIds(),
-    cache: { ...cacheLimits, ...options.cache },
+    cache: { ...cacheLimits(), ...options.cache },
     folders: options.folders ?? {},
     scans: new ScanPace(clock),
     onFlushed: (durationMs) => metrics.flushed(durationMs),
@@ -71,8 +78,13 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
     await directory.tidy();
     const name = directory.liveName;
     const state = await loadState(name, disk, meta, stateOptions);
-    const window = { ...watchWindow, ...options.watchWindow };
+    const window = {
+      ...watchWindow,
+      bytes: memoryBudget.scaled(watchWindow.bytes),
+      ...options.watchWindow,
+    };
     const hub = new WatchHub(window, clock, state.progress.index);
+    memoryBudget.add('changes', hub);
     const { onFailed: onCorrupt } = stateOptions;
     return new LevelStore(state, { directory, stateOptions, hub, log, metrics, onCorrupt });
   } catch (error) {

@@ -1,12 +1,25 @@
 import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
-import { invariant, latin1Text, oldestKeys, StrongroomError } from '../../lib/index.ts';
+import {
+  type BudgetedCache,
+  invariant,
+  latin1Text,
+  memoryBudget,
+  oldestKeys,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
 
 /** Limit on all kinds of entries together. The oldest are removed first. */
 export const CACHE_ENTRIES_MAX = 100_000;
 
+/** The memory of an entry: its texts and its slots in two maps, and a decoded record of twice its stored size. */
+const ENTRY_BYTES = 400;
+/** The memory of a store key in a set. */
+const KEY_BYTES = 150;
+
 interface Entry {
+  readonly bytes: number;
   readonly prefix: string;
   readonly id: string;
   readonly storeKey: string;
@@ -34,7 +47,7 @@ export interface RecordKind<T> {
  * state. An entry is removed as soon as its record changes, on every node, because the store reports each applied key
  * synchronously. Reading and caching happen in one turn of the event loop, so no change can be missed.
  */
-export class RecordCache implements Disposable {
+export class RecordCache implements BudgetedCache, Disposable {
   readonly #store: Store;
   readonly #currentBarrier: () => Barrier | undefined;
   readonly #entriesMax: number;
@@ -42,8 +55,11 @@ export class RecordCache implements Disposable {
   readonly #byPrefix = new Map<string, Map<string, Entry>>();
   /** The entries by store key, the oldest first. */
   readonly #byStoreKey = new Map<string, Entry>();
+  /** The keys of evicted `dropsAll` records, because entries that were derived from them may still be cached. */
+  readonly #evictedRoots = new Set<string>();
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
+  #bytes = 0;
   #policies = 0;
   #groups = 0;
 
@@ -60,6 +76,11 @@ export class RecordCache implements Disposable {
       if (ranges.length > 0) this.clear();
       else this.#onApplied(keys);
     });
+    memoryBudget.add('records', this);
+  }
+
+  get bytes(): number {
+    return this.#bytes + this.#evictedRoots.size * KEY_BYTES;
   }
 
   /** Increases when a policy is dropped from the cache, which makes everything derived from it stale. */
@@ -93,6 +114,7 @@ export class RecordCache implements Disposable {
     const value =
       stored === undefined ? undefined : kind.decode(barrier.openValue(location, stored.value), id);
     this.#remember({
+      bytes: ENTRY_BYTES + 2 * (stored?.value.length ?? 0),
       prefix: kind.prefix,
       id,
       storeKey: latin1Text(key),
@@ -122,6 +144,8 @@ export class RecordCache implements Disposable {
   clear(): void {
     this.#byPrefix.clear();
     this.#byStoreKey.clear();
+    this.#evictedRoots.clear();
+    this.#bytes = 0;
     this.#policies++;
     this.#groups++;
   }
@@ -131,13 +155,22 @@ export class RecordCache implements Disposable {
     this.clear();
   }
 
-  #remember(entry: Entry): void {
-    if (this.#byStoreKey.size >= this.#entriesMax) {
-      for (const key of oldestKeys(this.#byStoreKey)) {
-        const oldest = this.#byStoreKey.get(key);
-        if (oldest !== undefined) this.#forget(oldest);
-      }
+  shrink(): void {
+    if (this.#evictedRoots.size > this.#byStoreKey.size) this.clear();
+    else this.#evictOldest();
+  }
+
+  #evictOldest(): void {
+    for (const key of oldestKeys(this.#byStoreKey)) {
+      const oldest = this.#byStoreKey.get(key);
+      if (oldest?.dropsAll === true) this.#evictedRoots.add(key);
+      if (oldest !== undefined) this.#forget(oldest);
     }
+  }
+
+  #remember(entry: Entry): void {
+    if (this.#byStoreKey.size >= this.#entriesMax) this.#evictOldest();
+    this.#bytes += entry.bytes - (this.#byStoreKey.get(entry.storeKey)?.bytes ?? 0);
     let sameKind = this.#byPrefix.get(entry.prefix);
     if (sameKind === undefined) {
       sameKind = new Map();
@@ -152,21 +185,23 @@ export class RecordCache implements Disposable {
     sameKind?.delete(entry.id);
     if (sameKind?.size === 0) this.#byPrefix.delete(entry.prefix);
     this.#byStoreKey.delete(entry.storeKey);
+    this.#bytes -= entry.bytes;
     if (entry.startsGeneration === 'policies') this.#policies++;
     if (entry.startsGeneration === 'groups') this.#groups++;
   }
 
   #onApplied(keys: readonly Uint8Array[]): void {
-    if (this.#byStoreKey.size === 0) return;
+    if (this.#byStoreKey.size + this.#evictedRoots.size === 0) return;
     for (const key of keys) {
       // Nearly all keys belong to engines, and building a text for each would cost more than this check.
       if (!isInMount(key, SYSTEM_MOUNT)) continue;
-      const entry = this.#byStoreKey.get(latin1Text(key));
-      if (entry === undefined) continue;
-      if (entry.dropsAll) {
+      const storeKey = latin1Text(key);
+      const entry = this.#byStoreKey.get(storeKey);
+      if (entry?.dropsAll === true || this.#evictedRoots.has(storeKey)) {
         this.clear();
         return;
       }
+      if (entry === undefined) continue;
       this.#forget(entry);
     }
   }
