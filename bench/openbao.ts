@@ -14,7 +14,7 @@ import { VaultHttp } from '../src/client/vault-http/index.ts';
 import { commandTimes } from './command-time.ts';
 import { untilOnlyReads } from './first-reads.ts';
 import type { HttpCall } from './load/http1-requests.ts';
-import { median, privateMegabytes } from './measure.ts';
+import { median, PeakMemory, privateMegabytes } from './measure.ts';
 import { startStrongroom } from './peers/strongroom.ts';
 import { renderTable, type Sample } from './report.ts';
 import { runLoad } from './run-load.ts';
@@ -36,7 +36,6 @@ const SECRETS = 2_000;
 const IN_FLIGHT = 32;
 const ROUND_SECONDS = 4;
 const COMMAND_RUNS = 21;
-const LOOK_MS = 100;
 /** For three nodes. */
 const PORTS = 30;
 const SECRET = 'secret/bench/0/k0';
@@ -138,13 +137,10 @@ async function load(side: Side, call: HttpCall, inFlight: number, time: number):
 }
 
 async function peakUnderLoad(side: Side): Promise<number> {
-  let peak = 0;
-  using _looking = setInterval(() => {
-    peak = Math.max(peak, privateMegabytes(side.pid));
-  }, LOOK_MS);
+  using peak = new PeakMemory([side.pid]);
   for (const call of ['http.put', 'http.get'] as const)
     await load(side, call, IN_FLIGHT, seconds / 2);
-  return peak;
+  return peak.megabytes[0] ?? 0;
 }
 
 async function compareCommands(): Promise<void> {
