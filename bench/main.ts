@@ -31,6 +31,7 @@ const about = {
   restore: 'secrets back from a snapshot',
   search: 'searching names',
   start: 'how long a node and a command take to start',
+  tenants: 'a cluster with many tenants beside one with ten',
   transit: 'encrypting, signing and issuing beside an echo or an OpenBao',
   vault: 'what requests cost in one process',
 };

@@ -49,6 +49,10 @@ export class MemoryBackend implements VaultBackend {
     return this.#barrier;
   }
 
+  allowsManyNamespaces(): boolean {
+    return true;
+  }
+
   isLeader(): boolean {
     return true;
   }

@@ -24,6 +24,7 @@ interface MemoryVault extends AsyncDisposable {
 function withoutClass(backend: MemoryBackend): VaultBackend {
   return {
     store: backend.store,
+    allowsManyNamespaces: () => true,
     namespaceKeys: backend.namespaceKeys,
     barrier: () => backend.barrier(),
     isLeader: () => backend.isLeader(),

@@ -33,6 +33,10 @@ export class StoreBackend implements VaultBackend {
     return this.#barrier;
   }
 
+  allowsManyNamespaces(): boolean {
+    return true;
+  }
+
   isLeader(): boolean {
     return true;
   }

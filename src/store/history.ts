@@ -153,6 +153,18 @@ export class History {
     return undefined;
   }
 
+  /** The transactions after `revision`, the newest first; undefined if it is too old to know. */
+  changesSince(revision: number): readonly HistoryRecord[] | undefined {
+    if (revision < this.#changeFloor) return undefined;
+    const found: HistoryRecord[] = [];
+    for (let at = this.#changes.length - 1; at >= this.#firstChange; at--) {
+      const change = this.#changes[at];
+      if (change === undefined || change.revision <= revision) break;
+      found.push(decodeHistory(change.encoded));
+    }
+    return found;
+  }
+
   /** Stores an encoded copy, which is decoded only when a range read needs the changes. */
   add(revision: number, record: HistoryRecord): void {
     const encoded = this.#copy(encodeHistory(record, this.#writer));

@@ -181,6 +181,10 @@ export class LevelStore implements Store {
     return () => this.#listeners.delete(listener);
   }
 
+  changesSince(revision: Revision): ReturnType<Store['changesSince']> {
+    return revision > this.revision ? undefined : this.#state.history.changesSince(revision);
+  }
+
   receiptOf(
     requestId: Uint8Array,
   ): { readonly revision: Revision; readonly receipt: Uint8Array | undefined } | undefined {

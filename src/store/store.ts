@@ -1,5 +1,6 @@
 import type { Cancellation } from '../lib/index.ts';
 import type { Entry, LogIndex, StateMachine } from '../raft/index.ts';
+import type { HistoryRecord } from './codec/history-block.ts';
 import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
 import type { ScanPace } from './scan-pace.ts';
@@ -41,6 +42,12 @@ export interface Store extends StateMachine, AsyncDisposable {
   ): AsyncIterable<readonly WatchEvent[]>;
   /** Calls the listener after each applied batch, for caches. Returns a function that unsubscribes. */
   onApplied(listener: AppliedListener): () => void;
+  /**
+   * The keys and ranges that each transaction after `revision` has changed. Unlike a watch, this also reaches back
+   * before a restart. Use the result in the same turn of the event loop.
+   * @returns undefined if the revision is older than the history (`historyLimits`), or doesn't exist yet.
+   */
+  changesSince(revision: Revision): readonly Pick<HistoryRecord, 'keys' | 'ranges'>[] | undefined;
   /**
    * The first result of a transaction that was applied here under `requestId`, while it is remembered. The leader uses
    * it to answer a retry without deciding again. Synchronous.

@@ -88,6 +88,7 @@ export interface VaultFixture extends AsyncDisposable {
   /** Which consumer has received which version of a secret. No background job writes it to the store. */
   readonly deliveries: Deliveries;
   readonly inventory: Inventory;
+  readonly due: Features['due'];
   readonly clock: SteppedClock;
   /** The levels of the node's log. Nothing writes to it automatically. */
   readonly logLevels: LogLevels;
@@ -119,6 +120,8 @@ export interface VaultFixture extends AsyncDisposable {
     failNextDestroy: boolean;
     /** Seal-wrapped mounts can't be opened. */
     hsmAway: boolean;
+    /** A node of an earlier release is in the cluster. */
+    hasOlderNode: boolean;
     /** How often the key for such mounts was requested before it existed. */
     sealWrapsPrepared: number;
   };
@@ -202,6 +205,7 @@ export async function startVault(
     loseNextResult: false,
     failNextDestroy: false,
     hsmAway: false,
+    hasOlderNode: false,
     sealWrapsPrepared: 0,
   };
   const apply = (transaction: Transaction): TransactionResult => {
@@ -218,6 +222,7 @@ export async function startVault(
       return set.sealed ? undefined : barrier;
     },
     isLeader: () => set.leader,
+    allowsManyNamespaces: () => !set.hasOlderNode,
     requireDiskSpace() {
       if (!set.hasRoom) throw new StrongroomError('store.disk-full', 'The disk is nearly full');
     },
@@ -350,6 +355,7 @@ export async function startVault(
     backend,
     deliveries,
     inventory: own.features.inventory,
+    due: own.features.due,
     clock,
     logLevels: clusterPort.nodeItself.logLevels,
     rootToken,

@@ -2,19 +2,23 @@ import type { Networks } from '../../lib/index.ts';
 import { outsideReach } from '../../outbound/egress/index.ts';
 import type { VaultCore, VaultFeatures } from '../../vault/index.ts';
 import { corsInForce } from './cors/cors-record.ts';
+import { lagJob } from './drift/deliveries.ts';
 import { RememberedRefusals } from './explain-access/remembered-refusals.ts';
-import { Inventory } from './inventory/look-ahead.ts';
+import { DueNamespaces } from './indexing/due-namespaces.ts';
+import { Inventory, inventoryJob } from './inventory/look-ahead.ts';
 import { KnownValues } from './leaks/known-values.ts';
-import { LeakRegistry } from './leaks/leak-registry.ts';
+import { LeakRegistry, leakJob } from './leaks/leak-registry.ts';
 import { pageHeadersInForce } from './page-headers/page-headers.ts';
 import { auditNames } from './search/audit-names.ts';
 import { SearchPace } from './search/search-pace.ts';
 import { handOverSyncs } from './secret-sync/hand-over.ts';
+import { syncJob } from './secret-sync/sync-records.ts';
 import { Syncer } from './secret-sync/syncer.ts';
 
 /** The state that features of a vault hold in memory. Some share it: the inventory uses the index of the search. */
 export interface FeatureDeps extends Omit<VaultFeatures, 'plugins'> {
   readonly core: VaultCore;
+  readonly due: DueNamespaces;
   readonly pace: SearchPace;
   readonly values: KnownValues;
   readonly leakRegistry: LeakRegistry;
@@ -29,27 +33,33 @@ export interface FeatureDeps extends Omit<VaultFeatures, 'plugins'> {
 /** @param allowAddresses networks of this machine or its link that may be contacted nevertheless. */
 export function openFeatureParts(core: VaultCore, allowAddresses: Networks): FeatureDeps {
   const { backend, engines, random, hash, records } = core;
+  const due = new DueNamespaces(core, [inventoryJob, lagJob, leakJob, syncJob]);
   const pace = new SearchPace(core);
   const values = new KnownValues(core);
-  const leakRegistry = new LeakRegistry(core);
-  const copier = new Syncer(core, outsideReach(allowAddresses));
+  const leakRegistry = new LeakRegistry({ ...core, due });
+  const copier = new Syncer(core, outsideReach(allowAddresses), due);
   const noted = new Set(backend.deliveries?.delivering.map(({ engine }) => engine));
   return {
     core,
+    due,
     pace,
     values,
     leakRegistry,
     copier,
     noted,
     refusals: new RememberedRefusals({ node: backend.node ?? 0, random, hash }),
-    inventory: new Inventory({ ...core, pace, engines, noted, reach: core }),
+    inventory: new Inventory({ ...core, due, pace, engines, noted, reach: core }),
     browsers: {
       cors: () => corsInForce(records),
       pageHeaders: () => pageHeadersInForce(records),
     },
-    namespaceEnds: handOverSyncs,
+    namespaceEnds(tx, namespace, above) {
+      due.ends(tx, namespace);
+      return handOverSyncs(tx, namespace, above);
+    },
     auditNames: auditNames({ ...core, pace }),
     start() {
+      due.start();
       pace.start();
       values.start();
       leakRegistry.start();
@@ -61,6 +71,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       copier.forget();
     },
     stop() {
+      due[Symbol.dispose]();
       pace[Symbol.dispose]();
       values[Symbol.dispose]();
       leakRegistry[Symbol.dispose]();

@@ -8,6 +8,8 @@ export { whyPlugin } from './explain-access/why-plugin.ts';
 export { type FeatureDeps, openFeatureParts } from './feature-deps.ts';
 export { issuerPlugin } from './identity-tokens/issuer-plugin.ts';
 export { type MountIdentity, mountIdentity, mountTokens } from './identity-tokens/mount-tokens.ts';
+export type { DueNamespaces } from './indexing/due-namespaces.ts';
+export { duePlugin } from './indexing/due-records.ts';
 export { inventoryPlugin } from './inventory/inventory-plugin.ts';
 export type { Ahead, EndingSoon, Inventory } from './inventory/look-ahead.ts';
 export { ages as secretAges } from './inventory/problems.ts';

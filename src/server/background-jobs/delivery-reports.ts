@@ -43,7 +43,10 @@ export function reportDeliveries(
 }
 
 /** The leader counts the programs that have an older version. */
-export function countLag(foundation: Foundation, { keyring, deliveries }: Service): BackgroundJob {
+export function countLag(
+  foundation: Foundation,
+  { keyring, deliveries, dueNamespaces }: Service,
+): BackgroundJob {
   const { participation, store, clock } = foundation;
   const consumers = leaderGauge(foundation, {
     name: 'strongroom_drift_lagging_consumers',
@@ -59,7 +62,7 @@ export function countLag(foundation: Foundation, { keyring, deliveries }: Servic
       return COUNT_MS;
     }
     const slices = new ScanSlices(store.scans, clock, signal);
-    const lag = await deliveries.lag(signal, () => slices.pause());
+    const lag = await deliveries.lag(dueNamespaces, signal, () => slices.pause());
     consumers.set(lag.consumers);
     oldest.set(lag.oldestMs / 1000);
     const restMs = (COUNT_CYCLE_FACTOR - 1) * slices.workedMs - slices.restedMs;

@@ -44,6 +44,7 @@ export function clusterAccessOf(
       return own.handle(request);
     },
     prepareSealWrap,
+    allowsManyNamespaces: () => true,
     namespaceKeys: {
       create: (namespace) => keyring.createNamespaceKey(namespace),
       destroy: (namespace) => keyring.destroyNamespaceKey(namespace),

@@ -9,7 +9,7 @@ import {
 } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit/index.ts';
-import type { Deliveries, Inventory } from '../../plugins/features/index.ts';
+import type { Deliveries, DueNamespaces, Inventory } from '../../plugins/features/index.ts';
 import { Agreement, createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { type RunningVault, watchForNode } from '../../vault/index.ts';
@@ -66,6 +66,7 @@ export interface Service {
   readonly keyring: KeyringKeeper;
   readonly vault: RunningVault;
   readonly inventory: Inventory;
+  readonly dueNamespaces: DueNamespaces;
   /** Which program has got which version of a secret. */
   readonly deliveries: Deliveries;
   /** Changes below a path, for the receivers in this node's configuration. */
@@ -288,6 +289,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     keyring,
     vault,
     inventory: opened.features.inventory,
+    dueNamespaces: opened.features.due,
     deliveries,
     changes: (request) => watchForNode(backend, engines, request),
     sinks,

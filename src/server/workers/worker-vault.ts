@@ -32,6 +32,8 @@ export function workerAccess(node: number, freshen: ClusterAccess['freshen']): C
     forwardTo: onlyInMain,
     forwardsAfter: isForMain,
     decidesLogins: true,
+    // Only the leader's background jobs and writes ask.
+    allowsManyNamespaces: () => false,
     namespaceKeys: { create: onlyInMain, destroy: onlyInMain },
   };
 }

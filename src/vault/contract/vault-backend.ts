@@ -39,6 +39,8 @@ export interface VaultBackend {
    * @throws StrongroomError `seal.slot-unfit`, `seal.wrap-unavailable`, `cluster.change-refused`
    */
   prepareSealWrap?(signal: Cancellation): Promise<void>;
+  /** Whether the cluster stores the format for many namespaces, so that no node of an earlier release can be in it. */
+  allowsManyNamespaces(): boolean;
   /** Records which program has received which version of a secret. Optional. */
   readonly deliveries?: DeliveryListener;
   /** Keys of namespaces in the keyring. Each resolves once the change is committed and in use. */

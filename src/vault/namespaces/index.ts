@@ -5,5 +5,5 @@ export {
   requireUnlocked,
   rootNamespace,
 } from './namespace-registry.ts';
-export { namespacesWithin } from './namespaces-within.ts';
+export { namespaceIds, namespaceOfId, namespacesWithin } from './namespaces-within.ts';
 export { listNamespaces } from './stored-namespaces.ts';

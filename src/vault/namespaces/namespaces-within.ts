@@ -1,23 +1,46 @@
 import { fromHex } from '../../lib/index.ts';
-import {
-  type NamespaceRecord,
-  type NamespaceRef,
-  relativePath,
-} from '../records/namespace-record.ts';
-import { decodeRecord, ROOT_NAMESPACE } from '../records/record-areas.ts';
+import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
+import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { namespaceSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
-import { records as namespaceRecords } from './stored-namespaces.ts';
+import { records as namespaceRecords, read } from './stored-namespaces.ts';
 
-/** A namespace and all namespaces inside it, sorted by path. */
+const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);
+
+/** A namespace and all namespaces inside it, each before those inside it. It reads no others. */
 export async function* namespacesWithin(
   storage: StorageView,
   outer: NamespaceRef,
 ): AsyncIterable<NamespaceRef> {
-  if (outer.path === '') yield { uuid: ROOT_NAMESPACE, path: '' };
-  for await (const { path, value } of storage.walk(namespaceRecords, [])) {
-    const { uuid, deleting } = decodeRecord<NamespaceRecord>(value);
-    const found: NamespaceRef = { uuid: fromHex(uuid), path: path.join('/') };
-    // The keys of a namespace that is being deleted may be gone already.
-    if (deleting !== true && relativePath(outer, found) !== undefined) yield found;
+  const above = namespaceSegments(outer.path);
+  const own =
+    above.length === 0 ? { uuid: ROOT_NAMESPACE, path: '' } : refOf(above, read(storage, above));
+  if (own !== undefined) yield own;
+  for await (const { path, value } of storage.walk(namespaceRecords, above)) {
+    const found = refOf(path, decodeRecord<NamespaceRecord>(value));
+    if (found !== undefined) yield found;
   }
+}
+
+/** A page of the ids of all namespaces but the root, in hex. @param after the last id of the previous page, or "". */
+export async function namespaceIds(
+  storage: StorageView,
+  after: string,
+  limit: number,
+): Promise<readonly string[]> {
+  const page = { limit, anyOrder: true, ...(after === '' ? {} : { after }) };
+  return (await storage.list(ids, [], page)).names;
+}
+
+/** Finds a namespace without caching it; undefined if it is gone or being deleted. @param id in hex. */
+export function namespaceOfId(storage: StorageView, id: string): NamespaceRef | undefined {
+  const bytes = storage.get(ids, [id]);
+  const path = bytes && namespaceSegments(decodeRecord<{ readonly path: string }>(bytes).path);
+  return path && refOf(path, read(storage, path));
+}
+
+function refOf(path: readonly string[], record?: NamespaceRecord): NamespaceRef | undefined {
+  // The keys of a namespace that is being deleted may be gone already.
+  if (record === undefined || record.deleting === true) return undefined;
+  return { uuid: fromHex(record.uuid), path: path.join('/') };
 }

@@ -15,9 +15,13 @@ import {
   systemArea,
   systemKind,
 } from '../records/record-areas.ts';
+import { Setting } from '../records/setting.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
+
+/** The length of the default policy with which all namespaces were last compared. */
+const renewed = new Setting<{ readonly length: number }>('default-policy-renewed');
 
 let ceiling: PolicyRecord | undefined;
 
@@ -34,39 +38,42 @@ export function putDefaultPolicy(storage: StorageTransaction, namespace: Uuid): 
   const record: PolicyRecord = { text: DEFAULT_POLICY, rules: parsePolicy(DEFAULT_POLICY) };
   const area = systemArea(namespace, systemKind.policy);
   storage.put(area, [DEFAULT_POLICY_NAME], encodeRecord(record));
+  // During an update, this release may lead again after a later one has renewed all policies.
+  if ((renewed.read(storage)?.length ?? 0) > DEFAULT_POLICY.length) renewed.delete(storage);
 }
 
 /**
  * Updates the default policy in each namespace that has an unchanged earlier version. New versions only add text at the
  * end, so the current text begins with every earlier version.
+ *
+ * @param isFinal whether to record that it is done, so that no later leader visits all namespaces again. This needs a
+ * cluster in which every node knows that record.
  */
 export async function renewDefaultPolicies(
   storage: StorageAccess,
   runner: Pick<TransactionRunner, 'run'>,
+  isFinal: boolean,
 ): Promise<void> {
-  const signal = AbortSignal.timeout(RENEW_MS);
-  const outdated = [ROOT_NAMESPACE, ...(await namespacesIn(storage))].filter((namespace) => {
-    using view = storage.view();
-    return isOutdated(view, namespace);
-  });
-  for (const namespace of outdated) {
-    await runner.run(
-      (tx) => {
-        if (isOutdated(tx, namespace)) putDefaultPolicy(tx, namespace);
-      },
-      { signal },
-    );
+  using view = storage.aside().view();
+  const { length } = DEFAULT_POLICY;
+  if ((renewed.read(view)?.length ?? 0) >= length) return;
+  const write = (work: (tx: StorageTransaction) => void) =>
+    runner.run(work, { signal: AbortSignal.timeout(RENEW_MS) });
+  for await (const namespace of namespacesIn(view)) {
+    if (!isOutdated(view, namespace)) continue;
+    await write((tx) => {
+      if (isOutdated(tx, namespace)) putDefaultPolicy(tx, namespace);
+    });
   }
+  if (isFinal) await write((tx) => renewed.put(tx, { length }));
 }
 
 const RENEW_MS = 60_000;
 
-async function namespacesIn(storage: StorageAccess): Promise<readonly Uuid[]> {
-  const found: Uuid[] = [];
-  using view = storage.view();
+async function* namespacesIn(view: StorageView): AsyncIterable<Uuid> {
+  yield ROOT_NAMESPACE;
   const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);
-  for await (const { path } of view.walk(ids, [])) found.push(fromHex(path[0] ?? ''));
-  return found;
+  for await (const { path } of view.walk(ids, [])) yield fromHex(path[0] ?? '');
 }
 
 function isOutdated(storage: StorageView, namespace: Uuid): boolean {

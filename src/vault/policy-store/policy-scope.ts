@@ -27,6 +27,7 @@ export async function policyScope(
   const above = namespace.path === '' ? [] : namespace.path.split('/');
   const { names } = await storage.list(systemArea(ROOT_NAMESPACE, systemKind.namespace), above, {
     limit: NAMESPACES_MAX,
+    anyOrder: true,
   });
   return {
     ...scopeOfMounts(operations, mounts),

@@ -62,7 +62,11 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
   return [
     tokenPlugin({ ...parts.tokens, endHeld: endLeasesOf }),
     leasePlugin(parts.leases),
-    cubbyholePlugin({ storage: parts.leases.storage, runner: parts.wrapping.runner }),
+    cubbyholePlugin({
+      backend: parts.backend,
+      storage: parts.leases.storage,
+      runner: parts.wrapping.runner,
+    }),
     policyPlugin(() => [...parts.approvals.operations().values()], knownName),
     {
       kind: 'system',

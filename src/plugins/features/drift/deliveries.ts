@@ -1,6 +1,11 @@
+import { isInMount, kindOfKey } from '../../../barrier/index.ts';
 import type { Cancellation, Clock, Payload } from '../../../lib/index.ts';
-import type { Delivering, VaultBackend } from '../../../vault/index.ts';
-import { namespacesWithin, rootNamespace } from '../../../vault/namespaces/index.ts';
+import {
+  type Delivering,
+  SYSTEM_MOUNT,
+  systemKind,
+  type VaultBackend,
+} from '../../../vault/index.ts';
 import type {
   AnsweredRequest,
   DeliveredVersion,
@@ -8,15 +13,27 @@ import type {
   Recipient,
 } from '../../../vault/plugin/index.ts';
 import { type StorageAccess, storageOf, TransactionRunner } from '../../../vault/storage/index.ts';
+import type { DueNamespaces } from '../indexing/due-namespaces.ts';
+import type { DueJob } from '../indexing/due-records.ts';
 import { type Delivery, DeliveryNotes, USE } from './delivery-notes.ts';
 import { laggingIn } from './lagging.ts';
 import {
   byEngine,
   bySecret,
+  DELIVERIES,
   forgetUnmounted,
   SECRETS_AT_ONCE,
   storeDeliveries,
 } from './stored-deliveries.ts';
+
+/** A program begins to lag only when a secret, a mount or a delivery changes. */
+export const lagJob: DueJob = {
+  name: 'lag',
+  dependsOn: (key) =>
+    !isInMount(key, SYSTEM_MOUNT) ||
+    kindOfKey(key) === DELIVERIES ||
+    kindOfKey(key) === systemKind.mount,
+};
 
 /** The number of programs with an outdated secret, for alerts. */
 export interface Lag {
@@ -95,19 +112,24 @@ export class Deliveries implements DeliveryListener {
    * who have read a secret once don't lag. This also deletes the deliveries of removed mounts.
    * @param pause called between two secrets.
    */
-  async lag(signal: Cancellation, pause?: () => Promise<void> | undefined): Promise<Lag> {
+  async lag(
+    due: DueNamespaces,
+    signal: Cancellation,
+    pause?: () => Promise<void> | undefined,
+  ): Promise<Lag> {
     const nowMs = this.#clock.wallMs();
     let [consumers, oldestMs] = [0, 0];
-    using view = this.#storage.aside().view();
-    for await (const namespace of namespacesWithin(view, rootNamespace)) {
-      await forgetUnmounted(view, this.#runner, namespace.uuid, signal);
+    await due.visit(lagJob, signal, async (view, namespace) => {
+      if (!(await forgetUnmounted(view, this.#runner, namespace.uuid, signal))) return {};
+      const before = consumers;
       const search = { onlyNamed: true, pause };
       for await (const drift of laggingIn(view, this.#byEngine, namespace, nowMs, search)) {
         signal.throwIfAborted();
         consumers += drift.holdings.length;
         oldestMs = Math.max(oldestMs, nowMs - drift.changedAtMs);
       }
-    }
+      return { isDue: consumers > before };
+    });
     return { consumers, oldestMs };
   }
 

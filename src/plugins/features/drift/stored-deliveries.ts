@@ -272,21 +272,22 @@ function bounded(holdings: readonly Holding[]): readonly Holding[] {
     .slice(0, HOLDINGS_MAX);
 }
 
-/** Deletes the deliveries of removed mounts. */
+/** Deletes the deliveries of removed mounts. @returns whether the namespace had any deliveries. */
 export async function forgetUnmounted(
   view: StorageView,
   runner: TransactionRunner,
   namespace: Uuid,
   signal: Cancellation,
-): Promise<void> {
+): Promise<boolean> {
   const area = deliveriesIn(namespace);
   const { names } = await view.list(area, [], { limit: MOUNTS_MAX });
-  if (names.length === 0) return;
+  if (names.length === 0) return false;
   const mounted = new Set<string>();
   for await (const { value } of view.walk(systemArea(namespace, systemKind.mount), []))
     mounted.add(decodeRecord<MountRecord>(value).uuid);
   for (const id of names.map((name) => name.replace(/\/$/, '')))
     if (!mounted.has(id)) await runner.run((tx) => tx.deleteBelow(area, [id]), { signal });
+  return true;
 }
 
 /**

@@ -4,11 +4,17 @@ import {
   isInMount,
   kindOfKey,
   type Location,
-  SEALED_SPACE,
   sealedRange,
+  type Uuid,
 } from '../../../barrier/index.ts';
 import { type Clock, concatBytes, equalBytes, hasCode, latin1Text } from '../../../lib/index.ts';
-import { decodeRecord, SYSTEM_MOUNT, systemKind, type VaultBackend } from '../../../vault/index.ts';
+import {
+  decodeRecord,
+  ROOT_NAMESPACE,
+  SYSTEM_MOUNT,
+  systemKind,
+  type VaultBackend,
+} from '../../../vault/index.ts';
 import { type MountRecord, systemArea } from '../../../vault/records/index.ts';
 import type { RecordArea, StorageAccess } from '../../../vault/storage/index.ts';
 import { SearchPauses } from './search-pauses.ts';
@@ -23,6 +29,8 @@ const SLICE_MS = 0.5;
 const RESUME_AT_SHARE = 0.9;
 /** Number of records that are read from the store at once, and then decrypted in several steps. */
 const READ_RECORDS = 512;
+/** Number of keys that are read to find the next records of engines. */
+const PEEK_KEYS = 16;
 const READ_BYTES = 1024 * 1024;
 /** The work of a step itself, counted in records. */
 const STEP_WORK = 4;
@@ -36,7 +44,7 @@ interface Range {
 
 /** Builds an index of records in memory. `Area` is its part for one kind of record under one mount. */
 export interface Follower<Area> {
-  /** A kind of the vault's own records that is followed, too, in all namespaces. */
+  /** A kind of the vault's own records that is followed, too. */
   readonly own?: { readonly kind: number; readonly area: Area };
   /** Called once for each kind and mount, with the type of the engine. Returns undefined to ignore these records. */
   areaOf(type: string, place: Location): Area | undefined;
@@ -62,24 +70,26 @@ export interface FollowedRecord {
 }
 
 /**
- * Reads the records of engines from the store step by step, then follows each change. Its users index the records in
- * memory only.
+ * Reads the records of engines in some namespaces from the store step by step, then follows each change. Its users index
+ * the records in memory only.
  */
 export class FollowedRecords<Area> implements Disposable {
   readonly #backend: VaultBackend;
   readonly #storage: StorageAccess;
   readonly #follower: Follower<Area>;
   readonly #unsubscribe: () => void;
+  /** The ranges of the followed namespaces, by the prefix of their store keys. */
+  readonly #namespaces = new Map<string, Range>();
   /** The indexed areas, by the prefix of their store keys. Undefined for records that are ignored. */
   readonly #areas = new Map<string, Area | undefined>();
   /** Store keys of changed records. */
   #pending = new Set<string>();
   /** Changes that the current step has taken from `#pending`. They count as waiting until they are in the index. */
-  #underWay = 0;
+  #underWay: readonly string[] = [];
   /** Prefix of the last ignored key. Each write to a secret also changes records that are ignored. */
   #passedOver: Uint8Array | undefined;
   /** Ranges that are still to be read from the store. */
-  #unread: Range[] = [everything()];
+  #unread: Range[] = [];
   #barrier: { readonly of: Barrier; readonly aside: Barrier } | undefined;
   #isFull = false;
   #work = 0;
@@ -106,7 +116,7 @@ export class FollowedRecords<Area> implements Disposable {
 
   /** Number of waiting changes and unread ranges. */
   get waiting(): number {
-    return this.#pending.size + this.#underWay + this.#unread.length;
+    return this.#pending.size + this.#underWay.length + this.#unread.length;
   }
 
   /** Whether all records were read, so that only recent changes are missing. */
@@ -119,8 +129,57 @@ export class FollowedRecords<Area> implements Disposable {
     return this.#isFull;
   }
 
-  *areas(): Generator<Area> {
-    for (const area of this.#areas.values()) if (area !== undefined) yield area;
+  /** The areas of one namespace, or of all that are followed. */
+  *areas(namespace?: Uuid): Generator<Area> {
+    const prefix = namespace === undefined ? '' : prefixOf(namespace);
+    for (const [head, area] of this.#areas)
+      if (area !== undefined && head.startsWith(prefix)) yield area;
+  }
+
+  /** Adds up the sizes of areas, by the id of their namespace in hex. */
+  sumByNamespace(sizeOf: (area: Area) => number): ReadonlyMap<string, number> {
+    const sums = new Map<string, number>();
+    for (const [head, area] of this.#areas) {
+      const size = area === undefined ? 0 : sizeOf(area);
+      if (size === 0) continue;
+      const id = Buffer.from(head.slice(1, PREFIX_BYTES), 'latin1').toString('hex');
+      sums.set(id, (sums.get(id) ?? 0) + size);
+    }
+    return sums;
+  }
+
+  /** Follows a namespace. What is still unread of it is read before any other. */
+  follow(namespace: Uuid): void {
+    const prefix = prefixOf(namespace);
+    if (this.#namespaces.has(prefix)) {
+      this.#unread.sort((a, b) => Number(isIn(b, prefix)) - Number(isIn(a, prefix)));
+      return;
+    }
+    const range = sealedRange(namespace);
+    this.#namespaces.set(prefix, range);
+    this.#unread.unshift(range);
+  }
+
+  /** Drops a namespace that has all its changes, without calling `left`. Call it only between two steps. */
+  unfollow(namespace: Uuid): void {
+    const prefix = prefixOf(namespace);
+    this.#namespaces.delete(prefix);
+    for (const head of this.#areas.keys()) if (head.startsWith(prefix)) this.#areas.delete(head);
+  }
+
+  /** Whether all records of a namespace were read, so that only recent changes are missing. */
+  hasRead(namespace: Uuid): boolean {
+    const prefix = prefixOf(namespace);
+    return this.#namespaces.has(prefix) && !this.#unread.some((range) => isIn(range, prefix));
+  }
+
+  /** Whether a namespace is followed, and all its records and changes are in the index. */
+  hasAllOf(namespace: Uuid): boolean {
+    if (!this.hasRead(namespace)) return false;
+    const prefix = prefixOf(namespace);
+    for (const keys of [this.#underWay, this.#pending])
+      for (const key of keys) if (key.startsWith(prefix)) return false;
+    return true;
   }
 
   /**
@@ -160,7 +219,7 @@ export class FollowedRecords<Area> implements Disposable {
     this.#areas.clear();
     this.#passedOver = undefined;
     this.#pending = new Set();
-    this.#unread = [everything()];
+    this.#unread = [...this.#namespaces.values()];
     this.#isFull = false;
     this.#follower.forgotten?.();
   }
@@ -179,7 +238,7 @@ export class FollowedRecords<Area> implements Disposable {
     } else if (this.#isFull && taken <= RESUME_AT_SHARE) {
       // It is unknown which records are missing, so all are read again. The existing index stays meanwhile.
       this.#isFull = false;
-      this.#unread = [everything()];
+      this.#unread = [...this.#namespaces.values()];
     }
   }
 
@@ -190,11 +249,14 @@ export class FollowedRecords<Area> implements Disposable {
     if (head === undefined) return;
     if (isInMount(key, SYSTEM_MOUNT)) {
       // If too many changes wait, this one is skipped. The next change of the same record makes up for it.
-      if (kindOfKey(key) === this.#follower.own?.kind && this.#pending.size < PENDING_MAX / 2)
-        this.#pending.add(latin1Text(key));
+      if (kindOfKey(key) !== this.#follower.own?.kind || this.#pending.size >= PENDING_MAX / 2)
+        return;
+      const text = latin1Text(key);
+      if (this.#isFollowed(text)) this.#pending.add(text);
       return;
     }
     const text = latin1Text(key);
+    if (!this.#isFollowed(text)) return;
     const area = text.slice(0, head.length);
     if (this.#areas.has(area) && this.#areas.get(area) === undefined) {
       this.#passedOver = head.slice();
@@ -203,6 +265,10 @@ export class FollowedRecords<Area> implements Disposable {
     this.changes++;
     if (this.#pending.size < PENDING_MAX) this.#pending.add(text);
     else this.forget();
+  }
+
+  #isFollowed(key: string): boolean {
+    return this.#namespaces.has(key.slice(0, PREFIX_BYTES));
   }
 
   /** The records in a range may have been deleted or replaced. */
@@ -217,20 +283,24 @@ export class FollowedRecords<Area> implements Disposable {
       this.#passedOver = undefined;
       this.#unread.push(area);
     }
-    this.#unread.push(range);
-    if (this.#unread.length > UNREAD_MAX) this.forget();
+    for (const whole of this.#namespaces.values()) {
+      const from = Buffer.compare(range.start, whole.start) > 0 ? range.start : whole.start;
+      const to = Buffer.compare(range.end, whole.end) < 0 ? range.end : whole.end;
+      if (Buffer.compare(from, to) < 0) this.#unread.push({ start: from, end: to });
+    }
+    if (this.#unread.length > UNREAD_MAX + this.#namespaces.size) this.forget();
   }
 
   async #takeUpChanges(barrier: Barrier): Promise<void> {
     const keys: string[] = [];
     for (const key of this.#pending) if (keys.push(key) >= STEP_RECORDS) break;
     for (const key of keys) this.#pending.delete(key);
-    this.#underWay = keys.length;
+    this.#underWay = keys;
     this.#work += keys.length;
     try {
       await this.#indexChanged(keys, barrier);
     } finally {
-      this.#underWay = 0;
+      this.#underWay = [];
     }
   }
 
@@ -261,7 +331,11 @@ export class FollowedRecords<Area> implements Disposable {
       if (start === undefined || Buffer.compare(start, range.end) >= 0) this.#unread.splice(at, 1);
       else this.#unread[at] = { start, end: range.end };
     };
-    const [first] = await view.range({ ...range, limit: 1, keysOnly: true });
+    // The vault's own records are of many kinds, and a small namespace has few of each, so one read passes them all.
+    const next = await view.range({ ...range, limit: PEEK_KEYS, keysOnly: true });
+    const isOfIndex = ({ key }: { readonly key: Uint8Array }) =>
+      !isInMount(key, SYSTEM_MOUNT) || kindOfKey(key) === this.#follower.own?.kind;
+    const first = next.find(isOfIndex) ?? next.at(-1);
     const head = first === undefined ? undefined : areaOfKey(first.key);
     if (first === undefined || head === undefined) return goOn(undefined);
     const { end } = areaRange(latin1Text(head));
@@ -321,8 +395,15 @@ function isSystem({ mount }: Location): boolean {
   return equalBytes(mount, SYSTEM_MOUNT);
 }
 
-function everything(): Range {
-  return { start: Uint8Array.of(SEALED_SPACE), end: Uint8Array.of(SEALED_SPACE + 1) };
+/** The beginning of the store keys of a namespace. */
+function prefixOf(namespace: Uuid): string {
+  return latin1Text(sealedRange(namespace).start);
+}
+
+const PREFIX_BYTES = prefixOf(ROOT_NAMESPACE).length;
+
+function isIn({ start }: Range, prefix: string): boolean {
+  return latin1Text(start).startsWith(prefix);
 }
 
 /** Returns the range of all records of one kind under one mount. @param head prefix of their keys. */

@@ -15,6 +15,17 @@ export type EndingSoon = Ending & {
   readonly within: '14d' | '2d';
 };
 
+/** The time after `nowMs` at which the first warning is due; infinite if there is none. */
+export function warningAtMs(
+  { createdAtMs, endsAtMs }: Pick<Ending, 'createdAtMs' | 'endsAtMs'>,
+  nowMs: number,
+): number {
+  const beforeMs = [WARNINGS.first, WARNINGS.last].find(
+    (ms) => endsAtMs - ms > nowMs && endsAtMs - createdAtMs >= LIFE_FACTOR * ms,
+  );
+  return beforeMs === undefined ? Infinity : endsAtMs - beforeMs;
+}
+
 /** Returns the expiry warning that is due; undefined if enough time is left, or the lifetime is short on purpose. */
 export function warningDue(
   { createdAtMs, endsAtMs }: Pick<Ending, 'createdAtMs' | 'endsAtMs'>,

@@ -15,7 +15,7 @@ import { type Chosen, chooseSecrets, type Order, orders, positionOf } from './ch
 import * as messages from './inventory-messages.ts';
 import type { InventoryDeps } from './inventory-names.ts';
 import { isAnything, type Moment, problemsOf } from './problems.ts';
-import { endingsOf, readsKnownSince } from './stored-endings.ts';
+import { endingsOf, lastRoundMs, readsKnownSince } from './stored-endings.ts';
 
 /** Maximum time to index recent writes before a search. */
 const CATCH_UP_MS = 30;
@@ -67,7 +67,11 @@ export function inventoryPlugin(deps: InventoryDeps): Plugin {
               owner,
               endsAtMs,
             }));
-            return { endings: items, more, lookedAtMs };
+            return {
+              endings: items,
+              more,
+              lookedAtMs: Math.max(lookedAtMs, lastRoundMs(c.storage)),
+            };
           },
         },
       }),
@@ -86,7 +90,7 @@ async function list(
     throw invalidRequest('"direct" needs order "path", and no filter');
   if (request.onlyFolders && !request.direct) throw invalidRequest('"only_folders" needs "direct"');
   const limit = Math.min(request.limit || messages.LISTED_DEFAULT, PAGE_LIMIT_MAX);
-  await deps.pace.catchUp(CATCH_UP_MS);
+  await deps.pace.catchUp(c.namespace.uuid, CATCH_UP_MS);
   const moment = { nowMs: c.nowMs, readsKnownSinceMs: readsKnownSince(c.storage) };
   const choose = () => chooseSecrets(deps, c, { ...request, order, limit }, moment);
   // Other orders, and the search for folders, may look at every name.
@@ -106,7 +110,7 @@ async function list(
     secrets,
     next: chosen.length > limit && last !== undefined ? positionOf(last, order) : '',
     readsKnownSinceMs: moment.readsKnownSinceMs ?? 0,
-    warnings: warningsOf(deps.pace),
+    warnings: warningsOf(deps.pace, c),
   };
 }
 

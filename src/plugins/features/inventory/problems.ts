@@ -83,9 +83,14 @@ function unreadMs(
 export const ages = ['30d', '90d', '1y', 'older'] as const;
 export type Age = (typeof ages)[number];
 
-export function ageOf({ changedAtMs }: SecretFacts, nowMs: number): Age {
-  const days = (nowMs - changedAtMs) / DAY_MS;
-  if (days < 30) return '30d';
-  if (days < 90) return '90d';
-  return days < 365 ? '1y' : 'older';
+/** The ages at which the groups end, but for the last. */
+const AGE_ENDS_MS = [30 * DAY_MS, 90 * DAY_MS, 365 * DAY_MS];
+
+/** The age group of a secret, and when it leaves it. */
+export function ageOf(
+  { changedAtMs }: SecretFacts,
+  nowMs: number,
+): { readonly age: Age; readonly untilMs: number } {
+  const at = AGE_ENDS_MS.findIndex((ms) => nowMs - changedAtMs < ms);
+  return { age: ages[at] ?? 'older', untilMs: changedAtMs + (AGE_ENDS_MS[at] ?? Infinity) };
 }

@@ -11,8 +11,8 @@ import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { MountInventory } from './inventory-names.ts';
 
 export type ReachDeps = HolderDeps;
-/** How many secrets each identity can read. */
-export type ReadableCounts = readonly number[];
+/** How many identities there are, by the number of secrets that they can read. */
+export type ReadableCounts = ReadonlyMap<number, number>;
 
 /** Size of the sample. It shows which share of the secrets someone can read, accurate to a few percent. */
 const SAMPLE = 400;
@@ -41,7 +41,7 @@ export async function reachOf(
   scope: HolderScope,
   sample: Sample,
   signal: Cancellation,
-): Promise<ReadableCounts> {
+): Promise<readonly number[]> {
   if (sample.count === 0) return [];
   const kinds = [
     ...(await rightsHolders(deps, scope)),
@@ -62,7 +62,9 @@ export async function reachOf(
           parameters: () => ({}),
         }),
       );
-      reach.push(Math.round((read.length / sample.paths.length) * sample.count));
+      // Large numbers are rounded, because the sample isn't exact, and few different numbers keep the totals small.
+      const count = Math.round((read.length / sample.paths.length) * sample.count);
+      reach.push(Number(count.toPrecision(count < 1_000 ? 3 : 2)));
       if (!pauses.isOver) continue;
       await pauses.next();
       signal.throwIfAborted();
@@ -73,6 +75,11 @@ export async function reachOf(
 
 /** Returns the number of secrets that this share of all identities doesn't exceed; 0 if there are none. */
 export function quantileOf(reach: ReadableCounts, share: number): number {
-  const sorted = [...reach].sort((a, b) => a - b);
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
+  const sorted = [...reach].sort(([a], [b]) => a - b);
+  let left = Math.ceil(share * sorted.reduce((sum, [, identities]) => sum + identities, 0));
+  for (const [secrets, identities] of sorted) {
+    left -= identities;
+    if (left <= 0) return secrets;
+  }
+  return 0;
 }

@@ -1,10 +1,11 @@
 import type { Uuid } from '../../../barrier/index.ts';
+import { equalBytes } from '../../../lib/index.ts';
 import { decodeRecord, encodeRecord, ROOT_NAMESPACE, SYSTEM_MOUNT } from '../../../vault/index.ts';
 import type { Ending } from '../../../vault/plugin/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** The record kind of the inventory. It is stored on disk, so never renumber it. */
-const INVENTORY = 72;
+export const INVENTORY = 72;
 /** The inventory's records, by the first part of their path. */
 const READS = 'reads';
 const ENDINGS = 'endings';
@@ -58,7 +59,13 @@ export function endingsOf(storage: StorageView, namespace: Uuid): StoredEndings 
   return { endings, more, lookedAtMs };
 }
 
-/** If nothing else has changed, the time of the last search is updated only this often. */
+/** When the lists of all namespaces were last known to be right. The root's list is stored after the others. */
+export function lastRoundMs(storage: StorageView): number {
+  const head = storage.get(areaOf(ROOT_NAMESPACE), [ENDINGS]);
+  return head === undefined ? 0 : decodeRecord<EndingsHead>(head).lookedAtMs;
+}
+
+/** If nothing else has changed, the time of the last search is updated only this often, and only in the root. */
 const LOOKED_AGAIN_MS = 86_400_000;
 
 /** Stores the upcoming expiries of a namespace. Writes only what has changed. */
@@ -70,7 +77,8 @@ export function storeEndings(
   const area = areaOf(namespace);
   const before = endingsOf(storage, namespace);
   const isSame = before.more === more && JSON.stringify(before.endings) === JSON.stringify(endings);
-  if (isSame && lookedAtMs - before.lookedAtMs < LOOKED_AGAIN_MS) return;
+  const isRoot = equalBytes(namespace, ROOT_NAMESPACE);
+  if (isSame && (!isRoot || lookedAtMs - before.lookedAtMs < LOOKED_AGAIN_MS)) return;
   const records = Math.ceil(endings.length / ENDINGS_IN_RECORD);
   storage.put(area, [ENDINGS], encodeRecord({ records, more, lookedAtMs } satisfies EndingsHead));
   if (isSame) return;

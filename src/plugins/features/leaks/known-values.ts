@@ -1,6 +1,6 @@
 import { type Barrier, isSealWrapped, type Uuid } from '../../../barrier/index.ts';
 import { digestOf, partsOfSecret } from '../../../formats/leak-scanner/index.ts';
-import { type Clock, hex, readU32 } from '../../../lib/index.ts';
+import { type Clock, fromHex, hex, readU32 } from '../../../lib/index.ts';
 import {
   BackgroundJob,
   type JobDeps,
@@ -170,7 +170,8 @@ export class KnownValues implements Disposable {
     if (JSON.stringify(namespaces) !== JSON.stringify(this.#namespaces)) this.forget();
     this.#namespaces = namespaces;
     if (Object.keys(namespaces).length === 0) return undefined;
-    this.#records ??= new FollowedRecords<Area>(
+    if (this.#records !== undefined) return this.#records;
+    this.#records = new FollowedRecords<Area>(
       this.#deps,
       {
         areaOf: (type, { namespace, mount, kind }) => {
@@ -188,6 +189,7 @@ export class KnownValues implements Disposable {
       },
       () => {},
     );
+    for (const id of Object.keys(namespaces)) this.#records.follow(fromHex(id));
     return this.#records;
   }
 

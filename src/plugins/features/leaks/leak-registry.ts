@@ -1,15 +1,23 @@
-import type { Uuid } from '../../../barrier/index.ts';
+import { isInMount, kindOfKey, type Uuid } from '../../../barrier/index.ts';
 import { type Clock, earliestMs, hasCode, hex, type Random } from '../../../lib/index.ts';
 import { BackgroundJob, type JobDeps } from '../../../lib/jobs/index.ts';
 import type { Metrics } from '../../../lib/telemetry/index.ts';
-import type { Plugin, VaultBackend } from '../../../vault/index.ts';
-import { namespacesWithin, rootNamespace } from '../../../vault/namespaces/index.ts';
+import {
+  type Plugin,
+  ROOT_NAMESPACE,
+  SYSTEM_MOUNT,
+  systemKind,
+  type VaultBackend,
+} from '../../../vault/index.ts';
+import { namespaceOfId } from '../../../vault/namespaces/index.ts';
 import type {
   StorageAccess,
   StorageTransaction,
   StorageView,
   TransactionRunner,
 } from '../../../vault/storage/index.ts';
+import type { DueNamespaces } from '../indexing/due-namespaces.ts';
+import type { DueJob } from '../indexing/due-records.ts';
 import { areaOf, type Leak, leakAt, leakSources, leaksIn, putLeak, recordPathOf } from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
@@ -25,7 +33,13 @@ const KEY_BYTES = 32;
 /** How long closed leaks are stored. */
 const RETENTION_MS = 400 * DAY_MS;
 
+export const leakJob: DueJob = {
+  name: 'leaks',
+  dependsOn: (key) => kindOfKey(key) === systemKind.leak && isInMount(key, SYSTEM_MOUNT),
+};
+
 interface RegistryDeps extends JobDeps {
+  readonly due: DueNamespaces;
   readonly backend: VaultBackend;
   readonly engines: readonly Plugin[];
   readonly storage: StorageAccess;
@@ -100,14 +114,18 @@ export class LeakRegistry implements Disposable {
     let [open, oldestMs] = [0, 0];
     // Read before the view opens, because the view doesn't show later changes.
     const nowMs = earliestMs(this.#deps.clock);
-    using view = this.#deps.storage.view();
-    for await (const namespace of namespacesWithin(view, rootNamespace)) {
+    await this.#deps.due.visit(leakJob, this.#stopping.signal, async (view, namespace) => {
+      const openBefore = open;
+      let dueAtMs: number | undefined;
       for await (const leak of leaksIn(view, namespace.uuid)) {
+        if (leak.endedAtMs > 0)
+          dueAtMs = Math.min(dueAtMs ?? Infinity, leak.endedAtMs + RETENTION_MS + 1);
         if (await this.#isSettled(view, nowMs, namespace.uuid, leak)) continue;
         open++;
         oldestMs = Math.min(oldestMs || leak.foundAtMs, leak.foundAtMs);
       }
-    }
+      return { isDue: open > openBefore, dueAtMs };
+    });
     return { open, oldestMs };
   }
 
@@ -134,8 +152,8 @@ export class LeakRegistry implements Disposable {
     const before = recognisedSetting.read(view) ?? {};
     if (!Object.values(before).some(isOld)) return;
     // The namespaces that were deleted since.
-    const gone = new Set(Object.keys(before));
-    for await (const { uuid } of namespacesWithin(view, rootNamespace)) gone.delete(hex(uuid));
+    const isGone = (id: string) => id !== hex(ROOT_NAMESPACE) && !namespaceOfId(view, id);
+    const gone = new Set(Object.keys(before).filter(isGone));
     await runner.run((tx) => {
       const stored = Object.entries(recognisedSetting.read(tx) ?? {}).filter(
         ([id]) => !gone.has(id),

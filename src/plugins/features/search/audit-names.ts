@@ -38,7 +38,7 @@ export function auditNames(deps: Deps): AuditNames {
   return {
     below: (context, path) => hashesBelow(deps, context, path),
     reveal: (context, paths) => reveal(deps, context, paths),
-    isComplete: () => deps.pace.names.isRead && deps.pace.names.state !== 'full',
+    isComplete: () => deps.pace.names.isRead && !deps.pace.names.isFull,
   };
 }
 
@@ -100,7 +100,7 @@ async function* listedNames(
   const { searching } = engines.find((engine) => engine.type === mount.type) ?? {};
   if (caller?.namespace.path !== '' || searching === undefined) return;
   if (namespace.lockedBy !== undefined) return;
-  await pace.catchUp(CATCH_UP_MS);
+  await pace.catchUp(namespace.uuid, CATCH_UP_MS);
   const sight = new VisibleNames(caller.acl, mount, searching, namespace.path);
   const blocks = pace.names.of(mount, searching)?.numbered(folder, (start) => sight.most(start));
   const pauses = new SearchPauses();

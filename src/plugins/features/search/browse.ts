@@ -74,7 +74,7 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
       .flatMap((policyPath) => namedBelow(acl, policyPath))
       .filter((name) => name.endsWith('/') || isStored(name)),
   );
-  await deps.pace.catchUp(CATCH_UP_MS);
+  await deps.pace.catchUp(context.namespace.uuid, CATCH_UP_MS);
   const sight = new VisibleNames(acl, mount, searching, inside);
   const passing: Passing = {};
   const pauses = new SearchPauses();
@@ -97,7 +97,7 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
   const creating = new Reach(acl, 'create');
   return {
     names: sorted.slice(0, NAMES_MAX),
-    more: sorted.length > NAMES_MAX,
+    more: sorted.length > NAMES_MAX || !deps.pace.names.hasRead(namespace.uuid),
     mayCreate: creating.mayBeBelow(values) && !creating.isShut(values),
   };
 }

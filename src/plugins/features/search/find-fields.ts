@@ -72,11 +72,11 @@ export function findFieldsOperation(deps: SearchDeps): Operation {
 async function findFields(deps: SearchDeps, context: ReadContext, request: SearchRequest) {
   const words = foldedText(request.text).match(/\S+/g);
   if (words === null) throw invalidRequest('Cannot search: the query is empty');
-  await deps.pace.catchUp(CATCH_UP_MS);
+  await deps.pace.catchUp(context.namespace.uuid, CATCH_UP_MS);
   const limit = Math.min(request.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);
   const rights = new CallerRights(context);
   const found: { readonly path: string; readonly fields: readonly string[] }[] = [];
-  const warnings = new Set(warningsOf(deps.pace));
+  const warnings = new Set(warningsOf(deps.pace, context));
   let [secrets, bytes, last] = [0, 0, ''];
   for await (const secret of visibleSecrets(deps, context, request, [])) {
     if (found.length === limit || secrets === SECRETS_MAX || bytes >= BYTES_MAX)

@@ -1,13 +1,14 @@
-import type { Clock } from '../../../lib/index.ts';
+import type { Uuid } from '../../../barrier/index.ts';
+import { type Clock, equalBytes } from '../../../lib/index.ts';
 import {
   BackgroundJob,
   type JobDeps,
   type NextRound,
   runGuarded,
 } from '../../../lib/jobs/index.ts';
-import type { VaultBackend } from '../../../vault/index.ts';
+import { ROOT_NAMESPACE, type VaultBackend } from '../../../vault/index.ts';
 import { BusyWrites } from './busy-writes.ts';
-import { SearchedNames } from './searched-names.ts';
+import { type NamesUse, SearchedNames } from './searched-names.ts';
 
 /** Delay before indexing begins, because other work is more important just after a start. */
 const FIRST_MS = 5_000;
@@ -24,7 +25,7 @@ const SHORT_PAUSE_MS = 4;
 const MUCH = 32_768;
 /** How often to check whether changed names can still wait. */
 const WAIT_MS = 1_000;
-/** Minimum time for the first search after such a wait, so that all names can be indexed. */
+/** Minimum time for the first search after such a wait, or in a namespace, so that all names can be indexed. */
 const WAITED_MS = 1_000;
 const JOB = 'search-index';
 
@@ -67,18 +68,23 @@ export class SearchPace implements Disposable {
   }
 
   /** Catches up before a search. Names are indexed promptly for a while afterwards, because more searches will follow. */
-  catchUp(forMs: number): Promise<void> {
-    const done = this.catchUpOnce(forMs);
+  catchUp(namespace: Uuid, forMs: number): Promise<void> {
+    const done = this.catchUpOnce(namespace, forMs, 'search');
     this.#busyWrites.searched();
     return done;
   }
 
-  /** Indexes waiting names for about `forMs`, or longer if many changes may have been waiting. */
-  async catchUpOnce(forMs: number): Promise<void> {
-    const isLonger = this.#busyWrites.hasWaited && this.names.isRead;
+  /** Indexes the waiting names of a namespace for about `forMs`, or longer if many changes may have been waiting. */
+  async catchUpOnce(namespace: Uuid, forMs: number, use: NamesUse = 'inventory'): Promise<void> {
+    // Only the root's names are read before they are needed.
+    const isFirst = !this.names.hasRead(namespace) && !equalBytes(namespace, ROOT_NAMESPACE);
+    const isLonger = isFirst || (this.#busyWrites.hasWaited && this.names.isRead);
     const waitMs = isLonger ? Math.max(forMs, WAITED_MS) : forMs;
+    this.names.need(namespace, use);
+    // The background job reads what is left afterwards.
+    if (this.names.waiting > 0) this.#wake();
     const mayGoOn = this.names.catchUpBudget(this.#clock, waitMs);
-    while (this.names.waiting > 0 && mayGoOn()) {
+    while (this.names.stateOf(namespace) !== 'whole' && this.names.waiting > 0 && mayGoOn()) {
       await this.#step();
       if (this.#hasFailed) return;
       await new Promise((resolve) => setImmediate(resolve));

@@ -64,12 +64,12 @@ async function find(deps: SearchDeps, context: ReadContext, request: SearchReque
   if (words.length === 0) {
     throw invalidRequest('Cannot search: the query is empty');
   }
-  await pace.catchUp(CATCH_UP_MS);
+  await pace.catchUp(context.namespace.uuid, CATCH_UP_MS);
   const limit = Math.min(request.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);
   const found: { readonly path: string; readonly inMetadata: boolean }[] = [];
   for await (const { path, inMetadata } of visibleSecrets(deps, context, request, words)) {
-    if (found.length === limit) return { found, more: true, warnings: warningsOf(pace) };
+    if (found.length === limit) return { found, more: true, warnings: warningsOf(pace, context) };
     found.push({ path, inMetadata });
   }
-  return { found, warnings: warningsOf(pace) };
+  return { found, warnings: warningsOf(pace, context) };
 }

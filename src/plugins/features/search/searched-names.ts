@@ -1,6 +1,11 @@
-import { type Barrier, isSealWrapped, type Location } from '../../../barrier/index.ts';
+import { type Barrier, isSealWrapped, type Location, type Uuid } from '../../../barrier/index.ts';
 import { type Clock, hex } from '../../../lib/index.ts';
-import type { MountRef, Plugin, VaultBackend } from '../../../vault/index.ts';
+import {
+  type MountRef,
+  type Plugin,
+  ROOT_NAMESPACE,
+  type VaultBackend,
+} from '../../../vault/index.ts';
 import type { Searching } from '../../../vault/plugin/index.ts';
 import type { StorageAccess } from '../../../vault/storage/index.ts';
 import { DELIVERIES, lastReadMs } from '../drift/stored-deliveries.ts';
@@ -11,6 +16,14 @@ import { NameIndex } from './name-index.ts';
 
 /** Maximum size of the indexed text, enough for about four million names. */
 const BYTES_MAX = 256 * 1024 * 1024;
+
+/** How many small namespaces stay in memory, by what they were last needed for. The inventory displaces no search. */
+const SMALL_MAX = { search: 256, inventory: 32 } as const;
+/** A namespace with more text, about 500 names, stays in memory, because it would take long to read it again. */
+const SMALL_BYTES_MAX = 16 * 1024;
+const ROOT_ID = hex(ROOT_NAMESPACE);
+
+export type NamesUse = keyof typeof SMALL_MAX;
 
 /** The index for the records of one kind under one mount. */
 interface SearchedRecords {
@@ -24,8 +37,8 @@ interface SearchedRecords {
 type Area = SearchedRecords | 'deliveries';
 
 /**
- * The names of all secrets, only in this node's memory, because they are encrypted on disk. Every node reads them from
- * the store step by step, and then follows each change.
+ * The names of secrets, only in this node's memory, because they are encrypted on disk. Every node reads them from the
+ * store step by step, and then follows each change: those of the root namespace always, others once they are needed.
  */
 export class SearchedNames implements Disposable {
   readonly #records: FollowedRecords<Area>;
@@ -33,6 +46,9 @@ export class SearchedNames implements Disposable {
   readonly facts = new FactTable();
   /** Running tasks that remove the facts of deleted mounts, step by step. */
   #leaving: Generator<void>[] = [];
+  /** The followed namespaces besides the root, by id, the least recently needed first. */
+  readonly #needed = { search: new Map<string, Uuid>(), inventory: new Map<string, Uuid>() };
+  #hasNewNamespace = false;
 
   constructor(
     deps: {
@@ -68,12 +84,29 @@ export class SearchedNames implements Disposable {
       },
       onWork,
     );
+    this.#records.follow(ROOT_NAMESPACE);
   }
 
-  /** Whether all names are indexed, and if not, why. */
-  get state(): 'whole' | 'building' | 'full' {
+  /** Has the next steps read the names of a namespace, unless they are in memory. */
+  need(namespace: Uuid, use: NamesUse): void {
+    this.#records.follow(namespace);
+    const id = hex(namespace);
+    if (id === ROOT_ID) return;
+    const { search, inventory } = this.#needed;
+    const wasSearched = search.delete(id);
+    if (!inventory.delete(id) && !wasSearched) this.#hasNewNamespace = true;
+    (wasSearched ? search : this.#needed[use]).set(id, namespace);
+  }
+
+  /** Whether all names of a namespace are indexed, and if not, why. */
+  stateOf(namespace: Uuid): 'whole' | 'building' | 'full' {
     if (this.#records.isFull) return 'full';
-    return this.#records.waiting > 0 ? 'building' : 'whole';
+    return this.#records.hasAllOf(namespace) ? 'whole' : 'building';
+  }
+
+  /** Whether names are missing because they didn't fit. */
+  get isFull(): boolean {
+    return this.#records.isFull;
   }
 
   /** Amount of work that waits; 0 if there is none. */
@@ -86,15 +119,18 @@ export class SearchedNames implements Disposable {
     return this.#records.isRead;
   }
 
+  /** Like `isRead`, for one namespace. */
+  hasRead(namespace: Uuid): boolean {
+    return this.#records.hasRead(namespace);
+  }
+
   /** Number of changes to names so far. */
   get changes(): number {
     return this.#records.changes;
   }
 
   get bytes(): number {
-    let bytes = 0;
-    for (const area of this.#records.areas()) if (area !== 'deliveries') bytes += area.names.bytes;
-    return bytes;
+    return bytesOf(this.#records.areas());
   }
 
   catchUpBudget(clock: Clock, forMs: number): () => boolean {
@@ -103,6 +139,7 @@ export class SearchedNames implements Disposable {
 
   /** Processes the next changes, or reads the next records. @returns false if the node is sealed. */
   step(): Promise<boolean> {
+    if (this.#hasNewNamespace) this.#dropUnneeded();
     if (this.#leaving[0]?.next().done === true) this.#leaving.shift();
     return this.#records.step();
   }
@@ -120,6 +157,24 @@ export class SearchedNames implements Disposable {
 
   [Symbol.dispose](): void {
     this.#records[Symbol.dispose]();
+  }
+
+  #dropUnneeded(): void {
+    this.#hasNewNamespace = false;
+    for (const use of ['search', 'inventory'] as const) {
+      const needed = this.#needed[use];
+      if (needed.size <= SMALL_MAX[use]) continue;
+      const sizes = this.#records.sumByNamespace((area) => bytesOf([area]));
+      const small = [...needed].filter(([id]) => (sizes.get(id) ?? 0) <= SMALL_BYTES_MAX);
+      for (const [id, namespace] of small.slice(0, -SMALL_MAX[use])) {
+        if (!this.#records.hasAllOf(namespace)) continue;
+        needed.delete(id);
+        const areas = [...this.#records.areas(namespace)];
+        this.#records.unfollow(namespace);
+        // The facts go at once, because the namespace may be read again in the next step.
+        for (const area of areas) if (area !== 'deliveries') Array.from(this.#forgetFacts(area));
+      }
+    }
   }
 
   *#forgetFacts({ names, factKey }: SearchedRecords): Generator<void> {
@@ -161,6 +216,12 @@ export class SearchedNames implements Disposable {
     area.names.delete(path);
     this.facts.delete(area.factKey, path);
   }
+}
+
+function bytesOf(areas: Iterable<Area>): number {
+  let bytes = 0;
+  for (const area of areas) if (area !== 'deliveries') bytes += area.names.bytes;
+  return bytes;
 }
 
 function isTagged(searching: Searching): boolean {

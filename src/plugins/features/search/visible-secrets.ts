@@ -91,8 +91,11 @@ export async function* visibleSecrets(
 }
 
 /** Warns if names may be missing. */
-export function warningsOf({ names }: SearchPace): readonly string[] {
-  switch (names.state) {
+export function warningsOf(
+  { names }: SearchPace,
+  { namespace }: Pick<ReadContext, 'namespace'>,
+): readonly string[] {
+  switch (names.stateOf(namespace.uuid)) {
     case 'whole':
       return [];
     case 'building':

@@ -1,4 +1,4 @@
-import type { Uuid } from '../../../barrier/index.ts';
+import { isInMount, kindOfKey, type Uuid } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
 import {
   changedFields,
@@ -9,6 +9,7 @@ import {
   SYSTEM_MOUNT,
 } from '../../../vault/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
+import type { DueJob } from '../indexing/due-records.ts';
 import { connectionFields } from './sync-messages.ts';
 import type { Connection, Granularity } from './sync-store.ts';
 
@@ -19,6 +20,13 @@ export const syncKinds = {
   /** Copied secrets, by mount id and path. */
   copiedSecret: 62,
 } as const;
+
+export const syncJob: DueJob = {
+  name: 'sync',
+  dependsOn: (key) =>
+    isInMount(key, SYSTEM_MOUNT) &&
+    Object.values(syncKinds).some((kind) => kind === kindOfKey(key)),
+};
 
 export interface Destination extends Connection {
   /** The key for the digests of the values that were copied to this destination. */

@@ -11,8 +11,8 @@ import {
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Gauge } from '../../../lib/telemetry/index.ts';
 import { type MountRef, mountsOf, type Synced, type VaultCore } from '../../../vault/index.ts';
-import { namespacesWithin, rootNamespace } from '../../../vault/namespaces/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
+import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import { opened } from '../indexing/followed-records.ts';
 import { type Attempt, DestinationQueue } from './destination-queue.ts';
 import { openStore } from './open-store.ts';
@@ -27,6 +27,7 @@ import {
   type SyncedSecret,
   type SyncStatus,
   settledStatuses,
+  syncJob,
   syncsOf,
 } from './sync-records.ts';
 import { syncSettings } from './sync-settings.ts';
@@ -60,6 +61,7 @@ interface Leadership {
 export class Syncer implements Disposable {
   readonly #core: VaultCore;
   readonly #reach: Reach;
+  readonly #due: DueNamespaces;
   readonly #metrics: { readonly attempts: Counter; readonly troubled: Gauge };
   readonly #unsubscribe: () => void;
   #job: BackgroundJob | undefined;
@@ -73,7 +75,8 @@ export class Syncer implements Disposable {
   #checkedMs = new Map<string, number>();
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  constructor(core: VaultCore, reach: Reach) {
+  constructor(core: VaultCore, reach: Reach, due: DueNamespaces) {
+    this.#due = due;
     this.#core = core;
     this.#reach = reach;
     this.#metrics = metricsOf(core);
@@ -195,12 +198,10 @@ export class Syncer implements Disposable {
 
   /** Compares all associations with their secrets. @returns whether there are any. */
   async #scanAll(): Promise<boolean> {
-    const { storage } = this.#core;
     const followed = new Set<string>();
     const checks = new Map<string, number>();
     let troubled = 0;
-    using view = storage.view();
-    for await (const { uuid: namespace } of namespacesWithin(view, rootNamespace)) {
+    await this.#due.visit(syncJob, this.#leading.stop.signal, async (view, { uuid: namespace }) => {
       const ending = await endingIn(view, namespace);
       const empty = new Set(ending);
       let mounts: ReadonlyMap<string, MountRef> | undefined;
@@ -213,7 +214,9 @@ export class Syncer implements Disposable {
         for (const destination of Object.keys(copies)) empty.delete(destination);
       }
       for (const destination of empty) await this.#end(namespace, destination);
-    }
+      // Copies are compared with their stores regularly, so a namespace stays due while it has any.
+      return { isDue: mounts !== undefined || ending.size > 0 };
+    });
     for (const [id, queue] of this.#leading.queues)
       if (queue.isIdle) this.#leading.queues.delete(id);
     // Changes during this scan were missed for newly followed mounts, so another scan follows.

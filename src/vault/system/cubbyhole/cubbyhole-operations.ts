@@ -1,4 +1,5 @@
 import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { CUBBYHOLE } from '../../leases/lease-store.ts';
 import {
   anyOrder,
@@ -37,13 +38,14 @@ const at = message('CubbyholeRequest', { path });
 const changed = message('CubbyholeChangeResponse', { revision });
 
 export interface CubbyholeDeps {
+  readonly backend: Pick<VaultBackend, 'allowsManyNamespaces'>;
   readonly storage: StorageAccess;
   readonly runner: Pick<TransactionRunner, 'run'>;
 }
 
 /** The plug-in `cubbyhole.*`: private storage for each token. Not even a root token can read another's. */
 export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
-  let isAllowed = false;
+  let renewed: 'for-now' | 'finally' | undefined;
   return {
     kind: 'system',
     type: 'cubbyhole',
@@ -53,9 +55,10 @@ export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
       {
         name: 'default-policies',
         async run() {
-          if (isAllowed) return;
-          await renewDefaultPolicies(deps.storage, deps.runner);
-          isAllowed = true;
+          const wanted = deps.backend.allowsManyNamespaces() ? 'finally' : 'for-now';
+          if (renewed === wanted) return;
+          await renewDefaultPolicies(deps.storage, deps.runner, wanted === 'finally');
+          renewed = wanted;
         },
       },
     ],

@@ -246,12 +246,12 @@ describe('the list of lagging secrets', () => {
     v.clock.advance(90_000);
     await tell();
     const { signal } = new AbortController();
-    expect(await v.deliveries.lag(signal)).toEqual({ consumers: 1, oldestMs: 90_000 });
+    expect(await v.deliveries.lag(v.due, signal)).toEqual({ consumers: 1, oldestMs: 90_000 });
     await read('billing');
     await tell();
     // The count can pause at secrets that nobody lags behind, which are most.
     const pause = vi.fn<() => undefined>();
-    expect(await v.deliveries.lag(signal, pause)).toEqual({ consumers: 0, oldestMs: 0 });
+    expect(await v.deliveries.lag(v.due, signal, pause)).toEqual({ consumers: 0, oldestMs: 0 });
     expect(pause).toHaveBeenCalledOnce();
   });
 });

@@ -5,6 +5,7 @@ import { kvEngine } from '../../../../src/plugins/engines/index.ts';
 import { KnownValues } from '../../../../src/plugins/features/leaks/known-values.ts';
 import { mountsInOrder } from '../../../../src/plugins/features/search/searched-mounts.ts';
 import { SearchedNames } from '../../../../src/plugins/features/search/searched-names.ts';
+import { ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { rootNamespace } from '../../../../src/vault/namespaces/namespace-registry.ts';
 import { storageAccess } from '../../../../src/vault/storage/storage-access.ts';
 import { randomText } from '../../../formats/leak-scanner/samples.ts';
@@ -68,7 +69,7 @@ it('names that did not fit into memory are found once there is space', async () 
   const settled = async () => {
     do await names.step();
     while (names.waiting > 0);
-    return names.state;
+    return names.stateOf(ROOT_NAMESPACE);
   };
   // Changes are applied in batches of a hundred.
   for (let at = 0; at < 130; at++) await put(v, `team/database-${at}`);
@@ -90,6 +91,6 @@ it('a node whose index is full stops reading names', async () => {
   await using v = await startVault();
   await Promise.all(Array.from({ length: 1600 }, (_, at) => put(v, `team/database-${at}`)));
   using names = new SearchedNames(partsOf(v), () => {}, 400);
-  while (names.state !== 'full') await names.step();
+  while (names.stateOf(ROOT_NAMESPACE) !== 'full') await names.step();
   expect(names.waiting).toBe(0);
 });

@@ -300,7 +300,7 @@ it('the inventory counts secrets by their age, and how many of them people can r
   const { ages, reach } = await lookAhead(fresh);
   expect(Object.fromEntries(ages)).toEqual({ '30d': 1, '90d': 3 });
   // The first root token, and Ana's.
-  expect([...reach].sort((a, b) => a - b)).toEqual([2, 4]);
+  expect(Object.fromEntries(reach)).toEqual({ 2: 1, 4: 1 });
 });
 
 it('the inventory writes nothing if it finds nothing new', async () => {

@@ -2,6 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import { kvEngine } from '../../../../src/plugins/engines/index.ts';
 import { SearchPace } from '../../../../src/plugins/features/search/search-pace.ts';
+import { ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { storageOf } from '../../../../src/vault/storage/index.ts';
 import { json, SteppedClock, startVault } from '../../../harness/vault.ts';
 
@@ -27,9 +28,9 @@ it('many writes are indexed promptly after a search, but not after the regular i
     await new Promise(setImmediate);
     return step.mock.calls.length > 0;
   };
-  await pace.catchUpOnce(100);
+  await pace.catchUpOnce(ROOT_NAMESPACE, 100);
   expect(await isIndexingAfterBurst()).toBe(false);
-  await pace.catchUp(100);
+  await pace.catchUp(ROOT_NAMESPACE, 100);
   expect(await isIndexingAfterBurst()).toBe(true);
 });
 
@@ -55,7 +56,7 @@ it.each([
       log: quietLogger,
       metrics: quietMetrics,
     });
-    await pace.catchUp(30);
-    expect(pace.names.state).toBe(state);
+    await pace.catchUp(ROOT_NAMESPACE, 30);
+    expect(pace.names.stateOf(ROOT_NAMESPACE)).toBe(state);
   },
 );
