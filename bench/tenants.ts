@@ -104,7 +104,10 @@ const parent = flags.data ?? mkdtempSync(join(tmpdir(), 'strongroom-bench-'));
 const clusters = [FEW, Number(flags.tenants)].map((tenants) => new Cluster(parent, tenants));
 const figures = new Map<string, number[][]>();
 try {
-  for (const cluster of clusters) await fill(cluster);
+  for (const cluster of clusters) {
+    await fill(cluster);
+    await awaitInventory(cluster);
+  }
   for (const cluster of clusters) await cluster.up(flags.voters);
   await measureIdle();
   // The clusters take turns, so that other work on the machine affects both.
@@ -147,11 +150,31 @@ async function fill(cluster: Cluster): Promise<void> {
     };
     await Promise.all(Array.from({ length: IN_FLIGHT }, add));
     writeFileSync(progress, String(done));
-    say(
-      `${done} of ${cluster.tenants} tenants, ${privateMb(await cluster.leader()).toFixed(0)} MB`,
-    );
+    const mb = privateMb(await cluster.leader()).toFixed(0);
+    const seconds = (cpuMicrosecondsOfTree([await cluster.leader()]) / 1e6).toFixed(1);
+    say(`${done} of ${cluster.tenants} tenants, ${mb} MB, ${seconds} s of processor time`);
   }
   note(cluster, 'private memory after filling, MB', privateMb(await cluster.leader()));
+}
+
+/** Waits until the background jobs have seen each new tenant once, which isn't idle time. */
+async function awaitInventory(cluster: Cluster): Promise<void> {
+  const done = `${cluster.folder}.counted`;
+  if (existsSync(done)) return;
+  // After a start, the first inventory begins at once, and not after the long pause that follows a large one.
+  await cluster.down();
+  await cluster.up();
+  const startMs = performance.now();
+  for (let counted = 0; counted < cluster.tenants; ) {
+    await sleep(1_000);
+    const { text } = await cluster.client.call('cluster.metrics', {});
+    const gauges = [...text.matchAll(/^strongroom_secrets\{.*\} (\d+)$/gm)];
+    counted = gauges.reduce((sum, [, count]) => sum + Number(count), 0);
+  }
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
+  const mb = privateMb(await cluster.leader()).toFixed(0);
+  say(`${cluster.tenants} tenants counted after ${seconds} s, ${mb} MB`);
+  writeFileSync(done, '');
 }
 
 async function addTenant(client: StrongroomClient, namespace: string): Promise<void> {

@@ -4,13 +4,15 @@ import type { PhysicalView } from './disk/physical-view.ts';
 import type { FolderRules } from './folder-rules.ts';
 import type { KeyScan } from './key-scan.ts';
 
-/** The number of records in folders, by the folder's key as text. */
 export interface CountedFolders {
   readonly total: number;
-  readonly byFolder: ReadonlyMap<string, number>;
+  /** The number of folders that contain records. */
+  readonly folders: number;
+  /** The number of records, by the folder's group and then by its key as text. */
+  readonly byGroup: ReadonlyMap<string, ReadonlyMap<string, number>>;
 }
 
-type CountRules = Partial<Pick<FolderRules, 'counted' | 'uncountedUntil'>>;
+type CountRules = Partial<Pick<FolderRules, 'counted' | 'groupOf' | 'uncountedUntil'>>;
 
 /**
  * Counts records as they are added and removed, in each folder that the rules select. Existing records are counted in
@@ -19,7 +21,8 @@ type CountRules = Partial<Pick<FolderRules, 'counted' | 'uncountedUntil'>>;
 export class FolderCounts {
   readonly #rules: CountRules;
   readonly #scan: KeyScan;
-  #byFolder = new Map<string, number>();
+  #byGroup = new Map<string, Map<string, number>>();
+  #folders = 0;
   #total = 0;
   #isWhole = false;
 
@@ -30,7 +33,8 @@ export class FolderCounts {
 
   /** The number of records in each folder; undefined until all records have been counted. */
   counted(): CountedFolders | undefined {
-    return this.#isWhole ? { total: this.#total, byFolder: this.#byFolder } : undefined;
+    if (!this.#isWhole) return undefined;
+    return { total: this.#total, folders: this.#folders, byGroup: this.#byGroup };
   }
 
   /** Starts to count the existing records. */
@@ -47,15 +51,22 @@ export class FolderCounts {
     const folder = this.#rules.counted?.(key);
     if (folder === undefined) return;
     const text = latin1Text(folder);
-    const count = (this.#byFolder.get(text) ?? 0) + by;
+    const group = this.#rules.groupOf?.(folder) ?? '';
+    const byFolder = this.#byGroup.get(group) ?? new Map<string, number>();
+    const count = (byFolder.get(text) ?? 0) + by;
+    this.#folders -= byFolder.size;
     // A record that existed when counting began may be removed before it was counted.
-    if (count === 0) this.#byFolder.delete(text);
-    else this.#byFolder.set(text, count);
+    if (count === 0) byFolder.delete(text);
+    else byFolder.set(text, count);
+    this.#folders += byFolder.size;
+    if (byFolder.size === 0) this.#byGroup.delete(group);
+    else this.#byGroup.set(group, byFolder);
     this.#total += by;
   }
 
   async #count(view: PhysicalView): Promise<void> {
-    this.#byFolder = new Map();
+    this.#byGroup = new Map();
+    this.#folders = 0;
     this.#total = 0;
     let start: Buffer | undefined = wholeKeySpace(keySpaces.data).start;
     while (start !== undefined) start = await this.#countFrom(view, start);

@@ -7,6 +7,8 @@ export interface FolderRules {
   readonly mostlyEmpty: FolderOf;
   /** Selects folders whose records are counted. */
   readonly counted: FolderOf;
+  /** The group of a counted folder, so that a question about one group needn't look at the others. Default: "". */
+  readonly groupOf: (folder: Uint8Array) => string;
   /** The end of a range that begins at this key and contains nothing that `counted` selects; undefined if unknown. */
   readonly uncountedUntil: (key: Uint8Array) => Uint8Array | undefined;
 }

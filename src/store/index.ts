@@ -2,6 +2,7 @@ export type { KeyRange } from './codec/records.ts';
 export { decodeTransaction, encodeTransaction } from './codec/transaction-codec.ts';
 export { lockDirectory } from './disk/directory-lock.ts';
 export { diskRefused } from './disk/disk-failure.ts';
+export type { CountedFolders } from './folder-counts.ts';
 export type { FolderRules } from './folder-rules.ts';
 export { transactionLimits } from './limits.ts';
 export { type OpenStoreOptions, openStore } from './open-store.ts';

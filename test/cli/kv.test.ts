@@ -411,6 +411,16 @@ describe('kv list', () => {
     expect(out).toBe('Keys\n----\na\nb\n');
   });
 
+  it('of many namespaces is read unsorted, because each sorted page would read all names', async () => {
+    const { out } = await run(['namespace', 'list'], {
+      'namespace.list': ({ after, anyOrder }) => ({
+        namespaces: [{ id: '1', path: anyOrder !== true ? 'sorted' : after === '' ? 'b' : 'a' }],
+        more: after === '',
+      }),
+    });
+    expect(out).toMatch(/^Path.*\n-.*\na .*\nb .*\n$/);
+  });
+
   it('of a page after the last name is empty, and no failure', async () => {
     const page = await run(['kv', 'list', 'secret', '--after', 'z', '--format', 'json'], nothing);
     expect(page.status).toBe(0);

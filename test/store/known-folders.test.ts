@@ -47,7 +47,8 @@ it('the contents of a folder are the same from memory as from disk, also after a
       if (counted === undefined) continue;
       wereCounted++;
       expect(counted.total).toBe(stored.size);
-      expect(counted.byFolder.get(folder) ?? 0).toBe(is.length);
+      expect(counted.byGroup.get('')?.get(folder) ?? 0).toBe(is.length);
+      expect(counted.folders).toBe(new Set([...stored].map((one) => one[0])).size);
     }
   }
   expect(wereCounted).toBeGreaterThan(0);
@@ -101,6 +102,7 @@ it('leases and tokens are counted after a start without reading all secrets', as
     })),
   });
   await vi.waitFor(() => expect(store.countedFolders()).toBeDefined(), { timeout: 30_000 });
-  expect([...(store.countedFolders()?.byFolder.values() ?? [])]).toEqual([700, 300, 300, 300]);
+  const groups = [...(store.countedFolders()?.byGroup.values() ?? [])];
+  expect(groups.flatMap((group) => [...group.values()])).toEqual([700, 300, 300, 300]);
   expect(keysRead).toBeLessThan(4_000);
 });

@@ -7,9 +7,11 @@ const PAGE = 1000;
 /** Limit of items in memory for one command. Longer lists need --after and --limit. */
 const ITEMS_MAX = 200_000;
 
-/** Lists of names that have the field `anyOrder`. Each of their sorted pages costs the server a scan of all names. */
+type Item = string | { readonly path?: string; readonly key?: string };
+
+/** Lists that have the field `anyOrder`. Each of their sorted pages costs the server a scan of all names. */
 const LONG_LISTS =
-  /^(?:(?:kv|lease|policy)\.list|token\.listAccessors|broker\.listServices|\w+\.listStaticRoles)$/;
+  /^(?:(?:kv|lease|namespace|policy)\.list|token\.listAccessors|broker\.listServices|\w+\.listStaticRoles)$/;
 
 /** The flags of every list with pages. @param item the name of one item in the help. */
 export const paging = (item: string) => ({
@@ -39,7 +41,7 @@ export async function listAll<Name extends string>(
 ): Promise<ResponseOf<Name>> {
   // `--limit 0` means no limit. It is not sent to the API, which would return only one page for 0.
   const limit = cli.options.number('limit') || undefined;
-  const items: (string | { readonly path?: string; readonly key?: string })[] = [];
+  const items: Item[] = [];
   let after = cli.options.text('after') ?? '';
   let mayBeUnsorted = limit === undefined && after === '' && LONG_LISTS.test(operation);
   let order = {};
@@ -56,7 +58,7 @@ export async function listAll<Name extends string>(
     items.push(...found);
     const isDone = response['more'] !== true || found.length === 0;
     if (isDone || (limit !== undefined && items.length >= limit)) {
-      if ('anyOrder' in order) items.sort((a, b) => (a < b ? -1 : 1));
+      if ('anyOrder' in order) items.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
       return { ...response, [field]: items } as ResponseOf<Name>;
     }
     if (items.length >= ITEMS_MAX) {
@@ -65,7 +67,10 @@ export async function listAll<Name extends string>(
         `Cannot list more than ${ITEMS_MAX} at once: page with --after and --limit`,
       );
     }
-    const last = items.at(-1) ?? '';
-    after = typeof last === 'string' ? last : String(last.path ?? last.key);
+    after = nameOf(items.at(-1) ?? '');
   }
+}
+
+function nameOf(item: Item): string {
+  return typeof item === 'string' ? item : String(item.path ?? item.key);
 }

@@ -1,4 +1,3 @@
-import { kindOfKey } from '../../barrier/index.ts';
 import type { Timer } from '../../lib/index.ts';
 import type { LeftTokens } from '../mounts/unmount.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
@@ -6,7 +5,7 @@ import type { DutyContext } from '../plugin/duty-context.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { isOverdueKind } from '../records/stored-folders.ts';
+import { overdueIn } from '../records/stored-folders.ts';
 import { markAll, notEnded } from './end-many.ts';
 import type { LeaseDeps } from './lease-deps.ts';
 import * as messages from './lease-messages.ts';
@@ -124,10 +123,7 @@ function overdueLeases(deps: LeaseDeps): Duty {
       const { clock, storage, overdue } = deps;
       if (clock.monotonicMs() < nextAtMs) return Promise.resolve();
       nextAtMs = clock.monotonicMs() + OVERDUE_EVERY_MS;
-      let count = 0;
-      for (const [folder, leases] of storage.countedFolders()?.byFolder ?? [])
-        if (isOverdueKind(kindOfKey(Buffer.from(folder, 'latin1')))) count += leases;
-      overdue.set(count);
+      overdue.set(overdueIn(storage.countedFolders()));
       end?.cancel();
       end = clock.after(OVERDUE_HOLDS_MS, () => overdue.set(0));
       return Promise.resolve();

@@ -77,17 +77,19 @@ export async function listNamespaces(
 ) {
   const namespaces: ReturnType<typeof describeNamespace>[] = [];
   let { after } = page;
+  // A namespace with others inside is listed twice: as itself and as a folder.
+  const isShown = (name: string) => !name.endsWith('/') && page.isShown?.(name) !== false;
   for (;;) {
     const wanted = page.limit - namespaces.length;
     const listing = await storage.list(records, above, {
       ...page,
       ...(after === undefined ? {} : { after }),
       limit: wanted,
+      isShown,
     });
     for (const name of listing.names) {
       after = name;
-      // A namespace with others inside is listed twice: as itself and as a folder.
-      const found = name.endsWith('/') ? undefined : read(storage, [...above, name]);
+      const found = read(storage, [...above, name]);
       if (found === undefined || found.deleting === true) continue;
       namespaces.push(describeNamespace([...above, name], found));
     }

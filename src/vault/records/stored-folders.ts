@@ -4,11 +4,16 @@ import {
   folderOfKey,
   isInMount,
   kindOfKey,
+  type Uuid,
 } from '../../barrier/index.ts';
-import type { FolderRules } from '../../store/index.ts';
+import { latin1Text } from '../../lib/index.ts';
+import type { CountedFolders, FolderRules } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { mountedKind } from './lease-record.ts';
-import { systemKind } from './record-areas.ts';
+import { ROOT_NAMESPACE, systemKind } from './record-areas.ts';
+
+/** The group of the folders of overdue leases. Other folders are grouped by their namespace. */
+const OVERDUE = 'overdue';
 
 /** Folders that the store tracks in memory, so that some questions need no disk access. */
 export const storedFolders: FolderRules = {
@@ -19,8 +24,24 @@ export const storedFolders: FolderRules = {
     return isMatch && isInMount(key, SYSTEM_MOUNT) ? firstFolderOf(key) : undefined;
   },
   counted: (key) => (isCounted(key) ? folderOfKey(key) : undefined),
+  groupOf: (folder) =>
+    isOverdueKind(kindOfKey(folder))
+      ? OVERDUE
+      : latin1Text(folder.subarray(1, 1 + ROOT_NAMESPACE.length)),
   uncountedUntil: (key) => (isCounted(key) ? undefined : endOfArea(key)),
 };
+
+/** The number of leases or tokens in each folder of one namespace, by the folder's key as text. */
+export function countedIn(counted: CountedFolders, namespace: Uuid): ReadonlyMap<string, number> {
+  return counted.byGroup.get(latin1Text(namespace)) ?? new Map();
+}
+
+/** The number of leases that couldn't be ended, in all namespaces. */
+export function overdueIn(counted: CountedFolders | undefined): number {
+  let count = 0;
+  for (const leases of counted?.byGroup.get(OVERDUE)?.values() ?? []) count += leases;
+  return count;
+}
 
 /** Leases, and tokens by issuer, are counted for quotas. Leases that couldn't be ended are counted for metrics. */
 function isCounted(key: Uint8Array): boolean {

@@ -1,6 +1,10 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import type { Barrier } from '../../../src/barrier/index.ts';
+import { hex } from '../../../src/lib/index.ts';
 import { marksOf } from '../../../src/plugins/features/indexing/due-records.ts';
 import { storageOf } from '../../../src/vault/storage/index.ts';
+import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { addTenant, readsOf } from '../../harness/tenants.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -11,7 +15,11 @@ let v: VaultFixture;
 const ids: string[] = [];
 beforeAll(async () => {
   v = await startVault();
-  for (let at = 0; at < MANY; at++) ids.push(await addTenant(v, `tenant-${at}`));
+  for (let at = 0; at < MANY; at++) {
+    const namespace = `tenant-${at}`;
+    ids.push(await addTenant(v, namespace));
+    await v.call('token.create', { policies: ['reader'] }, { namespace });
+  }
   v.vault.start();
   // Every job sees the new tenants once.
   await vi.waitFor(async () => {
@@ -82,4 +90,50 @@ it('searches find the secrets of every tenant, but only some tenants stay in mem
   await v.callOther('kv.deleteMetadata', { mount: 'kv', path: 'db' }, inside);
   await v.callOther('kv.put', { mount: 'kv', path: 'db-2', data: json({}) }, inside);
   expect(await find(0)).toEqual({ paths: ['kv/db-2'], warnings: [] });
+});
+
+it("a tenant's lease quota and lease count decrypt nothing of other tenants", async () => {
+  await vi.waitFor(() => {
+    v.clock.advance(100);
+    expect(v.store.countedFolders()).toBeDefined();
+  });
+  const inside = { namespace: 'tenant-3' };
+  await v.call('cluster.putLeaseQuota', { name: 'three', path: 'tenant-3', max: 2 });
+  const opened = vi.spyOn(v.backend.barrier() as Barrier, 'openLocation');
+  const create = () => v.codeOf('token.create', { policies: ['reader'] }, inside);
+  expect([await create(), await create()]).toEqual(['ok', 'cluster.too-many-leases']);
+  await v.call('lease.count', {}, inside);
+  const namespaces = opened.mock.calls.map(([key]) => hex(key.subarray(1, 17)));
+  opened.mockRestore();
+  expect(namespaces.filter((id) => ids.includes(id) && id !== ids[3])).toEqual([]);
+  expect(namespaces).toContain(ids[3]);
+});
+
+it('a client finds its namespace without reading the records of the others', async () => {
+  const policy = 'path "tenant-99/*" { capabilities = ["read"] }';
+  await v.call('policy.put', { name: 'one', policy });
+  const { token } = await v.call('token.create', { policies: ['one'] });
+  const { records } = await readsOf(v, async () => {
+    const { names, more } = await v.call('namespace.listReachable', { limit: 1 }, { token });
+    expect({ names, more }).toEqual({ names: ['tenant-99'], more: false });
+  });
+  // Each name is read once, to ask the policies about it.
+  expect(records).toBeLessThan(1.5 * MANY);
+});
+
+it('a new leader revokes the expired lease of a tenant that it has never served', async () => {
+  const folder = new AccountFolder(temporaryFolder());
+  await using own = await startVault({ plugins: [accounts(folder)] });
+  const inside = { namespace: 'shop' };
+  await addTenant(own, 'shop');
+  await own.call('namespace.mount', { path: 'db', type: 'accounts' }, inside);
+  await own.call('accounts.give', { mount: 'db', role: 'app' }, inside);
+  expect(await folder.names()).toHaveLength(1);
+  own.other.start();
+  own.other.lead();
+  own.clock.advance(40 * 86_400_000);
+  await vi.waitFor(async () => {
+    own.clock.advance(1_000);
+    expect(await folder.names()).toEqual([]);
+  });
 });

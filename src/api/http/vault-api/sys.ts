@@ -5,7 +5,7 @@ import { type FixedSettings, refuseOthers } from '../fields/fixed-settings.ts';
 import type { JsonObject } from '../fields/json.ts';
 import { timeText } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
-import { allItems, allSorted } from '../pages.ts';
+import { allSorted } from '../pages.ts';
 import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
 import { auditedHeaderRoutes } from './audited-headers.ts';
 import { clusterRoutes } from './cluster.ts';
@@ -52,7 +52,7 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
   }),
   ...(['read', 'list'] as const).map((verb) =>
     route(verb, 'sys/internal/ui/namespaces', async (c) => {
-      const names = await allItems(c, 'namespace.listReachable', {}, 'names');
+      const names = await allSorted(c, 'namespace.listReachable', {}, 'names');
       return { data: { keys: names.map((name) => `${name}/`) } };
     }),
   ),

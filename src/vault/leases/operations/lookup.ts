@@ -3,6 +3,7 @@ import { pageOf } from '../../plugin/common-fields.ts';
 import type { ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { mountedKind } from '../../records/lease-record.ts';
+import { countedIn } from '../../records/stored-folders.ts';
 import { ListingPage } from '../../storage/children.ts';
 import { folderSegments } from '../../storage/paths.ts';
 import type { ListedPage } from '../../storage/storage.ts';
@@ -132,7 +133,7 @@ function count({ storage: access }: LeaseDeps): Operation {
       kind: 'read',
       async handle({ storage, namespace }, request) {
         const kind = request.stuck ? mountedKind.stuckLease : mountedKind.lease;
-        const known = request.stuck ? undefined : leasesByMount(access);
+        const known = request.stuck ? undefined : leasesByMount(access, namespace.uuid);
         const mounts: LeasesOfMount[] = [];
         for (const { mount } of await engines(storage, namespace.uuid)) {
           const leases =
@@ -181,11 +182,14 @@ function stuck({ storage: access }: LeaseDeps): Operation {
 }
 
 /** Number of leases by mount id, as counted by the store; undefined until the store has counted them. */
-function leasesByMount(access: StorageAccess): ReadonlyMap<string, number> | undefined {
+function leasesByMount(
+  access: StorageAccess,
+  namespace: Uint8Array,
+): ReadonlyMap<string, number> | undefined {
   const counted = access.countedFolders();
   if (counted === undefined) return undefined;
   const found = new Map<string, number>();
-  for (const [folder, leases] of counted.byFolder) {
+  for (const [folder, leases] of countedIn(counted, namespace)) {
     const location = locationOfFolder(access, Buffer.from(folder, 'latin1'));
     if (location?.kind !== mountedKind.lease) continue;
     const mount = hex(location.mount);

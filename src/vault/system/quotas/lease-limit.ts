@@ -5,7 +5,7 @@ import type { Operation } from '../../plugin/define-operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import type { LeaseQuota } from '../../records/quota-record.ts';
 import { systemKind } from '../../records/record-areas.ts';
-import { isOverdueKind } from '../../records/stored-folders.ts';
+import { countedIn, isOverdueKind } from '../../records/stored-folders.ts';
 import { SYSTEM_MOUNT } from '../../storage/system-record.ts';
 import { QuotaTable, type Requester } from './quota-table.ts';
 
@@ -81,24 +81,30 @@ export class LeaseLimit {
   }
 
   /** Counts the leases of a quota. Returns 0 if even the total is below the limit. */
-  #count(quotas: LeaseQuotas, { name, max }: LeaseQuota, underWay: number): number {
+  #count(quotas: LeaseQuotas, quota: LeaseQuota, underWay: number): number {
+    const { name, max } = quota;
     const counted = this.#deps.backend.store.countedFolders();
     // Nobody is refused in the first minutes of a node, while the numbers aren't known yet.
     if (counted === undefined || counted.total + underWay < max) return 0;
-    if (quotas !== this.#quotas || this.#countsFor.size > 2 * counted.byFolder.size + 100) {
+    if (quotas !== this.#quotas || this.#countsFor.size > 2 * counted.folders + 100) {
       this.#quotas = quotas;
       this.#countsFor.clear();
     }
+    // Only a quota that is inherited can count the leases of other namespaces.
+    const groups = quota.inheritable
+      ? counted.byGroup.values()
+      : [countedIn(counted, this.#deps.namespaces.find(quota.namespace).uuid)];
     let count = underWay;
-    for (const [folder, leases] of counted.byFolder) {
-      let counted = this.#countsFor.get(folder);
-      if (counted === undefined) {
-        counted = this.#find(quotas, folder);
-        this.#countsFor.set(folder, counted);
+    for (const group of groups)
+      for (const [folder, leases] of group) {
+        let countsFor = this.#countsFor.get(folder);
+        if (countsFor === undefined) {
+          countsFor = this.#find(quotas, folder);
+          this.#countsFor.set(folder, countsFor);
+        }
+        if (countsFor.quota === name) count += leases;
+        if (countsFor.instead === name) count -= leases;
       }
-      if (counted.quota === name) count += leases;
-      if (counted.instead === name) count -= leases;
-    }
     return count;
   }
 

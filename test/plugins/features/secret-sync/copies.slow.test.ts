@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { utf8Bytes } from '../../../../src/lib/index.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { type GitlabVariables, startGitlabVariables } from '../../../harness/gitlab-variables.ts';
+import { addTenant } from '../../../harness/tenants.ts';
 import { parsed } from '../../../harness/vault.ts';
 
 const PROJECT = 'projects/acme/shop';
@@ -159,6 +161,27 @@ describe('the copies of a secret', () => {
     const left = async () =>
       (await v.ask('LIST /v1/sys/sync/destinations')).json.data.total_destinations;
     await expect.poll(left).toBe(1);
+  });
+
+  it('of an idle tenant are checked and updated by a new leader', async () => {
+    const { vault } = v.http;
+    const inTeam = { 'x-vault-namespace': 'team' };
+    await addTenant(vault, 'team');
+    await connect({}, AT, inTeam);
+    await v.ask(`POST ${AT}/associations/set`, { mount: 'kv', secret_name: 'db' }, inTeam);
+    await expect.poll(() => valueOf('a')).toBe('b');
+    await vault.vault.stop();
+    gitlab.variables.clear();
+    vault.other.start();
+    vault.other.lead();
+    const checked = () => {
+      waitForCheck();
+      return valueOf('a');
+    };
+    await expect.poll(checked).toBe('b');
+    const secret = { mount: 'kv', path: 'db', data: utf8Bytes('{"a":"changed"}') };
+    await vault.callOther('kv.put', secret, { namespace: 'team' });
+    await expect.poll(() => valueOf('a')).toBe('changed');
   });
 
   it('can stay at the store when the vault forgets them', async () => {
