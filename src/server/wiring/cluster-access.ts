@@ -1,5 +1,6 @@
 import { StrongroomError, withTimeout } from '../../lib/index.ts';
 import type { RunningVault, VaultBackend } from '../../vault/index.ts';
+import { KEY_RECORDS } from '../cluster/formats-in-use.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { PeerCalls } from '../peers/peer-exchange.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
@@ -20,7 +21,7 @@ export function clusterAccessOf(
   prepareSealWrap: NonNullable<VaultBackend['prepareSealWrap']>,
   vault: () => RunningVault | undefined,
 ): ClusterAccess {
-  const { participation, identity, config } = foundation;
+  const { participation, identity, config, records } = foundation;
   const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
   return {
     isLeader: () => participation.isLeader(),
@@ -44,10 +45,7 @@ export function clusterAccessOf(
       return own.handle(request);
     },
     prepareSealWrap,
-    allowsManyNamespaces: () => true,
-    namespaceKeys: {
-      create: (namespace) => keyring.createNamespaceKey(namespace),
-      destroy: (namespace) => keyring.destroyNamespaceKey(namespace),
-    },
+    allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
+    namespaceKeys: keyring.namespaceKeys,
   };
 }
