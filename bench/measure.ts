@@ -56,3 +56,30 @@ export function spread(values: readonly number[]): string {
   );
   return `${median(values).toFixed(2)} (${low} to ${high})`;
 }
+
+/** The memory of a process without mapped files, which the system can reclaim. */
+export function privateMegabytes(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
+}
+
+const PEAK_LOOK_MS = 50;
+
+/** Samples the private memory of processes until it is disposed. */
+export class PeakMemory implements Disposable {
+  /** The most that each process has had. */
+  megabytes: readonly number[] = [];
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(pids: readonly number[]) {
+    this.#timer = setInterval(() => {
+      this.megabytes = pids.map((pid, at) =>
+        Math.max(privateMegabytes(pid), this.megabytes[at] ?? 0),
+      );
+    }, PEAK_LOOK_MS);
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+}

@@ -26,6 +26,7 @@ import type { LiveConfig, NodeConfig } from './config/index.ts';
 import { holdDataDirectory } from './data-directory/hold.ts';
 import { type AskPin, tokenAddresses } from './keys/slots.ts';
 import { bestOf } from './leader-fitness/fitness.ts';
+import { reportMemory } from './memory/memory-metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
 import { Tracing } from './monitoring/tracing.ts';
 import { disableCoreDumps } from './process/core-dumps.ts';
@@ -113,6 +114,7 @@ async function start(
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
   await requireNativeCode(config, log);
+  closers.add('memory metrics', reportMemory(metrics));
   // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
   await deleteCopies(config.dataDir);
