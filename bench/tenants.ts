@@ -109,12 +109,13 @@ try {
     await awaitInventory(cluster);
   }
   for (const cluster of clusters) await cluster.up(flags.voters);
-  await measureIdle();
   // The clusters take turns, so that other work on the machine affects both.
   for (let round = 0; round < NEW_TENANTS; round++)
     for (const cluster of clusters) await measureNewTenant(cluster);
   for (let round = 0; round < Number(flags.rounds); round++)
     for (const cluster of clusters) await measureRestarts(cluster);
+  // This comes last, so that it would show work that a start or a fail-over has left behind.
+  await measureIdle();
 } finally {
   for (const cluster of clusters) await cluster.down();
   if (flags.data === undefined) rmSync(parent, { recursive: true, force: true });

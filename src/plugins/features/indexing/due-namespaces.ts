@@ -16,6 +16,7 @@
 import { SEALED_SPACE, sealedRange, type Uuid } from '../../../barrier/index.ts';
 import { type Cancellation, hasCode, hex, latin1Text } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
+import type { Counter } from '../../../lib/telemetry/index.ts';
 import type { KeyRange, Revision } from '../../../store/index.ts';
 import { type NamespaceRef, ROOT_NAMESPACE, type VaultCore } from '../../../vault/index.ts';
 import {
@@ -55,6 +56,7 @@ type Visitor = (view: StorageView, namespace: NamespaceRef) => Promise<Visit>;
 export class DueNamespaces implements Disposable {
   readonly #deps: Deps;
   readonly #jobs: readonly DueJob[];
+  readonly #visits: Counter;
   #marking: Promise<unknown> = Promise.resolve();
   #job: BackgroundJob | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -65,6 +67,11 @@ export class DueNamespaces implements Disposable {
     const storage = deps.storage.aside();
     this.#deps = { ...deps, storage, runner: deps.runner.on(storage) };
     this.#jobs = jobs;
+    this.#visits = deps.metrics.counter({
+      name: 'strongroom_namespace_visits_total',
+      help: 'Visits of background jobs to namespaces other than the root, by job. Idle ones have none.',
+      labels: ['job'],
+    });
   }
 
   /** Keeps the marks within reach of the store's history, however seldom the jobs run. */
@@ -106,9 +113,14 @@ export class DueNamespaces implements Disposable {
    * @returns the sums of the latest counts of all namespaces, visited or not.
    */
   async visit({ name }: DueJob, signal: Cancellation, visitor: Visitor): Promise<Counts> {
+    const ofTenant: Visitor = (view, namespace) => {
+      signal.throwIfAborted();
+      this.#visits.add(1, { job: name });
+      return unlessDeleted(visitor(view, namespace));
+    };
     const totals = (await this.#mark(signal))
-      ? await this.#visitMarked(name, signal, visitor)
-      : await this.#visitAll(visitor);
+      ? await this.#visitMarked(name, signal, ofTenant)
+      : await this.#visitAll(ofTenant);
     using view = this.#deps.storage.view();
     return addCounts(totals, (await visitor(view, rootNamespace)).counts);
   }
@@ -118,7 +130,7 @@ export class DueNamespaces implements Disposable {
     using view = this.#deps.storage.view();
     for await (const namespace of namespacesWithin(view, rootNamespace))
       if (namespace.path !== '')
-        totals = addCounts(totals, (await unlessDeleted(visitor(view, namespace))).counts);
+        totals = addCounts(totals, (await visitor(view, namespace)).counts);
     return totals;
   }
 
@@ -130,9 +142,8 @@ export class DueNamespaces implements Disposable {
       if (marks.length === 0) return totalsOf(view, job);
       const visits: SettledVisit[] = [];
       for (const { id, mark } of marks) {
-        signal.throwIfAborted();
         const namespace = namespaceOfId(view, id);
-        const visit = namespace === undefined ? {} : await unlessDeleted(visitor(view, namespace));
+        const visit = namespace === undefined ? {} : await visitor(view, namespace);
         const isDue = visit.isDue === true || clock.jump?.() !== undefined;
         visits.push({ ...visit, isDue, id, mark });
         after = id;
