@@ -22,10 +22,11 @@ beforeAll(async () => {
   }
   v.vault.start();
   // Every job sees the new tenants once.
-  await vi.waitFor(async () => {
+  await vi.waitUntil(async () => {
     await runJobs(v);
     using view = storageOf(v.backend).view();
-    for (const job of ['leaks', 'sync']) expect(await marksOf(view, job, undefined, 1)).toEqual([]);
+    const marks = ['leaks', 'sync'].map((job) => marksOf(view, job, undefined, 1));
+    return (await Promise.all(marks)).flat().length === 0;
   }, 30_000);
   await v.vault.stop();
 }, 60_000);

@@ -38,12 +38,13 @@ async function visited(during: () => Promise<unknown> = () => Promise.resolve())
   return paths.sort();
 }
 
-/** Polls while the leader's jobs run. */
-const soon = <T>(read: () => Promise<T>) =>
-  expect.poll(() => {
+/** Lets the leader's jobs run before each read. */
+const ticking =
+  <T>(read: () => Promise<T>) =>
+  () => {
     v.clock.advance(1_000);
     return read();
-  });
+  };
 
 it('a tenant is due once after each change, also if it changes during the visit', async () => {
   expect(await visited()).toEqual(['idle', 'shop']);
@@ -108,7 +109,7 @@ it('the secrets of an idle tenant grow older', async () => {
     [280, 'older'],
   ] as const) {
     v.clock.advance(days * DAY_MS);
-    await soon(ages).toEqual({ [age]: 2 });
+    await expect.poll(ticking(ages)).toEqual({ [age]: 2 });
   }
 });
 
@@ -133,7 +134,7 @@ it('an idle tenant is warned of what expires, long after its last change', async
     [187, ['secret 14d']],
   ] as const) {
     v.clock.advance(Math.max(0, startMs + day * DAY_MS - v.clock.wallMs()));
-    await soon(warnings).toEqual(expected);
+    await expect.poll(ticking(warnings)).toEqual(expected);
   }
   expect((await v.call('inventory.listEnding', {}, inside)).endings).toHaveLength(1);
   const idle = await v.call('inventory.listEnding', {}, { namespace: 'idle' });
@@ -172,7 +173,7 @@ it("a tenant's leak is closed when the secret is gone, and removed after 400 day
     v.clock.advance(11 * 60_000);
     return leaks();
   };
-  await soon(later).toEqual([true]);
+  await expect.poll(ticking(later)).toEqual([true]);
   v.clock.advance(401 * DAY_MS);
-  await soon(later).toEqual([]);
+  await expect.poll(ticking(later)).toEqual([]);
 });
