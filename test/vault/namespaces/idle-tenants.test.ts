@@ -99,11 +99,12 @@ it("a tenant's lease quota and lease count decrypt nothing of other tenants", as
     expect(v.store.countedFolders()).toBeDefined();
   });
   const inside = { namespace: 'tenant-3' };
-  await v.call('cluster.putLeaseQuota', { name: 'three', path: 'tenant-3', max: 2 });
+  await v.callOther('cluster.putLeaseQuota', { name: 'three', path: 'tenant-3', max: 2 });
   const opened = vi.spyOn(v.backend.barrier() as Barrier, 'openLocation');
-  const create = () => v.codeOf('token.create', { policies: ['reader'] }, inside);
-  expect([await create(), await create()]).toEqual(['ok', 'cluster.too-many-leases']);
-  await v.call('lease.count', {}, inside);
+  const create = () => v.callOther('token.create', { policies: ['reader'] }, inside);
+  await create();
+  await expect(create()).rejects.toMatchObject({ code: 'cluster.too-many-leases' });
+  await v.callOther('lease.count', {}, inside);
   const namespaces = opened.mock.calls.map(([key]) => hex(key.subarray(1, 17)));
   opened.mockRestore();
   expect(namespaces.filter((id) => ids.includes(id) && id !== ids[3])).toEqual([]);
@@ -112,10 +113,10 @@ it("a tenant's lease quota and lease count decrypt nothing of other tenants", as
 
 it('a client finds its namespace without reading the records of the others', async () => {
   const policy = 'path "tenant-99/*" { capabilities = ["read"] }';
-  await v.call('policy.put', { name: 'one', policy });
-  const { token } = await v.call('token.create', { policies: ['one'] });
+  await v.callOther('policy.put', { name: 'one', policy });
+  const { token } = await v.callOther('token.create', { policies: ['one'] });
   const { records } = await readsOf(v, async () => {
-    const { names, more } = await v.call('namespace.listReachable', { limit: 1 }, { token });
+    const { names, more } = await v.callOther('namespace.listReachable', { limit: 1 }, { token });
     expect({ names, more }).toEqual({ names: ['tenant-99'], more: false });
   });
   // Each name is read once, to ask the policies about it.
