@@ -34,6 +34,7 @@ const about = {
   search: 'searching names',
   soak: 'an hour of mixed requests, with flat memory, descriptors and disk use',
   start: 'how long a node and a command take to start',
+  tenants: 'a cluster with many tenants beside one with ten',
   transit: 'encrypting, signing and issuing beside an echo or an OpenBao',
   vault: 'what requests cost in one process',
 };
