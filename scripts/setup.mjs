@@ -40,6 +40,7 @@ if (isLong) {
   // They are downloaded while the rest is unpacked and built.
   installOldestNode();
   installKubernetes();
+  installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
 }
 if (isSystem) unpackMissing(purposes, say);
 if (isLong) installMoto();
@@ -103,13 +104,18 @@ function installOldestNode() {
 
 /** Kubernetes' own servers, and Helm. Only tests start them. */
 function installKubernetes() {
-  const folder = 'node_modules/.kubernetes';
-  if (existsSync(`${folder}/bin/helm`)) return;
   const packages = ['kubernetes-server', 'kubernetes-client', 'kubernetes-helm', 'etcd'];
+  const loss = 'Kubernetes here, so the tests in a cluster are skipped';
+  installFromConda('.kubernetes', 'helm', packages, loss);
+}
+
+/** Installs packages of conda-forge into a folder of `node_modules/`, unless it has the program. */
+function installFromConda(name, program, packages, loss) {
+  const folder = `node_modules/${name}`;
+  if (existsSync(`${folder}/bin/${program}`)) return;
   const flags = ['--yes', '--quiet', '--prefix', folder, '--channel', 'conda-forge'];
   const installer = spawn('micromamba', ['create', ...flags, ...packages], { stdio: 'ignore' });
-  const left = () =>
-    say('micromamba has no Kubernetes here, so the tests in a cluster are skipped');
+  const left = () => say(`micromamba has no ${loss}`);
   installer.once('error', left);
   installer.once('exit', (status) => {
     if (status !== 0) left();

@@ -143,7 +143,7 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
 it.each([
   ['postgresql://ana:secret@db.example/app', 'it contains a password'],
   ['postgresql://db.example/app', 'it has no user name'],
-  ['oracle://ana@db.example', 'mysql:// and redis:// are supported too'],
+  ['oracle://ana@db.example', 'mysql://, redis:// and mongodb:// are supported too'],
   ['mysql://ana@db.example', 'it has no database'],
   ['redis://ana@db.example/shop', 'Redis databases are numbers'],
   ['postgresql://ana@db.example/app', 'without a terminal: pass "--password-from -"'],

@@ -132,7 +132,7 @@ test(
     const { packages, folders } = loadedIn(environment.NODE_V8_COVERAGE);
     expect(folders).toContain('formats/x509');
     expect(packages).toContain('pino');
-    const late = ['@redis/client', 'jose', 'ldapts', 'mysql2', 'openpgp', 'pg'];
+    const late = ['@redis/client', 'jose', 'ldapts', 'mongodb', 'mysql2', 'openpgp', 'pg'];
     expect(packages.filter((name) => late.includes(name))).toEqual([]);
   },
   START_MS,

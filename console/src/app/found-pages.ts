@@ -9,7 +9,8 @@ const WORDS: Readonly<Record<string, string>> = {
   inventory: 'owners expiring expiry unused stale deleted trash',
   share: 'send wrap one-time link',
   copies: 'destinations integrations github gitlab vercel aws azure google kubernetes',
-  databases: 'db sql postgresql mysql mariadb redis valkey dynamic static credentials roles',
+  databases:
+    'db sql postgresql mysql mariadb redis valkey mongodb dynamic static credentials roles',
   certificates: 'pki tls ssl x509 ca certs authority',
   keys: 'transit encrypt decrypt kms',
   ssh: 'otp servers',

@@ -74,7 +74,7 @@ export function ConnectDatabase(props: {
         value={address}
         onValue={type}
         placeholder="postgresql://admin@db.example.com/shop"
-        hint="Use an account that can create users. MySQL and Redis work as well."
+        hint="Use an account that can create users. MySQL, Redis and MongoDB work as well."
         autocapitalize="none"
         autofocus
       />

@@ -1,4 +1,10 @@
-import { mysqlRoles, postgresRoles, type ReadyMadeRoles, redisRoles } from './ready-made-roles.ts';
+import {
+  mongoRoles,
+  mysqlRoles,
+  postgresRoles,
+  type ReadyMadeRoles,
+  redisRoles,
+} from './ready-made-roles.ts';
 
 /** A database, with the fields of its connection, as read from its address. */
 export interface DatabaseAddress {
@@ -15,7 +21,7 @@ export interface UnusableAddress {
 
 type Read = Omit<DatabaseAddress, 'username'> | UnusableAddress;
 
-const KINDS: Readonly<Record<string, (url: URL) => Read>> = {
+const KINDS: Readonly<Record<string, (url: URL, others: string) => Read>> = {
   'postgresql:': postgres,
   'postgres:': postgres,
   'mysql:': mysql,
@@ -23,21 +29,27 @@ const KINDS: Readonly<Record<string, (url: URL) => Read>> = {
   'redis:': redis,
   'rediss:': redis,
   'valkey:': redis,
+  'mongodb:': mongodb,
+  'mongodb+srv:': mongodb,
 };
 
 /** Reads an address such as "postgresql://admin@db.example.com/shop". */
 export function parseDatabaseAddress(text: string): DatabaseAddress | UnusableAddress {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
+  // A URL has one host, but the address of a MongoDB replica set lists several.
+  const [, first = text, others = '', rest = ''] =
+    /^(mongodb:\/\/[^/?#]*@[^/?#@,]+)(,[^/?#@]+)([/?].*)?$/.exec(text) ?? [];
+  const url = URL.canParse(first + rest) ? new URL(first + rest) : undefined;
   const kind = url === undefined ? undefined : KINDS[url.protocol];
   if (url === undefined || kind === undefined || url.hostname === '')
     return {
-      problem: 'use postgresql://ACCOUNT@HOST/DATABASE; mysql:// and redis:// are supported too',
+      problem:
+        'use postgresql://ACCOUNT@HOST/DATABASE; mysql://, redis:// and mongodb:// are supported too',
     };
   if (url.password !== '')
     return { problem: 'it contains a password, which others could see: remove it' };
   if (url.username === '')
     return { problem: 'it has no user name: use postgresql://ACCOUNT@HOST/DATABASE' };
-  const read = kind(url);
+  const read = kind(url, others);
   return 'problem' in read ? read : { username: decodeURIComponent(url.username), ...read };
 }
 
@@ -82,5 +94,29 @@ function redis(url: URL): Read {
       tls: url.protocol === 'rediss:',
     },
     roles: redisRoles(Number(database ?? 0)),
+  };
+}
+
+/** @param others the hosts after the first, each with a comma before it. */
+function mongodb(url: URL, others: string): Read {
+  const database = decodeURIComponent(url.pathname.slice(1));
+  if (['', 'admin', 'config', 'local'].includes(database))
+    return {
+      problem:
+        "it must name the application's database, not one of the server's own: use mongodb://ACCOUNT@HOST/DATABASE",
+    };
+  const hosts = url.host + others;
+  const isNear = hosts
+    .split(',')
+    .every((one) => /^(?:localhost|127\.[\d.]+|\[::1\])(?::|$)/.test(one));
+  const has = (pattern: RegExp) => [...url.searchParams.keys()].some((name) => pattern.test(name));
+  if (!isNear && !has(/^(?:tls|ssl)$/i)) url.searchParams.set('tls', 'true');
+  if (!has(/^authSource$/i)) url.searchParams.set('authSource', 'admin');
+  return {
+    settings: {
+      pluginName: 'mongodb-database-plugin',
+      connectionUrl: `${url.protocol}//{{username}}:{{password}}@${hosts}${url.pathname}${url.search}`,
+    },
+    roles: mongoRoles(database),
   };
 }

@@ -95,3 +95,9 @@ export function redisRoles(database: number): ReadyMadeRoles {
   ];
   return { read: rules(), write: rules(...REDIS_WRITE) };
 }
+
+/** The users are stored in the database itself, so an application's address needs no `authSource`. */
+export function mongoRoles(db: string): ReadyMadeRoles {
+  const statement = (role: string) => [JSON.stringify({ db, roles: [{ role }] })];
+  return { read: statement('read'), write: statement('readWrite') };
+}

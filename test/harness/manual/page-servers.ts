@@ -7,6 +7,7 @@ import { startKubernetesApi } from '../kubernetes-api.ts';
 import { startKubernetesCluster } from '../kubernetes-cluster.ts';
 import { startGithubUsers } from '../servers/github-users.ts';
 import { hasMariadb, startMariadb } from '../servers/mariadb.ts';
+import { hasMongodb, startMongodb } from '../servers/mongodb.ts';
 import { hasMonitoring, startMonitoring } from '../servers/monitoring.ts';
 import { hasPostgres, startPostgres } from '../servers/postgres.ts';
 import { hasRabbitmq, startRabbitmq } from '../servers/rabbitmq.ts';
@@ -41,6 +42,7 @@ export const pageServers: Readonly<Record<string, Start | false>> = {
   PostgreSQL: hasPostgres && postgres,
   MySQL: hasMariadb && mysql,
   Redis: hasRedis && redis,
+  MongoDB: hasMongodb && mongodb,
   LDAP: hasDirectory && directory,
   'Active Directory': hasDomainController && domain,
   RabbitMQ: hasRabbitmq && rabbitmq,
@@ -95,6 +97,14 @@ async function redis(identity: TestIdentity): Promise<PageServer> {
   const server = await startRedis(true, identity);
   await server.send('ACL', 'SETUSER', 'vault', 'on', `>${PASSWORD}`, '~*', '&*', '+@all');
   const actual = { 'a.example.com,b.example.com port=6379': `127.0.0.1 port=${server.securePort}` };
+  return { server, actual, files: { 'ca.pem': identity.ca } };
+}
+
+async function mongodb(identity: TestIdentity): Promise<PageServer> {
+  const server = await startMongodb({ identity });
+  for (const createUser of ['admin', 'vault'])
+    await server.run('admin', { createUser, pwd: PASSWORD, roles: ['userAdminAnyDatabase'] });
+  const actual = { 'a.example.com,b.example.com/': `${server.hosts}/` };
   return { server, actual, files: { 'ca.pem': identity.ca } };
 }
 

@@ -38,6 +38,8 @@ const servers: Readonly<
       connectionUrl: `{{username}}:{{password}}@tcp(${host}:${port})/`,
     }),
   Redis: (host, port) => database('redis-database-plugin', { host, port }),
+  MongoDB: (host, port) =>
+    database('mongodb-database-plugin', { connectionUrl: `mongodb://${host}:${port}/` }),
   RabbitMQ: (host, port) => ({
     operation: 'rabbitmq.putConnection',
     request: { mount: 'rabbitmq', connectionUri: `http://${host}:${port}`, ...login },

@@ -31,6 +31,7 @@ export const detailFields = {
   usernameTemplate: text('Template for usernames; "": the default'),
   disableEscaping: flag('Put the name and password into the URL without escaping'),
   passwordAuthentication: text('"password" or "scram-sha-256" (PostgreSQL)'),
+  writeConcern: text('How many servers must have a change, in JSON; "": a majority (MongoDB)'),
 } as const satisfies MessageSpec;
 
 /** The connection details that are stored, but never returned. */
@@ -40,7 +41,7 @@ export const secretFields = {
     sensitive: true,
   },
   tlsCertificateKey: {
-    ...pem("The vault's client certificate and its key, in PEM (MySQL)"),
+    ...pem("The vault's client certificate and its key, in PEM (MySQL, MongoDB)"),
     sensitive: true,
   },
 } as const satisfies MessageSpec;

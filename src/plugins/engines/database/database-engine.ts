@@ -10,6 +10,7 @@ import { Databases } from './databases.ts';
 import { watchedLogins } from './delivered-logins.ts';
 import { loginLease } from './login-lease.ts';
 import { issueLogin } from './logins.ts';
+import { mongodb } from './mongodb/mongodb.ts';
 import { legacyMysql, mysql } from './mysql/mysql.ts';
 import { postgresql } from './postgresql/postgresql.ts';
 import { putConnection } from './put-connection.ts';
@@ -22,7 +23,7 @@ import { databaseRootRotation } from './root-login.ts';
 import { staticRoles } from './static-role-records.ts';
 import { databaseStaticRoles } from './static-roles.ts';
 
-const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, redis];
+const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, redis, mongodb];
 
 /** Issues database logins that expire, and rotates the passwords of permanent ones. */
 export function databaseEngine({

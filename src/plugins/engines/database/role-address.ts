@@ -15,7 +15,7 @@ import { staticRoles } from './static-role-records.ts';
 
 const response = {
   revision,
-  kind: { type: 'string', about: 'postgresql, mysql or redis' },
+  kind: { type: 'string', about: 'postgresql, mysql, redis, mongodb or mongodb+srv' },
   servers: {
     type: { list: 'string' },
     about: 'Each as "host:port", or the path of a socket, as the vault reaches it',

@@ -1,0 +1,52 @@
+import type { DatabaseKind } from '../database-kind.ts';
+import { endpointOf, readAddress, tlsOf, withoutPassword } from './address.ts';
+import { writeConcernOf } from './documents.ts';
+
+/** The database kind for MongoDB, from release 4.2. */
+export const mongodb: DatabaseKind = {
+  plugins: ['mongodb-database-plugin'],
+  takes: [
+    'connectionUrl',
+    'writeConcern',
+    'tlsCa',
+    'tlsCertificateKey',
+    'maxOpenConnections',
+    'usernameTemplate',
+    'disableEscaping',
+  ],
+  usernames: {
+    template:
+      '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 15) (.RoleName | truncate 15) (random 20) (unix_time) | replace "." "-" | truncate 100 }}',
+    lengthMax: 100,
+  },
+  read(details) {
+    const address = readAddress(details.connectionUrl);
+    writeConcernOf(details.writeConcern, address);
+    const tls = tlsOf(details, address);
+    const isNear = address.hosts.every(({ host }) => /^(?:localhost$|127\.|::1$)/.test(host));
+    const warnings: string[] = [];
+    if (address.login.password !== undefined)
+      warnings.push(
+        'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
+      );
+    if (tls === 'disable' && !isNear)
+      warnings.push('Passwords are sent unencrypted: add tls=true to connection_url');
+    if (tls === 'require' || tls === 'verify-ca')
+      warnings.push("connection_url disables checks of the server's certificate");
+    return {
+      details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
+      login: address.login,
+      warnings,
+    };
+  },
+  endpoints: ({ connectionUrl }) => readAddress(connectionUrl).hosts.map(endpointOf),
+  clientSettings(details) {
+    const address = readAddress(details.connectionUrl);
+    const kind = address.isSrv ? 'mongodb+srv' : 'mongodb';
+    return { kind, database: address.database, tls: tlsOf(details, address) };
+  },
+  async open(settings) {
+    const { MongoDatabase } = await import('./mongo-database.ts');
+    return new MongoDatabase(settings);
+  },
+};
