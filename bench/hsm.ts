@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import pkcs11 from 'pkcs11js';
-import { type KeyPairType, keyPairTypes } from '../src/formats/key-pairs/index.ts';
+import { keyPairTypes } from '../src/formats/key-pairs/index.ts';
 import {
   createPinGuard,
   initSoftHsmToken,
@@ -30,7 +30,7 @@ const { values: flags } = parseArgs({
     signatures: { type: 'string', default: '4000' },
   },
 });
-const type = keyPairTypes.find((one): one is KeyPairType => one === flags.type);
+const type = keyPairTypes.find((one) => one === flags.type);
 invariant(type !== undefined, 'a type of key pairs', { known: keyPairTypes.join(', ') });
 const count = Number(flags.signatures);
 

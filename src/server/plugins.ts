@@ -25,6 +25,7 @@ import {
   kv1Engine,
   kvEngine,
   type OutsideOptions,
+  type PrepareUse,
   pkiEngine,
   type RotationResult,
   rabbitmqEngine,
@@ -76,6 +77,7 @@ export interface RotationOptions extends KvOptions {
   readonly allowAddresses: Networks;
   /** Counts each attempt to change a password in another system. */
   readonly countAccount: (engine: 'database' | 'directory', result: RotationResult) => void;
+  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /**
@@ -95,6 +97,7 @@ export function plugins(
 ): readonly Plugin[] {
   const order = rotationOrder();
   const allowAddresses = rotation?.allowAddresses ?? new Networks([]);
+  const prepareUse = rotation?.prepareUse;
   const passwords = (engine: 'database' | 'directory') => ({
     order,
     allowAddresses,
@@ -103,8 +106,12 @@ export function plugins(
   return [
     kvEngine({ ...rotation, order }),
     kv1Engine(),
-    pkiEngine(managedKeys(hsms), { isLenient, ...(acme === undefined ? {} : { outside: acme }) }),
-    transitEngine(managedKeys(hsms)),
+    pkiEngine(managedKeys(hsms), {
+      isLenient,
+      prepareUse,
+      ...(acme === undefined ? {} : { outside: acme }),
+    }),
+    transitEngine(managedKeys(hsms), prepareUse),
     sshEngine(managedKeys(hsms)),
     totpEngine(),
     databaseEngine(passwords('database')),

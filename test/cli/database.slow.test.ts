@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Payload } from '../../src/lib/index.ts';
 import { databaseEngine } from '../../src/plugins/engines/index.ts';
 import { hasMariadb, startMariadb } from '../harness/servers/mariadb.ts';
+import { hasMongodb, startMongodb } from '../harness/servers/mongodb.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../harness/servers/postgres.ts';
 import { hasRedis, startRedis } from '../harness/servers/redis.ts';
 import { startVault, type VaultFixture } from '../harness/vault.ts';
@@ -111,6 +112,25 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
           errno: 1142,
         });
     }
+  });
+
+  it.runIf(hasMongodb)('reach one database of MongoDB', async () => {
+    await using server = await startMongodb();
+    const admin = { username: 'admin', password: 'typed once' };
+    const roles = ['userAdminAnyDatabase'];
+    await server.run('admin', { createUser: admin.username, pwd: admin.password, roles });
+    const address = `mongodb://admin@${server.hosts}/orders`;
+    await strongroom(['connect', 'orders', address], { typed: admin.password });
+    await expect(server.runAs(admin, 'admin', { ping: 1 })).rejects.toThrow('Authentication');
+    const loginOf = async (role: string) =>
+      JSON.parse((await strongroom(['login', role, '--format', 'json'])).out);
+    const [reader, writer] = [await loginOf('orders-read'), await loginOf('orders-write')];
+    const insert = { insert: 'a', documents: [{}] };
+    await server.runAs(writer, 'orders', insert);
+    expect(await server.runAs(reader, 'orders', { count: 'a' })).toMatchObject({ n: 1 });
+    await expect(server.runAs(reader, 'orders', insert)).rejects.toThrow('not authorized');
+    await using client = server.clientOf(writer, 'orders');
+    await expect(client.db('other').command({ count: 'a' })).rejects.toThrow('not authorized');
   });
 
   it.runIf(hasRedis)('reach one database of Redis, and no connections of other users', async () => {

@@ -26,6 +26,15 @@ test.skipIf(oldestNode === undefined)(
     expect(run(main, 'version')).toContain('(Node 20.15.0)');
     run(main, 'kv', 'put', 'secret/a', 'b=c');
     expect(run(main, 'kv', 'get', 'secret/a')).toMatch(/^b +c$/m);
+    run(main, 'secrets', 'enable', 'transit');
+    run(main, 'secrets', 'enable', 'pki');
+    for (const request of [
+      'transit/keys/a type=mldsa-65',
+      'pki/keys/generate/internal key_type=mldsa',
+    ])
+      expect(() => run(main, 'write', ...request.split(' '))).toThrow(
+        /Node 20.15.0, which\s+lacks/,
+      );
     const program = `
       import { connect } from '${join(release, 'client/index.js')}';
       const vault = await connect({ addresses: ['http://${node.address}'], token: '${rootToken}' });

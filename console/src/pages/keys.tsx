@@ -79,6 +79,7 @@ const TYPES = [
   ['rsa-4096', 'Let others encrypt with a public key (RSA)'],
   ['ed25519', 'Sign (Ed25519)'],
   ['ecdsa-p256', 'Sign (ECDSA P-256)'],
+  ['mldsa-65', 'Sign, safe from quantum computers (ML-DSA-65)'],
 ] as const;
 
 function NewKey(props: { readonly mount: string | undefined; readonly onClose: () => void }) {

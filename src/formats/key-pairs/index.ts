@@ -1,5 +1,16 @@
 export { jwsSignature, x509Signature } from './ecdsa-form.ts';
-export { type KeyPairType, keyPairTypeOf, keyPairTypes } from './key-type.ts';
+export { anyKeyPairTypeOf, type KeyPairType, keyPairTypeOf, keyPairTypes } from './key-type.ts';
+export {
+  isMlDsa,
+  mlDsaId,
+  mlDsaPublic,
+  mlDsaSeed,
+  mlDsaTypeIn,
+  mlDsaTypeOf,
+  mlDsaTypes,
+  requireAlgorithmOf,
+  requireMlDsa,
+} from './ml-dsa.ts';
 export { keepKeysAhead, newKeyPair, wipeKeysAhead } from './new-key-pair.ts';
 export { openP256PublicKey } from './p256-key.ts';
 export type { HashName, PrivateKey, SignatureForm } from './private-key.ts';

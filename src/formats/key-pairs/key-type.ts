@@ -1,6 +1,7 @@
 import type { KeyObject } from 'node:crypto';
+import { type MlDsaType, mlDsaTypeOf } from './ml-dsa.ts';
 
-/** The types of key pairs, with their names in Vault's API. */
+/** The types of key pairs that SSH and HSMs support too, with their names in Vault's API. */
 export const keyPairTypes = [
   'rsa-2048',
   'rsa-3072',
@@ -10,7 +11,7 @@ export const keyPairTypes = [
   'ecdsa-p521',
   'ed25519',
 ] as const;
-export type KeyPairType = (typeof keyPairTypes)[number];
+export type KeyPairType = (typeof keyPairTypes)[number] | MlDsaType;
 
 const curves: Readonly<Partial<Record<string, KeyPairType>>> = {
   prime256v1: 'ecdsa-p256',
@@ -18,7 +19,7 @@ const curves: Readonly<Partial<Record<string, KeyPairType>>> = {
   secp521r1: 'ecdsa-p521',
 };
 
-/** Returns the type of a key; undefined if it is not supported, such as an RSA key of 1024 bits. */
+/** Returns the type of a key; undefined if it is not in `keyPairTypes`, such as an RSA key of 1024 bits. */
 export function keyPairTypeOf(key: KeyObject): KeyPairType | undefined {
   const { asymmetricKeyType, asymmetricKeyDetails } = key;
   if (asymmetricKeyType === 'ed25519') return 'ed25519';
@@ -27,4 +28,9 @@ export function keyPairTypeOf(key: KeyObject): KeyPairType | undefined {
   return asymmetricKeyType === 'rsa'
     ? keyPairTypes.find((candidate) => candidate === name)
     : undefined;
+}
+
+/** Like `keyPairTypeOf`, for those who support ML-DSA too. */
+export function anyKeyPairTypeOf(key: KeyObject): KeyPairType | undefined {
+  return keyPairTypeOf(key) ?? mlDsaTypeOf(key);
 }

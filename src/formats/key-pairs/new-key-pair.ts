@@ -1,6 +1,7 @@
 import { generateKeyPair } from 'node:crypto';
 import type { Cancellation } from '../../lib/index.ts';
 import type { KeyPairType } from './key-type.ts';
+import { isMlDsa, requireMlDsa } from './ml-dsa.ts';
 import { forgetOpenKeys } from './open-keys.ts';
 import { newP256Key } from './p256-key.ts';
 import { RsaKeys } from './rsa-keys.ts';
@@ -23,10 +24,12 @@ export async function newKeyPair(type: KeyPairType, signal?: Cancellation): Prom
   const [kind, size = ''] = type.split('-');
   if (kind === 'rsa') return await rsaKeys.take(Number(size), signal);
   if (type === 'ecdsa-p256') return newP256Key();
+  if (isMlDsa(type)) requireMlDsa();
   return await new Promise((resolve, reject) => {
     const done = (error: Error | null, _: Buffer, privateKey: Buffer) =>
       error === null ? resolve(privateKey) : reject(error);
     if (type === 'ed25519') generateKeyPair('ed25519', inDer, done);
+    else if (isMlDsa(type)) generateKeyPair(`ml-dsa-${size}` as 'ml-dsa-44', inDer, done);
     else generateKeyPair('ec', { ...inDer, namedCurve: size.replace('p', 'P-') }, done);
   });
 }

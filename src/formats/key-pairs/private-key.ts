@@ -13,7 +13,7 @@ export type HashName =
   | 'sha3-512';
 
 export interface SignatureForm {
-  /** The hash of the signature. Absent for Ed25519, which has its own. */
+  /** The hash of the signature. Absent for Ed25519 and ML-DSA, which have their own. */
   readonly hash?: HashName;
   /** Whether the input is already the digest, not the message. */
   readonly isHashed?: boolean;

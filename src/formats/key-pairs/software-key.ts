@@ -1,20 +1,25 @@
 import { constants, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
+import { promisify } from 'node:util';
 import { invariant } from '../../lib/index.ts';
 import { signEcdsaDigest } from './ecdsa-digest.ts';
-import { keyPairTypeOf } from './key-type.ts';
+import { anyKeyPairTypeOf } from './key-type.ts';
+import { isMlDsa, requireAlgorithmOf } from './ml-dsa.ts';
 import { openOnce } from './open-keys.ts';
 import type { PrivateKey, SignatureForm } from './private-key.ts';
 import { signRsaDigest } from './rsa-digest.ts';
 import { RsaDecryption, signInPool } from './rsa-pool.ts';
 
-/** A private key in the node's memory. @param pkcs8 in DER, of a type in `keyPairTypes`. */
+const signApart = promisify(sign);
+
+/** A private key in the node's memory. @param pkcs8 in DER, of a `KeyPairType`. */
 export function softwareKey(pkcs8: Uint8Array): PrivateKey {
   return openOnce(pkcs8, open);
 }
 
 function open(pkcs8: Uint8Array): PrivateKey {
+  requireAlgorithmOf(pkcs8);
   const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
-  const type = keyPairTypeOf(key);
+  const type = anyKeyPairTypeOf(key);
   invariant(type !== undefined, 'a key of a type that the vault makes');
   const decryption = new RsaDecryption(key);
   return {
@@ -22,6 +27,8 @@ function open(pkcs8: Uint8Array): PrivateKey {
     publicKey: createPublicKey(key).export({ type: 'spki', format: 'der' }),
     sign: async (data, form) => {
       if (key.asymmetricKeyType === 'rsa') return await signRsa(key, data, form);
+      // ML-DSA takes a few milliseconds, so it runs in another thread.
+      if (isMlDsa(type)) return await signApart(null, data, key);
       const { hash, isHashed = false } = form;
       // Ed25519 never takes a digest, because it has its own hash and signs only messages.
       return isHashed && type !== 'ed25519' ? signEcdsaDigest(key, data) : sign(hash, data, key);

@@ -1,6 +1,6 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { type DerValue, derInside, derValues, hex, latin1Text } from '../../lib/index.ts';
-import { openP256PublicKey } from '../key-pairs/index.ts';
+import { type DerValue, derInside, derValues, hasCode, hex, latin1Text } from '../../lib/index.ts';
+import { openP256PublicKey, requireAlgorithmOf } from '../key-pairs/index.ts';
 import { tags } from './der-writer.ts';
 import { dottedId, extensionIds } from './object-ids.ts';
 
@@ -96,12 +96,14 @@ export function subjectKeyIdIn(extensions: Extensions): Uint8Array | undefined {
 /** Opens a public key in DER. @throws RangeError for an unsupported key. */
 export function readPublicKey(spki: Uint8Array): KeyObject {
   try {
+    requireAlgorithmOf(spki);
     return (
       openP256PublicKey(spki) ??
       createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' })
     );
-  } catch {
-    throw new RangeError('The public key cannot be read');
+  } catch (error) {
+    const isUnsupported = hasCode(error, 'request.invalid');
+    throw new RangeError(isUnsupported ? error.message : 'The public key cannot be read');
   }
 }
 

@@ -1,6 +1,14 @@
 import { constants, type KeyObject, verify } from 'node:crypto';
 import { type DerValue, derInside, derValues } from '../../lib/index.ts';
-import type { HashName, PrivateKey, SignatureForm } from '../key-pairs/index.ts';
+import {
+  type HashName,
+  isMlDsa,
+  mlDsaId,
+  mlDsaTypeOf,
+  mlDsaTypes,
+  type PrivateKey,
+  type SignatureForm,
+} from '../key-pairs/index.ts';
 import { bitString, explicit, integer, NULL, objectId, sequence } from './der-writer.ts';
 import { dottedId } from './object-ids.ts';
 
@@ -59,6 +67,8 @@ interface Algorithm {
 
 export function algorithmOf(type: PrivateKey['type'], { bits, isPss }: SignatureChoice): Algorithm {
   if (type === 'ed25519') return { id: sequence(objectId(ED25519)), form: {}, name: 'Ed25519' };
+  if (isMlDsa(type))
+    return { id: sequence(objectId(mlDsaId(type))), form: {}, name: `MLDSA${type.slice(-2)}` };
   const digestBits = digestBitsOf[type] ?? (bits || 256);
   const hash: Hash = digestBits === 512 ? 'sha512' : digestBits === 384 ? 'sha384' : 'sha256';
   if (type.startsWith('ecdsa'))
@@ -109,9 +119,11 @@ export function isSignedBy(
   { isSha1Allowed = false }: { readonly isSha1Allowed?: boolean } = {},
 ): boolean {
   const { content, algorithm, signature } = signedParts(whole);
-  const { hash, isPss } = readAlgorithm(algorithm);
+  const { hash, isPss, mlDsa } = readAlgorithm(algorithm);
   if (hash === undefined || hash === 'md5' || (hash === 'sha1' && !isSha1Allowed))
     throw new RangeError('Its signature algorithm is not supported');
+  // Node takes the algorithm from the key, so the one that the signature names is compared here.
+  if (mlDsa !== mlDsaTypeOf(key)) return false;
   const padding = isPss
     ? { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO }
     : {};
@@ -140,11 +152,14 @@ function signedParts(whole: Uint8Array) {
 function readAlgorithm({ content }: DerValue): {
   readonly hash: Hash | 'md5' | 'sha1' | null | undefined;
   readonly isPss: boolean;
+  readonly mlDsa?: string;
 } {
   const [id, parameters] = derValues(content);
   const name = dottedId(id?.content ?? new Uint8Array());
   if (name === PSS) return { hash: pssHash(parameters), isPss: true };
   if (name === ED25519) return { hash: null, isPss: false };
+  const mlDsa = mlDsaTypes.find((type) => mlDsaId(type) === name);
+  if (mlDsa !== undefined) return { hash: null, isPss: false, mlDsa };
   const hash = hashes.find((candidate) => ecdsa[candidate] === name || rsa[candidate] === name);
   return { hash: hash ?? weak.get(name), isPss: false };
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import pkcs11 from 'pkcs11js';
 import type { KeyPairType } from '../../formats/key-pairs/index.ts';
+import { invariant } from '../../lib/index.ts';
 import type { KeyPairUse } from '../token.ts';
 import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
 import { CKR } from './return-values.ts';
@@ -131,7 +132,9 @@ export function generateKeyPair(
   type: KeyPairType,
   use: KeyPairUse,
 ): readonly [Handle, Handle] {
-  const { mechanism, parameters, signs } = pairKinds[type];
+  const kind = pairKinds[type];
+  invariant(kind !== undefined, 'a type of key that HSMs generate', { type });
+  const { mechanism, parameters, signs } = kind;
   const id = { type: pkcs11.CKA_ID, value: randomBytes(ID_BYTES) };
   const allowed = use === 'sign' ? signs : [pkcs11.CKM_RSA_PKCS_OAEP];
   const publicTemplate: Template = [
@@ -191,7 +194,7 @@ const ecdsaOn = (curve: string): PairKind => ({
   signs: [pkcs11.CKM_ECDSA],
 });
 
-const pairKinds: Readonly<Record<KeyPairType, PairKind>> = {
+const pairKinds: Readonly<Partial<Record<KeyPairType, PairKind>>> = {
   'rsa-2048': rsaOf(2048),
   'rsa-3072': rsaOf(3072),
   'rsa-4096': rsaOf(4096),

@@ -10,6 +10,7 @@ export { awsEngine } from './aws/aws-engine.ts';
 export { azureEngine } from './azure/azure-engine.ts';
 export { databaseEngine } from './database/database-engine.ts';
 export { directoryEngine } from './directory/directory-engine.ts';
+export type { PrepareUse } from './first-use.ts';
 export { githubEngine } from './github/github-engine.ts';
 export { googleEngine } from './google/google-engine.ts';
 export { type KvOptions, kvEngine } from './kv/kv-engine.ts';

@@ -8,6 +8,7 @@ import {
   type StreamCaller,
 } from '../../api/index.ts';
 import { type Cancellation, deferred, StrongroomError } from '../../lib/index.ts';
+import type { PrepareUse } from '../../plugins/engines/index.ts';
 import { type RunningVault, withEnd } from '../../vault/index.ts';
 import type { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import { archived } from '../backups/snapshots/snapshot-archive.ts';
@@ -84,6 +85,7 @@ export function openApi(
     readonly gate: Gate;
     readonly foreignSeals: ForeignSeals;
     readonly prepareLinks: (signal: Cancellation) => Promise<void>;
+    readonly prepareUse: PrepareUse;
     readonly health: ApiServerOptions['health'];
     /** The port's certificate; undefined for plain text, which is for development. */
     readonly identity: PortIdentity | undefined;
@@ -111,6 +113,7 @@ export function openApi(
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
     prepareLinks: deps.prepareLinks,
+    prepareUse: deps.prepareUse,
     clock,
     log,
   });

@@ -1,6 +1,6 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
-import { handedOut, type KvOptions } from '../../plugins/engines/index.ts';
+import { handedOut, type KvOptions, type PrepareUse } from '../../plugins/engines/index.ts';
 import { Deliveries } from '../../plugins/features/index.ts';
 import {
   createVault,
@@ -28,6 +28,7 @@ export interface ProcessDeps
   readonly hsms: HsmKeys;
   /** Only the main process has it, because workers don't write. */
   readonly prepareLinks?: KvOptions['prepareLinks'];
+  readonly prepareUse?: PrepareUse;
 }
 
 /**
@@ -37,7 +38,7 @@ export interface ProcessDeps
 export async function openVault(
   node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
   gate: Gate,
-  { access, hsms, prepareLinks, ...own }: ProcessDeps,
+  { access, hsms, prepareLinks, prepareUse, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -49,6 +50,7 @@ export async function openVault(
   const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, {
     ...rotation,
     prepareLinks,
+    prepareUse,
   });
   const vault: FullVault<Features> = createVault({
     ...own,

@@ -9,6 +9,7 @@ import {
 } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit/index.ts';
+import type { PrepareUse } from '../../plugins/engines/index.ts';
 import type { Deliveries, Inventory } from '../../plugins/features/index.ts';
 import { Agreement, createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
@@ -19,7 +20,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { prepareLinks } from '../cluster/formats-in-use.ts';
+import { ENGINE_FEATURES, prepareLinks, prepareUse } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -181,10 +182,13 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     isOpenToAll: config.profile !== undefined,
   };
   const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
+  const allowUse: PrepareUse = (name, signal) =>
+    prepareUse({ records, reports }, ENGINE_FEATURES[name], signal);
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
     prepareLinks: allowLinks,
+    prepareUse: allowUse,
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,
@@ -262,6 +266,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     gate,
     foreignSeals,
     prepareLinks: allowLinks,
+    prepareUse: allowUse,
     health,
     identity: portIdentity,
     clientCa,

@@ -96,7 +96,10 @@ export async function startMongodb({
     runAs: (login: Login, db: string, command: Document) =>
       once(client(hosts, login, db), db, command),
     /** A client that keeps its connection open. */
-    clientOf: (login: Login, db: string) => client(hosts, login, db),
+    clientOf(login: Login, db: string) {
+      const one = client(hosts, login, db);
+      return { db: (name: string) => one.db(name), [Symbol.asyncDispose]: () => one.close() };
+    },
     /** Stops a server like a crash. */
     kill: (at = 0) => ended(child(at), 'SIGKILL'),
     /** Starts it again with the same data and port. */

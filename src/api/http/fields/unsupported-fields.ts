@@ -195,7 +195,7 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
   {
     at: /^transit\/keys/,
     names: 'hybrid_key_type_ec hybrid_key_type_pqc parameter_set',
-    why: 'there are no post-quantum keys',
+    why: 'there are no hybrid keys, and the type names the parameter set, such as mldsa-65',
   },
   { at: /^transit\/keys/, names: 'key_usages', why: 'limit the uses of a key with policies' },
   {

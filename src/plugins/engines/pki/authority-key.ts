@@ -1,6 +1,7 @@
 import { newKeyPair, type PrivateKey, softwareKey } from '../../../formats/key-pairs/index.ts';
 import { newUuid } from '../../../lib/index.ts';
 import { bindManagedKey, type MessageOf, type ProcedureContext } from '../../../vault/index.ts';
+import type { PrepareUse } from '../first-use.ts';
 import { refused } from './errors.ts';
 import { adoptKey } from './issuers.ts';
 import { choiceOf, keyPairTypeFor } from './key-choice.ts';
@@ -30,6 +31,7 @@ export interface AuthorityKey {
 export async function authorityKey(
   c: ProcedureContext,
   request: AuthorityRequest,
+  prepare: PrepareUse,
 ): Promise<AuthorityKey> {
   const { exported, keyName } = request;
   if (exported === 'existing') {
@@ -52,7 +54,7 @@ export async function authorityKey(
   const created: NewKey = newKey(c.random, keyName, await newKeyPair(type, c.signal));
   return {
     key: softwareKey(created.pkcs8),
-    store: async (at) => (await putKey(at, created)).id,
+    store: async (at) => (await putKey(at, created, () => prepare('mldsa', c.signal))).id,
     exportedKey:
       exported === 'exported'
         ? {

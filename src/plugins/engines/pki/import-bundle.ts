@@ -1,5 +1,9 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { keyPairTypeOf, softwareKey } from '../../../formats/key-pairs/index.ts';
+import {
+  anyKeyPairTypeOf,
+  requireAlgorithmOf,
+  softwareKey,
+} from '../../../formats/key-pairs/index.ts';
 import {
   type PemBlock,
   pemBlocks,
@@ -70,6 +74,7 @@ function certificateIn(der: Uint8Array): ReadCertificate {
 }
 
 function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
+  requireAlgorithmOf(der);
   let key: KeyObject;
   try {
     key = createPrivateKey(toPem(der, label));
@@ -77,10 +82,10 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
     // The error has no cause, because parsers quote their input, which may contain a key.
     throw refused('Cannot read the private key: it is not in PEM, or is encrypted');
   }
-  const type = keyPairTypeOf(key);
+  const type = anyKeyPairTypeOf(key);
   if (type === undefined)
     throw refused(
-      'Cannot use the private key: its type must be RSA 2048, 3072 or 4096, P-256, P-384, P-521 or Ed25519',
+      'Cannot use the private key: its type must be RSA 2048, 3072 or 4096, P-256, P-384, P-521, Ed25519 or ML-DSA',
     );
   return { id, name, type, pkcs8: key.export({ type: 'pkcs8', format: 'der' }) };
 }
@@ -89,10 +94,11 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
 export async function storeBundle(
   at: WriteIn & { readonly nowMs: number },
   { issuers, keys }: Bundle,
+  prepare: () => Promise<void>,
 ) {
   const ofKeys = [];
   for (const key of keys) {
-    const stored = await putKey(at, key);
+    const stored = await putKey(at, key, prepare);
     await adoptKey(at, stored.id, softwareKey(key.pkcs8).publicKey);
     ofKeys.push(stored);
   }

@@ -33,7 +33,7 @@ export function privateKeyText(
   { format, privateKeyFormat }: ResponseForm,
 ): string {
   const { keyType } = choiceOf(type);
-  const isOwn = privateKeyFormat !== 'pkcs8' && keyType !== 'ed25519';
+  const isOwn = privateKeyFormat !== 'pkcs8' && (keyType === 'rsa' || keyType === 'ec');
   const der = isOwn ? ownForm(pkcs8, keyType) : pkcs8;
   const label = isOwn ? `${keyType.toUpperCase()} PRIVATE KEY` : 'PRIVATE KEY';
   return format === 'der' ? Buffer.from(der).toString('base64') : toPem(der, label);

@@ -76,7 +76,11 @@ export const privateKeyFields = {
     httpUnset: 'left-out',
     about: 'The private key; shown only once',
   },
-  privateKeyType: { type: 'string', httpUnset: 'left-out', about: '"rsa", "ec" or "ed25519"' },
+  privateKeyType: {
+    type: 'string',
+    httpUnset: 'left-out',
+    about: '"rsa", "ec", "ed25519" or "mldsa"',
+  },
 } as const satisfies MessageSpec;
 
 export const certificateFields = {

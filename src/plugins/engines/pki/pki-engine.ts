@@ -1,4 +1,5 @@
 import { decodeRecord, type ManagedKeys, type Plugin } from '../../../vault/index.ts';
+import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-deps.ts';
 import { certificateLease } from './certificate-lease.ts';
 import { CrlFiles } from './crl/crl-files.ts';
@@ -56,13 +57,14 @@ import { tidyOn } from './tidy/run-tidy.ts';
 export interface PkiOptions extends AcmeOptions {
   /** Lets requests name a date after their role's `max_ttl` (profile `vault-compat`). */
   readonly isLenient?: boolean;
+  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /** The PKI engine, which runs certificate authorities. They may sign with the keys in HSMs of `managedKeys`. */
 export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): Plugin {
   const crlFiles = new CrlFiles();
   const acme = acmeParts(options);
-  const { isLenient } = options;
+  const { isLenient, prepareUse = alwaysPrepared } = options;
   return {
     kind: 'secrets',
     type: 'pki',
@@ -70,13 +72,13 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
     errors,
     // The order matters: if an HTTP request matches several paths, the first one wins.
     operations: [
-      generateRoot,
+      generateRoot(prepareUse),
       deleteRoot,
-      generateIntermediate,
+      generateIntermediate(prepareUse),
       crossSign,
       signIntermediate,
       signSelfIssued,
-      importBundle,
+      importBundle(prepareUse),
       importCertificates,
       issue(isLenient),
       sign(isLenient),
@@ -95,7 +97,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       deleteIssuer,
       revokeIssuer,
       readIssuerJson,
-      ...keyOperations,
+      ...keyOperations(prepareUse),
       ...settingOperations,
       readCrlConfig,
       putCrlConfig,

@@ -20,7 +20,7 @@ import type { ReadIn } from './mount-records.ts';
 import type { Role } from './role-fields.ts';
 import { policyIn } from './roles.ts';
 import { urlsOf } from './urls.ts';
-import { keyUsagesOf, purposesOf } from './usages.ts';
+import { keyUsagesFor, purposesOf } from './usages.ts';
 
 /** A certificate request. The requester has already proven that they have the private key. */
 export interface RequestedCertificate {
@@ -93,7 +93,7 @@ export function planCertificate(
     publicKey: request.publicKey,
     subject,
     extensions: extensions.present([
-      extensions.keyUsage(keyUsagesOf(role.keyUsage)),
+      extensions.keyUsage(keyUsagesFor(request.publicKey, role.keyUsage)),
       extensions.extendedKeyUsage(purposesOf(role)),
       role.basicConstraintsValidForNonCa ? extensions.ofNoAuthority() : undefined,
       ...ofIssuer(c, issuer, request.publicKey),

@@ -24,8 +24,11 @@ export const subjectFields = {
 
 /** Type and length of a key. */
 export const keyFields = {
-  keyType: text('"rsa", "ec" or "ed25519"'),
-  keyBits: { type: 'uint32', about: 'Length of the key; 0: 2048 for RSA, 256 for EC' },
+  keyType: text('"rsa", "ec", "ed25519" or "mldsa"'),
+  keyBits: {
+    type: 'uint32',
+    about: 'Length of the key; 0: 2048 for RSA, 256 for EC, 65 for ML-DSA',
+  },
 } as const satisfies MessageSpec;
 
 export const signatureFields = {
@@ -61,8 +64,11 @@ export const roleFields = {
   clientFlag: flag('Certificates are for clients'),
   codeSigningFlag: flag('Certificates are for signing code'),
   emailProtectionFlag: flag('Certificates are for e-mail'),
-  keyType: text('"rsa", "ec", "ed25519", or "any" for signing requests'),
-  keyBits: { type: 'uint32', about: 'Length of the key; 0: 2048 for RSA, 256 for EC' },
+  keyType: text('"rsa", "ec", "ed25519", "mldsa", or "any" for signing requests'),
+  keyBits: {
+    type: 'uint32',
+    about: 'Length of the key; 0: 2048 for RSA, 256 for EC, 65 for ML-DSA',
+  },
   ...signatureFields,
   keyUsage: texts('Key usages, such as "DigitalSignature"'),
   extKeyUsage: texts('Extended key usages, such as "ServerAuth"'),

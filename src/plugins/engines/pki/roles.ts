@@ -133,7 +133,8 @@ export function checkRole(input: Role): Role {
 }
 
 /** Returns a role's key length with the default in place of 0, so that readers don't need to know the default. */
-const keyBitsOf = ({ keyType, keyBits }: Role) => keyBits || ({ rsa: 2048, ec: 256 }[keyType] ?? 0);
+const keyBitsOf = ({ keyType, keyBits }: Role) =>
+  keyBits || ({ rsa: 2048, ec: 256, mldsa: 65 }[keyType] ?? 0);
 
 /** Parses a policy: "1.2.3", or JSON with an oid, a notice and a link. @throws StrongroomError `request.invalid` */
 export function policyIn(text: string): CertificatePolicy {

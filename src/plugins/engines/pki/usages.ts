@@ -1,4 +1,6 @@
+import { mlDsaTypeIn } from '../../../formats/key-pairs/index.ts';
 import { extendedKeyUsages, type KeyUsage, keyUsages } from '../../../formats/x509/index.ts';
+import { refused } from './errors.ts';
 import type { Role } from './role-fields.ts';
 
 const folded = (name: string) =>
@@ -12,6 +14,22 @@ const purposes = new Map(Object.entries(extendedKeyUsages).map(([name, id]) => [
 /** Key usages by the names in requests. Unknown names are ignored. */
 export const keyUsagesOf = (names: readonly string[]): readonly KeyUsage[] =>
   names.flatMap((name) => usageNames.get(folded(name)) ?? []);
+
+const SIGNING_USAGES: readonly KeyUsage[] = [
+  'DigitalSignature',
+  'ContentCommitment',
+  'CertSign',
+  'CRLSign',
+];
+
+/** The key usages of a certificate for a key. One for ML-DSA may only have those that sign, and needs one (RFC 9881 5). */
+export function keyUsagesFor(publicKey: Uint8Array, names: readonly string[]): readonly KeyUsage[] {
+  const usages = keyUsagesOf(names);
+  if (usages.length === 0 || mlDsaTypeIn(publicKey) === undefined) return usages;
+  const signing = usages.filter((usage) => SIGNING_USAGES.includes(usage));
+  if (signing.length > 0) return signing;
+  throw refused('An ML-DSA key can only sign, but key_usage does not allow that');
+}
 
 type Purposes = Pick<
   Role,

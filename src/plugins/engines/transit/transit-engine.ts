@@ -1,5 +1,6 @@
 import { SystemRandom } from '../../../lib/index.ts';
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
+import { alwaysPrepared } from '../first-use.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
 import { rotated } from './keys/new-version.ts';
@@ -26,7 +27,7 @@ import { verifyOperation } from './operations/verify.ts';
  *
  * @param managed keys in HSMs, which can sign and decrypt, too.
  */
-export function transitEngine(managed: ManagedKeys): Plugin {
+export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared): Plugin {
   const random = new SystemRandom();
   const sampling = new EncryptionSampling();
   return {
@@ -34,7 +35,7 @@ export function transitEngine(managed: ManagedKeys): Plugin {
     type: ENGINE,
     about: 'Encrypts and signs with keys that stay in the vault.',
     operations: [
-      ...keyOperations(managed),
+      ...keyOperations(managed, prepareUse),
       ...changeOperations(managed),
       ...certificateOperations(managed),
       encryptOperation(sampling),
@@ -46,8 +47,8 @@ export function transitEngine(managed: ManagedKeys): Plugin {
       dataKeyOperation(sampling),
       exportOperation(),
       exportWrappedOperation(),
-      ...importOperations,
-      ...backupOperations,
+      ...importOperations(prepareUse),
+      ...backupOperations(prepareUse),
       ...settingOperations,
       ...toolOperations,
     ],

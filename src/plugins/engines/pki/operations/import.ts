@@ -1,4 +1,5 @@
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
+import { alwaysPrepared, type PrepareUse } from '../../first-use.ts';
 import { refused } from '../errors.ts';
 import { readBundle, storeBundle } from '../import-bundle.ts';
 import { type Issuer, requireIssuer } from '../issuers.ts';
@@ -23,6 +24,7 @@ function importing(
     readonly http?: { readonly alsoAt: readonly string[] };
   },
   mayHaveKeys: boolean,
+  prepare = alwaysPrepared,
 ): Operation {
   return defineOperation({
     ...face,
@@ -47,7 +49,7 @@ function importing(
         const { result } = await c.transact(
           async (storage) => {
             const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const stored = await storeBundle(at, bundle);
+            const stored = await storeBundle(at, bundle, () => prepare('mldsa', c.signal));
             return {
               ...stored,
               warnings: stored.importedIssuers.flatMap((id) =>
@@ -75,15 +77,17 @@ function warningsOf({ id, record, certificate }: Issuer, nowMs: number): readonl
   ].filter((warning) => warning !== false);
 }
 
-export const importBundle: Operation = importing(
-  {
-    name: 'pki.importBundle',
-    summary: 'Imports CAs with their keys',
-    pathTemplate: '{mount}/issuers/import/bundle',
-    http: { alsoAt: ['{mount}/config/ca'] },
-  },
-  true,
-);
+export const importBundle = (prepare: PrepareUse): Operation =>
+  importing(
+    {
+      name: 'pki.importBundle',
+      summary: 'Imports CAs with their keys',
+      pathTemplate: '{mount}/issuers/import/bundle',
+      http: { alsoAt: ['{mount}/config/ca'] },
+    },
+    true,
+    prepare,
+  );
 
 export const importCertificates: Operation = importing(
   {

@@ -15,6 +15,7 @@ import {
   type ProcedureContext,
   revision,
 } from '../../../../vault/index.ts';
+import { alwaysPrepared, type PrepareUse } from '../../first-use.ts';
 import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
@@ -42,35 +43,36 @@ import { issuing } from './issue.ts';
 
 const { ttlMs: _, notBefore: __, notAfter: ___, ...requestFields } = authorityFields;
 
-export const generateIntermediate: Operation = defineOperation({
-  name: 'pki.generateIntermediate',
-  summary: 'Creates a key and a signing request (CSR) for an intermediate CA',
-  pathTemplate: '{mount}/intermediate/generate/{exported}',
-  http: { alsoAt: ['{mount}/issuers/generate/intermediate/{exported}'] },
-  capability: 'update',
-  engine: 'pki',
-  addsData: true,
-  request: {
-    mount,
-    exported: {
-      type: 'string',
-      max: 16,
-      about:
-        '"internal": the key never leaves the vault; "exported": it is returned once; "existing": see keyRef; "kms": it is in an HSM, see managedKeyName',
+export const generateIntermediate = (prepare: PrepareUse): Operation =>
+  defineOperation({
+    name: 'pki.generateIntermediate',
+    summary: 'Creates a key and a signing request (CSR) for an intermediate CA',
+    pathTemplate: '{mount}/intermediate/generate/{exported}',
+    http: { alsoAt: ['{mount}/issuers/generate/intermediate/{exported}'] },
+    capability: 'update',
+    engine: 'pki',
+    addsData: true,
+    request: {
+      mount,
+      exported: {
+        type: 'string',
+        max: 16,
+        about:
+          '"internal": the key never leaves the vault; "exported": it is returned once; "existing": see keyRef; "kms": it is in an HSM, see managedKeyName',
+      },
+      addBasicConstraints: { type: 'bool', about: 'Say in the request that it is for a CA' },
+      ...requestFields,
+      ...newKeyFields,
     },
-    addBasicConstraints: { type: 'bool', about: 'Say in the request that it is for a CA' },
-    ...requestFields,
-    ...newKeyFields,
-  },
-  response: {
-    revision,
-    csr: { type: 'string', sensitive: true, about: 'The signing request or bundle, in PEM' },
-    keyId: issuerFields.keyId,
-    ...privateKeyFields,
-    warnings,
-  },
-  run: { kind: 'procedure', handle: (c, request) => requestFor(c, request) },
-});
+    response: {
+      revision,
+      csr: { type: 'string', sensitive: true, about: 'The signing request or bundle, in PEM' },
+      keyId: issuerFields.keyId,
+      ...privateKeyFields,
+      warnings,
+    },
+    run: { kind: 'procedure', handle: (c, request) => requestFor(c, request, prepare) },
+  });
 
 export const crossSign: Operation = defineOperation({
   name: 'pki.crossSign',
@@ -93,10 +95,8 @@ export const crossSign: Operation = defineOperation({
   run: {
     kind: 'procedure',
     async handle(c, request) {
-      const { csr: signingRequest, keyId } = await requestFor(c, {
-        ...request,
-        exported: 'existing',
-      });
+      const existing = { ...request, exported: 'existing' };
+      const { csr: signingRequest, keyId } = await requestFor(c, existing, alwaysPrepared);
       return { csr: signingRequest, keyId };
     },
   },
@@ -107,7 +107,7 @@ type IntermediateRequest = MessageOf<typeof requestFields & typeof newKeyFields>
   readonly addBasicConstraints: boolean;
 };
 
-async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
+async function requestFor(c: ProcedureContext, fields: IntermediateRequest, prepare: PrepareUse) {
   const requested = withoutEmptyTexts(fields);
   requireForm(requested);
   const { subject, altNames } = authorityNames({
@@ -116,7 +116,7 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
     notBefore: '',
     notAfter: '',
   });
-  const { key, store, exportedKey } = await authorityKey(c, requested);
+  const { key, store, exportedKey } = await authorityKey(c, requested, prepare);
   const wanted = extensions.present([
     extensions.altNames(altNames, true),
     requested.addBasicConstraints ? extensions.ofAuthority(undefined) : undefined,

@@ -9,6 +9,7 @@ import {
   pageOf,
   revision,
 } from '../../../../vault/index.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { authorityKey } from '../authority-key.ts';
 import { refused } from '../errors.ts';
 import { importKey } from '../import-bundle.ts';
@@ -35,10 +36,10 @@ const listedKey = message('PkiListedKey', {
 const keyFields = {
   keyId: text('Its id'),
   keyName: text('Name of the key, if any'),
-  keyType: text('"rsa", "ec" or "ed25519"'),
+  keyType: text('"rsa", "ec", "ed25519" or "mldsa"'),
 } as const;
 
-export const keyOperations: readonly Operation[] = [
+export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
   defineOperation({
     name: 'pki.listKeys',
     summary: 'Lists the keys of the mount',
@@ -157,7 +158,7 @@ export const keyOperations: readonly Operation[] = [
       async handle(c, request) {
         if (request.exported === 'existing')
           throw refused('The key must be internal, exported or kms');
-        const { key, store, exportedKey } = await authorityKey(c, request);
+        const { key, store, exportedKey } = await authorityKey(c, request, prepare);
         const answer = (keyId: string) => ({
           keyId,
           keyName: request.keyName,
@@ -191,7 +192,7 @@ export const keyOperations: readonly Operation[] = [
         const { result } = await c.transact(
           async (storage) => {
             const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const { id } = await putKey(at, imported);
+            const { id } = await putKey(at, imported, () => prepare('mldsa', c.signal));
             const { record, key } = requireKey(at, id);
             await adoptKey(at, id, key.publicKey);
             return { keyId: id, keyName: record.name, keyType: choiceOf(record.type).keyType };

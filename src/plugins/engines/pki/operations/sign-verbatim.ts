@@ -17,7 +17,7 @@ import { csr, issuerRef, leafFields, leafResponse, mount } from '../messages.ts'
 import { chainOf, EMPTY_NAME_BYTES, ofIssuer } from '../plan-certificate.ts';
 import { type Role, roleDefaults, roleFields, signatureFields } from '../role-fields.ts';
 import { requireRole } from '../roles.ts';
-import { keyUsagesOf, purposesOf } from '../usages.ts';
+import { keyUsagesFor, purposesOf } from '../usages.ts';
 import { answerWith, issuerOfRole, issuing } from './issue.ts';
 
 const anyRole = changedFields(roleFields, {}, undefined, {
@@ -86,7 +86,7 @@ export const signVerbatim = (isLenient = false): Operation =>
           );
           const usages = requested.keyUsage.length > 0 ? requested.keyUsage : role.keyUsage;
           const defaults = extensions.present([
-            extensions.keyUsage(keyUsagesOf(usages)),
+            extensions.keyUsage(keyUsagesFor(request.publicKey, usages)),
             extensions.extendedKeyUsage(purposesOf({ ...anyRole, ...requested })),
             ...ofIssuer(at, issuer, request.publicKey),
           ]);

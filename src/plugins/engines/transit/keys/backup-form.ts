@@ -12,7 +12,7 @@ export interface WholeKey {
 }
 
 /** The key types, at the indexes that are their numbers in OpenBao's backups. */
-export const typeNumbers: readonly KeyType[] = [
+const numbered: readonly KeyType[] = [
   'aes256-gcm96',
   'ecdsa-p256',
   'ed25519',
@@ -26,6 +26,17 @@ export const typeNumbers: readonly KeyType[] = [
   'hmac',
   'xchacha20-poly1305',
 ];
+
+/**
+ * The key types by their numbers. Those of ML-DSA are our own, so other vaults refuse such a backup and can't misread it.
+ * Its versions have `key` and `public_key` in DER.
+ */
+export const typeNumbers: ReadonlyMap<number, KeyType> = new Map([
+  ...numbered.entries(),
+  [1044, 'mldsa-44'],
+  [1065, 'mldsa-65'],
+  [1087, 'mldsa-87'],
+]);
 
 /** The most certificates that one version of a key can have in a backup. */
 export const CERTIFICATES_MAX = 16;

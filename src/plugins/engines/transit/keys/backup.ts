@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { isMlDsa } from '../../../../formats/key-pairs/index.ts';
 import { pemBlocks } from '../../../../formats/x509/index.ts';
 import { CONVERGENT, HKDF, NANOSECONDS, typeNumbers, type WholeKey } from './backup-form.ts';
 import { publicPem } from './describe-key.ts';
@@ -19,7 +20,7 @@ export function backupText(name: string, { key, versions }: WholeKey): string {
   const moment = ([atMs, version]: readonly [number, number]) => ({ time: isoTime(atMs), version });
   const policy = {
     name,
-    type: typeNumbers.indexOf(key.type),
+    type: [...typeNumbers].find(([, type]) => type === key.type)?.[0],
     keys: Object.fromEntries(used),
     ...(key.keyBytes === undefined ? {} : { key_size: key.keyBytes }),
     derived: key.isDerived ?? false,
@@ -68,6 +69,7 @@ function storedVersion(key: KeyRecord, version: VersionRecord): object {
   };
   const { key: secret, publicKey = '' } = version;
   if (pairTypeOf(key.type) === undefined) return { ...common, key: secret ?? '' };
+  if (isMlDsa(key.type)) return { ...common, key: secret ?? '', public_key: publicKey };
   const spki = Buffer.from(publicKey, 'base64');
   const pkcs8 = secret === undefined ? undefined : Buffer.from(secret, 'base64');
   if (key.type === 'ed25519') {

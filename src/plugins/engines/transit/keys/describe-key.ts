@@ -1,5 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isMlDsa, mlDsaPublic, requireAlgorithmOf } from '../../../../formats/key-pairs/index.ts';
 import { type MessageOf, message, type ReadContext, revision } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
 import { ed25519Public } from './ed25519.ts';
@@ -12,7 +13,8 @@ const version = message('TransitKeyVersion', {
   createdAtMs: { type: 'uint64', about: 'When it was created or imported' },
   publicKey: {
     type: 'string',
-    about: 'For key pairs: the public key in PEM, or the 32 bytes of an Ed25519 key in base64',
+    about:
+      'For key pairs: the public key in PEM, or the bytes of an Ed25519 or ML-DSA key in base64',
   },
   certificateChain: { type: 'string', about: 'Its certificate chain, in PEM' },
 });
@@ -154,6 +156,8 @@ function momentOf(moment: readonly [atMs: number, version: number] | undefined) 
 
 function publicKeyText(key: KeyRecord, record: VersionRecord, by: Uint8Array): string {
   if (pairTypeOf(key.type) === undefined) return '';
+  if (isMlDsa(key.type))
+    return mlDsaPublic(Buffer.from(record.publicKey ?? '', 'base64')).toString('base64');
   if (key.type !== 'ed25519') return publicPem(record);
   if (key.isDerived !== true)
     return ed25519Public(Buffer.from(record.publicKey ?? '', 'base64')).toString('base64');
@@ -163,6 +167,7 @@ function publicKeyText(key: KeyRecord, record: VersionRecord, by: Uint8Array): s
 
 export function publicPem({ publicKey = '' }: VersionRecord): string {
   const spki = Buffer.from(publicKey, 'base64');
+  requireAlgorithmOf(spki);
   const key = createPublicKey({ key: spki, format: 'der', type: 'spki' });
   return key.export({ type: 'spki', format: 'pem' }).toString();
 }

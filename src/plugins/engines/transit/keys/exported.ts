@@ -1,4 +1,10 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import {
+  isMlDsa,
+  mlDsaPublic,
+  mlDsaSeed,
+  requireAlgorithmOf,
+} from '../../../../formats/key-pairs/index.ts';
 import { publicPem } from './describe-key.ts';
 import { ed25519Both, ed25519Public } from './ed25519.ts';
 import { invalid } from './faults.ts';
@@ -48,6 +54,8 @@ function publicText(type: KeyType, version: VersionRecord, format: Format): stri
   const { publicKey = '' } = version;
   if (type === 'ed25519' && (format === '' || format === 'raw'))
     return ed25519Public(Buffer.from(publicKey, 'base64')).toString('base64');
+  if (isMlDsa(type) && (format === '' || format === 'raw'))
+    return mlDsaPublic(Buffer.from(publicKey, 'base64')).toString('base64');
   if (format === 'raw') throw noRawForm(type);
   return format === 'der' ? publicKey : publicPem(version);
 }
@@ -62,12 +70,20 @@ function privateText(
   const isPlain = format === '' || format === 'raw';
   if (type === 'ed25519' && isPlain)
     return ed25519Both(pkcs8, Buffer.from(publicKey, 'base64')).toString('base64');
-  if (format === 'raw') throw noRawForm(type);
+  if (format === 'raw' && !isMlDsa(type)) throw noRawForm(type);
   if (format === 'der') return key;
+  requireAlgorithmOf(pkcs8);
   const privateKey = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+  if (isMlDsa(type) && isPlain) return seedText(privateKey);
   return format === 'pem'
     ? pem(privateKey, 'pkcs8')
     : pem(privateKey, isRsa(type) ? 'pkcs1' : 'sec1');
+}
+
+function seedText(key: KeyObject): string {
+  const seed = mlDsaSeed(key);
+  if (seed === undefined) throw invalid('it was imported without its seed: use "der" or "pem"');
+  return seed.toString('base64');
 }
 
 function pem(key: KeyObject, type: 'pkcs8' | 'pkcs1' | 'sec1'): string {

@@ -1,4 +1,4 @@
-import { type KeyPairType, keyPairTypes } from '../../../../formats/key-pairs/index.ts';
+import { type KeyPairType, keyPairTypes, mlDsaTypes } from '../../../../formats/key-pairs/index.ts';
 
 /** The cipher of a symmetric key: its name in Node, and the lengths of key and nonce. */
 export interface CipherTraits {
@@ -19,10 +19,12 @@ type CipherType = keyof typeof ciphers;
 /** The types of transit keys, by Vault's names. They are stored, so they must never change. */
 export type KeyType = CipherType | KeyPairType | 'hmac';
 
+const pairTypes = [...keyPairTypes, ...mlDsaTypes];
+
 export const DEFAULT_TYPE: KeyType = 'aes256-gcm96';
 export const keyTypes: readonly KeyType[] = [
   ...(Object.keys(ciphers) as CipherType[]),
-  ...keyPairTypes,
+  ...pairTypes,
   'hmac',
 ];
 
@@ -32,7 +34,7 @@ export function cipherOf(type: KeyType): CipherTraits | undefined {
 }
 
 export function pairTypeOf(type: KeyType): KeyPairType | undefined {
-  return keyPairTypes.find((candidate) => candidate === type);
+  return pairTypes.find((candidate) => candidate === type);
 }
 
 export function isRsa(type: KeyType): boolean {

@@ -1,3 +1,4 @@
+import { isMlDsa, requireMlDsa } from '../../../../formats/key-pairs/index.ts';
 import { invalid } from './faults.ts';
 import { isRotatable, type KeyRecord } from './key-record.ts';
 import { can, cipherOf, DEFAULT_TYPE, type KeyType, keyTypes } from './key-type.ts';
@@ -32,6 +33,7 @@ export interface RequestedKey {
 export function newKeyRecord(request: RequestedKey, keySize = 0): KeyRecord {
   const type = keyTypes.find((candidate) => candidate === (request.type || DEFAULT_TYPE));
   if (type === undefined) throw invalid(`unknown key type ${JSON.stringify(request.type)}`);
+  if (isMlDsa(type)) requireMlDsa();
   requireSense(type, request, keySize);
   requirePeriod(request.autoRotatePeriodMs);
   return {

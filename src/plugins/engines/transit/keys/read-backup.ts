@@ -1,6 +1,6 @@
 import { createECDH, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { keyPairTypeOf } from '../../../../formats/key-pairs/index.ts';
+import { anyKeyPairTypeOf, isMlDsa, requireMlDsa } from '../../../../formats/key-pairs/index.ts';
 import { certificatePem } from '../../../../formats/x509/index.ts';
 import { bytesOfBase64 } from '../../../../lib/index.ts';
 import {
@@ -23,6 +23,7 @@ import { newKeyRecord, requireLength } from './new-key-record.ts';
 export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly name: string }> {
   const { policy, archived_keys: archived } = parsed(backup);
   const type = typeOf(policy);
+  if (isMlDsa(type)) requireMlDsa();
   const { latest_version: latest, min_available_version: minAvailable } = policy;
   if (policy.derived && policy.kdf !== HKDF) throw unusable('it uses an obsolete key derivation');
   const first = Math.max(1, minAvailable);
@@ -99,7 +100,7 @@ function parsed(backup: string): Backup {
  * recognized because `key` and `hmac_key` are equal.
  */
 function typeOf({ type, keys }: Backup['policy']): KeyType {
-  const named = typeNumbers[type];
+  const named = typeNumbers.get(type);
   if (named === undefined) throw unusable('its key type is not supported');
   const isHmac = Object.values(keys).every(({ key, hmac_key }) => key === hmac_key);
   return named === 'xchacha20-poly1305' && isHmac ? 'hmac' : named;
@@ -127,7 +128,7 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
   } catch {
     throw damaged();
   }
-  if (keyPairTypeOf(opened) !== type) throw unusable('one of its versions is of another type');
+  if (anyKeyPairTypeOf(opened) !== type) throw unusable('one of its versions is of another type');
   const isPrivate = opened.type === 'private';
   const publicPart = isPrivate ? createPublicKey(opened) : opened;
   const publicKey = publicPart.export({ type: 'spki', format: 'der' }).toString('base64');
@@ -139,6 +140,7 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
 /** Opens a key pair from a backup. Throws if its numbers don't belong together, which Node doesn't check. */
 function openedPair(type: KeyType, stored: StoredVersion): KeyObject {
   if (type === 'ed25519') return openedEd25519(stored);
+  if (isMlDsa(type)) return openedMlDsa(stored);
   return isRsa(type) ? openedRsa(stored) : openedEcdsa(type, stored);
 }
 
@@ -149,6 +151,12 @@ function openedEd25519({ key, public_key: publicKey }: StoredVersion): KeyObject
   }
   const x = Buffer.from(publicKey, 'base64').toString('base64url');
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
+}
+
+function openedMlDsa({ key, public_key: publicKey }: StoredVersion): KeyObject {
+  return key === ''
+    ? createPublicKey({ key: Buffer.from(publicKey, 'base64'), format: 'der', type: 'spki' })
+    : createPrivateKey({ key: Buffer.from(key, 'base64'), format: 'der', type: 'pkcs8' });
 }
 
 const curves: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import type { HashName, SignatureForm } from '../../../../formats/key-pairs/index.ts';
+import { type HashName, isMlDsa, type SignatureForm } from '../../../../formats/key-pairs/index.ts';
 import { type MessageOf } from '../../../../vault/index.ts';
 import { invalid } from './faults.ts';
 import { isRsa, type KeyType } from './key-type.ts';
@@ -98,8 +98,11 @@ export function signatureForm(
   const isJws = marshalings[request.marshalingAlgorithm];
   if (isJws === undefined || !Object.hasOwn(marshalings, request.marshalingAlgorithm))
     throw invalid('"marshalingAlgorithm" must be "asn1" or "jws"');
-  // Ed25519 hashes the message itself, with a fixed algorithm.
-  if (type === 'ed25519') return hashNamed(request.hashAlgorithm) && { isJws };
+  if (isMlDsa(type) && (request.prehashed || request.hashAlgorithm === 'mldsa-mu'))
+    throw invalid('ML-DSA signs whole messages: "prehashed" and "mldsa-mu" are not supported');
+  if (isMlDsa(type) && request.hashAlgorithm === 'none') return { isJws };
+  // Ed25519 and ML-DSA hash the message themselves, with a fixed algorithm.
+  if (type === 'ed25519' || isMlDsa(type)) return hashNamed(request.hashAlgorithm) && { isJws };
   const { prehashed: isHashed, signatureAlgorithm: algorithm } = request;
   if (!isRsa(type)) return { isJws, isHashed, hash: hashNamed(request.hashAlgorithm) };
   if (!['', 'pss', 'pkcs1v15'].includes(algorithm))

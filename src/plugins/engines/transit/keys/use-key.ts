@@ -1,4 +1,4 @@
-import type { PrivateKey } from '../../../../formats/key-pairs/index.ts';
+import { isMlDsa, type PrivateKey, requireMlDsa } from '../../../../formats/key-pairs/index.ts';
 import type { ManagedKeys, ReadContext } from '../../../../vault/index.ts';
 import { invalid, refused, unknownKey } from './faults.ts';
 import type { KeyRecord } from './key-record.ts';
@@ -35,6 +35,7 @@ export class KeyInUse {
   /** Rejects a use that the key doesn't support, such as signing. @throws StrongroomError `request.invalid` */
   require(use: KeyUse): void {
     const { type } = this.record;
+    if (isMlDsa(type)) requireMlDsa();
     if (isFor(use, this.record)) return;
     throw invalid(
       can[use](type)

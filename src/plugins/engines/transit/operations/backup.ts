@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isMlDsa } from '../../../../formats/key-pairs/index.ts';
 import {
   defineOperation,
   type Operation,
@@ -7,6 +8,7 @@ import {
   type StorageTransaction,
   type StorageView,
 } from '../../../../vault/index.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { backupText } from '../keys/backup.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
@@ -25,7 +27,7 @@ import { usable } from './change-key.ts';
 import { keys } from './keys.ts';
 
 const BACKUP_BYTES_MAX = 16 * 1024 * 1024;
-/** How many versions of a key one transaction restores. With the largest keys, they take half of the allowed size. */
+/** How many versions of a key one transaction restores. With the largest RSA keys, they take half of the allowed size. */
 const AT_ONCE = 500;
 const backup = {
   type: 'string',
@@ -34,7 +36,7 @@ const backup = {
   about: 'The key with all of its versions, in plain text',
 } as const;
 
-export const backupOperations: readonly Operation[] = [
+export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
   defineOperation({
     name: 'transit.backUpKey',
     summary: 'Returns a plaintext backup of a key, if this is allowed',
@@ -87,6 +89,7 @@ export const backupOperations: readonly Operation[] = [
         const { key, versions, name: before } = await keyOfBackup(request.backup);
         // The name in a backup may be anything, so it is checked like one in a request.
         const name = keys.spelled(request.name || before);
+        if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
         const first = key.latest - versions.length + 1;
         for (let at = 0; at < versions.length; at += AT_ONCE) {
           const isLast = at + AT_ONCE >= versions.length;

@@ -1,4 +1,5 @@
 import { createPrivateKey } from 'node:crypto';
+import { requireAlgorithmOf } from '../../../../formats/key-pairs/index.ts';
 import { defineOperation, type Operation } from '../../../../vault/index.ts';
 import { invalid, refused } from '../keys/faults.ts';
 import { type KeyRecord, readVersion } from '../keys/key-record.ts';
@@ -61,6 +62,7 @@ function bytesToWrap({ type }: KeyRecord, key: string | undefined): Buffer {
   if (key === undefined) throw invalid('only the public key of this version is stored');
   const bytes = Buffer.from(key, 'base64');
   if (pairTypeOf(type) === undefined) return bytes;
+  requireAlgorithmOf(bytes);
   // The key pair is encoded again, because one from a backup may have a different encoding.
   const pair = createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' });
   bytes.fill(0);

@@ -1,11 +1,12 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
-import { keyPairTypeOf } from '../../../../formats/key-pairs/index.ts';
+import { anyKeyPairTypeOf, isMlDsa, requireMlDsa } from '../../../../formats/key-pairs/index.ts';
 import {
   defineOperation,
   type Operation,
   revision,
   type WriteContext,
 } from '../../../../vault/index.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
   type KeyRecord,
@@ -48,7 +49,7 @@ interface KeyMaterial {
   readonly hashFunction: string;
 }
 
-export const importOperations: readonly Operation[] = [
+export const importOperations = (prepare: PrepareUse): readonly Operation[] => [
   defineOperation({
     name: 'transit.getWrappingKey',
     summary: 'Returns the public key for wrapping keys before an import',
@@ -94,6 +95,7 @@ export const importOperations: readonly Operation[] = [
         const imported = await importedMaterial(c, key, request);
         const keyBytes = key.type === 'hmac' ? { keyBytes: bytesIn(imported) } : {};
         addVersion(c, name, { ...key, ...keyBytes }, imported);
+        if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
         return {};
       },
     },
@@ -150,6 +152,7 @@ async function importedMaterial(
   key: KeyRecord,
   imported: KeyMaterial,
 ): Promise<VersionRecord> {
+  if (isMlDsa(key.type)) requireMlDsa();
   const hasCiphertext = imported.ciphertext.length > 0;
   if (hasCiphertext === (imported.publicKey !== ''))
     throw invalid('either "ciphertext" or "publicKey" is required to import it');
@@ -192,7 +195,8 @@ function parsedKey(parse: () => KeyObject): KeyObject {
 }
 
 function requireType({ type }: KeyRecord, parsed: KeyObject): void {
-  if (keyPairTypeOf(parsed) !== type) throw invalid(`the input is not a key of the type ${type}`);
+  if (anyKeyPairTypeOf(parsed) !== type)
+    throw invalid(`the input is not a key of the type ${type}`);
 }
 
 function bytesIn({ key = '' }: VersionRecord): number {

@@ -28,7 +28,7 @@ const fields = {
   context,
   signature: {
     type: 'string',
-    max: 4096,
+    max: 8192,
     fromHttp: spelledOnce,
     about: 'The signature, as returned by signing',
   },
