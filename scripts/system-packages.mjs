@@ -89,6 +89,9 @@ const PACKAGES = {
     tool('jq', '/usr/bin/jq'),
     // Most web servers get their certificates by ACME with it.
     server('certbot', '/usr/bin/certbot'),
+    // The vault orders certificates from this ACME server, and proves its names in this DNS server.
+    server('pebble', '/usr/bin/pebble'),
+    server('knot', '/usr/sbin/knotd'),
     // Two clients for SCEP, with which devices get certificates.
     server('certmonger', '/usr/lib/certmonger/scep-submit'),
     fixed('strongswan-pki', '/usr/bin/pki'),

@@ -15,6 +15,7 @@ import {
   userpass,
 } from '../plugins/auth/index.ts';
 import {
+  acmeEngine,
   awsEngine,
   azureEngine,
   databaseEngine,
@@ -122,6 +123,7 @@ export function plugins(
     githubEngine({ allowAddresses }),
     googleEngine(),
     azureEngine(),
+    acmeEngine({ allowAddresses, prepareUse }),
     approle(),
     userpass(),
     cert(certificateReader, { allowAddresses }),

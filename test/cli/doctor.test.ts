@@ -39,6 +39,7 @@ const sound: Answers = {
     unowned === true || Number(olderThanMs) > 0 ? {} : { secrets: [{ path: 'secret/a' }] },
   'leak.list': {},
   'namespace.listAuth': {},
+  'namespace.listMounts': {},
 };
 
 interface Report {
@@ -110,6 +111,21 @@ it.each<[string, Answers, string, RegExp]>([
     },
     'azure-roles',
     /^auth\/entra\/role\/loose is bound only to names$/,
+  ],
+  [
+    'public certificates whose renewal fails or is overdue',
+    {
+      'namespace.listMounts': { mounts: [{ type: 'acme', path: 'public/' }] },
+      'acme.listCerts': ({ after }) => {
+        const fine = { name: 'a', problem: '', renewsAtMs: Date.now(), expiresAtMs: 0 };
+        const late = { ...fine, name: 'c', renewsAtMs: 1, expiresAtMs: DAY_MS };
+        return after === ''
+          ? { items: [fine, { ...fine, name: 'b', problem: 'No DNS' }], more: true }
+          : { items: [late] };
+      },
+    },
+    'acme-renewals',
+    /^public\/certs\/b \(not issued yet\): No DNS; public\/certs\/c \(valid until 1970-01-02.*overdue$/,
   ],
   [
     'a node without TLS',

@@ -8,8 +8,15 @@ import { azureRolesCheck } from './azure-roles-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { Facts } from './facts.ts';
+import { renewalsCheck } from './renewals-check.ts';
 
-const checks: readonly Check[] = [...clusterChecks, alertCheck, azureRolesCheck, ...accessChecks];
+const checks: readonly Check[] = [
+  ...clusterChecks,
+  alertCheck,
+  azureRolesCheck,
+  renewalsCheck,
+  ...accessChecks,
+];
 
 interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
   readonly result: 'ok' | 'trouble' | 'unknown' | 'skipped';

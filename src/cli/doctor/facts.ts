@@ -4,7 +4,14 @@ import type { Cli } from '../cli.ts';
 import type { CallOptions } from '../io.ts';
 
 /** The response that `--show-policy` assumes, so that the other requests are made, too. */
-const assumed = { members: [{}], mounts: [{ type: 'azure', path: '+' }], keys: ['+'] };
+const assumed = {
+  members: [{}],
+  mounts: [
+    { type: 'azure', path: '+' },
+    { type: 'acme', path: '+' },
+  ],
+  keys: ['+'],
+};
 
 /** The response of one node, with the times between which it was created. */
 export type OfNode<Name extends string> = ResponseOf<Name> & {

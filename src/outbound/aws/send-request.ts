@@ -54,7 +54,11 @@ const UNSENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|EPERM/
  */
 export async function sendRequest<Content>(
   url: string,
-  request: { readonly headers: Readonly<Record<string, string>>; readonly body: string },
+  request: {
+    readonly method?: 'GET' | 'POST';
+    readonly headers: Readonly<Record<string, string>>;
+    readonly body: string;
+  },
   read: (response: HttpResponse) => Promise<ReadResponse<Content>> | ReadResponse<Content>,
   options: SendOptions,
 ): Promise<AwsResponse<Content>> {
@@ -82,8 +86,8 @@ async function attempt<Content>(
 ): Promise<AwsResponse<Content> | Failure> {
   try {
     const response = await sendOutside(url, {
-      ...request,
       method: 'POST',
+      ...request,
       answerBytesMax,
       signal: AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS_MAX)]),
       reach,

@@ -6,6 +6,7 @@ import { deliveredSecrets } from './kv/delivered-secrets.ts';
 import { orderedSecrets } from './kv/rotation/ordered-secrets.ts';
 
 export type { RotationResult } from '../account-rotation/index.ts';
+export { acmeEngine } from './acme/acme-engine.ts';
 export { awsEngine } from './aws/aws-engine.ts';
 export { azureEngine } from './azure/azure-engine.ts';
 export { databaseEngine } from './database/database-engine.ts';

@@ -6,6 +6,7 @@ import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import {
+  ACME_FORMAT,
   LINKED_FORMAT,
   NEW_KEYS_FORMAT,
   noteFormat,
@@ -43,6 +44,7 @@ const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'lin
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
+  acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
 } as const satisfies Record<string, Feature>;
 /** The newest format first. */
 const FEATURES = [...Object.values(ENGINE_FEATURES), LINKS, SEAL_WRAPPED];

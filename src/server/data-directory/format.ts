@@ -18,6 +18,8 @@ export const SEAL_WRAPPED_FORMAT = 2;
 export const LINKED_FORMAT = 3;
 /** The format with ML-DSA keys. An older release would take one for a symmetric key, and damage it by a rotation. */
 export const NEW_KEYS_FORMAT = 4;
+/** The format with the ACME engine. An older release would let its certificates expire without a warning. */
+export const ACME_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

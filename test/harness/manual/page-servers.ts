@@ -6,9 +6,11 @@ import { type Claims, startIdentityProvider } from '../identity-provider.ts';
 import { startKubernetesApi } from '../kubernetes-api.ts';
 import { startKubernetesCluster } from '../kubernetes-cluster.ts';
 import { startGithubUsers } from '../servers/github-users.ts';
+import { hasKnot, startKnot } from '../servers/knot.ts';
 import { hasMariadb, startMariadb } from '../servers/mariadb.ts';
 import { hasMongodb, startMongodb } from '../servers/mongodb.ts';
 import { hasMonitoring, startMonitoring } from '../servers/monitoring.ts';
+import { hasPebble, startPebble } from '../servers/pebble.ts';
 import { hasPostgres, startPostgres } from '../servers/postgres.ts';
 import { hasRabbitmq, startRabbitmq } from '../servers/rabbitmq.ts';
 import { hasRedis, startRedis } from '../servers/redis.ts';
@@ -46,6 +48,7 @@ export const pageServers: Readonly<Record<string, Start | false>> = {
   LDAP: hasDirectory && directory,
   'Active Directory': hasDomainController && domain,
   RabbitMQ: hasRabbitmq && rabbitmq,
+  'a public CA': hasPebble && hasKnot && publicCa,
   Kubernetes: cluster,
   'a pod': pod,
   GitHub: github,
@@ -168,6 +171,21 @@ async function rabbitmq(identity: TestIdentity): Promise<PageServer> {
     actual: { 'mq.example.com:15671': `127.0.0.1:${server.securePort}` },
     files: {},
   };
+}
+
+async function publicCa(identity: TestIdentity): Promise<PageServer> {
+  const knot = await startKnot(Buffer.from(PASSWORD).toString('base64'));
+  const pebble = await startPebble(knot.address, { identity });
+  const stop = async () => {
+    await pebble[Symbol.asyncDispose]();
+    await knot[Symbol.asyncDispose]();
+  };
+  const actual = {
+    'https://acme.example.net/directory': `${pebble.config.directory_url} ca_cert=@ca.pem`,
+    'ns1.example.com': knot.address,
+    'ns2.example.com': knot.address,
+  };
+  return { server: { [Symbol.asyncDispose]: stop }, actual, files: { 'ca.pem': identity.ca } };
 }
 
 async function alertmanager(): Promise<PageServer> {

@@ -5,6 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import { type Api, ModelCheck } from '../provider-models/model-check.ts';
 import { testIdentity } from '../tls.ts';
 
+/** The headers of responses that clients need. */
+const PASSED = ['content-type', 'location', 'replay-nonce'];
+
 export interface Exchange {
   readonly method: string;
   readonly path: string;
@@ -54,9 +57,8 @@ export async function startFaultyFront(
         void buffer(found).then((whole) => {
           exchange.answer = { status: found.statusCode ?? 500, body: whole.toString() };
           const sent = fault === undefined ? whole : whole.subarray(0, whole.length / 2);
-          response.writeHead(found.statusCode ?? 500, {
-            'content-type': found.headers['content-type'],
-          });
+          const kept = Object.entries(found.headers).filter(([name]) => PASSED.includes(name));
+          response.writeHead(found.statusCode ?? 500, Object.fromEntries(kept));
           response.end(sent);
         });
       });

@@ -1,0 +1,45 @@
+import { shellWord } from '../../lib/index.ts';
+import type { Check, Trouble } from './check.ts';
+
+const PAGE_CERTS = 1000;
+/** An order that takes longer has failed, unless no leader works on it. */
+const OVERDUE_MS = 3 * 3_600_000;
+
+/** Finds certificates of public CAs that the vault cannot order or renew. */
+export const renewalsCheck: Check = {
+  id: 'acme-renewals',
+  fromDay: 0,
+  subject: 'renewals of public certificates',
+  about: 'No renewal of a public certificate is failing',
+  problem: 'A public certificate is not being renewed',
+  why: 'Clients refuse a server once its certificate has expired',
+  async look(facts) {
+    const { mounts } = await facts.query('namespace.listMounts', {});
+    const troubles: Trouble[] = [];
+    for (const { path } of mounts.filter(({ type }) => type === 'acme')) {
+      const mount = path.replace(/\/$/, '');
+      for (let after: string | undefined = ''; after !== undefined; ) {
+        const request: { mount: string; after: string; limit: number } = {
+          mount,
+          after,
+          limit: PAGE_CERTS,
+        };
+        const { items = [], more } = await facts.query('acme.listCerts', request);
+        for (const { name, problem, renewsAtMs, expiresAtMs } of items) {
+          if (problem === '' && renewsAtMs + OVERDUE_MS > facts.nowMs) continue;
+          const at = `${mount}/certs/${name}`;
+          const end =
+            expiresAtMs === 0
+              ? 'not issued yet'
+              : `valid until ${new Date(expiresAtMs).toISOString()}`;
+          troubles.push({
+            found: `${at} (${end}): ${problem || 'Its renewal is overdue'}`,
+            mend: `correct that, and retry: strongroom write ${shellWord(`${at}/renew`)}`,
+          });
+        }
+        after = more ? items.at(-1)?.name : undefined;
+      }
+    }
+    return troubles;
+  },
+};

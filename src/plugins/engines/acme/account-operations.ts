@@ -1,0 +1,150 @@
+import { pemBlocks } from '../../../formats/x509/index.ts';
+import { asAbortSignal, invalidRequest } from '../../../lib/index.ts';
+import { safeAddress } from '../../../outbound/egress/index.ts';
+import {
+  changedFields,
+  changeOf,
+  defineOperation,
+  type MessageOf,
+  type Operation,
+  type ProcedureContext,
+  revision,
+} from '../../../vault/index.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { configFields } from './fields.ts';
+import { type AcmeDeps, accounts, ONLY, renewals, requireAccount } from './records.ts';
+
+const configRequest = {
+  mount: mountField,
+  ...changeOf(configFields),
+  eabKid: {
+    type: 'string',
+    max: 512,
+    sensitive: true,
+    about: 'The id of an external account, if the CA needs one. It registers a new ACME account',
+  },
+  eabHmacKey: {
+    type: 'string',
+    max: 1024,
+    sensitive: true,
+    isTyped: true,
+    about: 'Its key in base64url. It is used once, and not stored',
+  },
+} as const;
+
+export function accountOperations(deps: AcmeDeps): readonly Operation[] {
+  const face = { pathTemplate: '{mount}/config', engine: 'acme' } as const;
+  return [
+    defineOperation({
+      ...face,
+      name: 'acme.configure',
+      summary: 'Chooses the CA, and registers or updates the account there',
+      capability: 'update',
+      addsData: true,
+      request: configRequest,
+      response: { revision, warnings: warningsField },
+      run: { kind: 'procedure', handle: (c, request) => configure(deps, c, request) },
+    }),
+    defineOperation({
+      ...face,
+      name: 'acme.getConfig',
+      summary: 'Shows the CA and the account, but never its key',
+      capability: 'read',
+      request: { mount: mountField },
+      response: {
+        revision,
+        ...configFields,
+        accountUrl: {
+          type: 'string',
+          about: 'The account, as `accounturi` of a CAA record names it',
+        },
+      },
+      run: {
+        kind: 'read',
+        handle(c) {
+          const account = accounts.read(c, ONLY);
+          return {
+            ...changedFields(configFields, {}, account),
+            accountUrl: account?.accountUrl ?? '',
+          };
+        },
+      },
+    }),
+    defineOperation({
+      name: 'acme.revoke',
+      summary: 'Has the CA revoke a certificate of the account',
+      pathTemplate: '{mount}/revoke',
+      engine: 'acme',
+      capability: 'update',
+      request: {
+        mount: mountField,
+        // It is hidden in the audit log, because people pass files that also contain the key.
+        certificate: {
+          type: 'string',
+          max: 65_536,
+          sensitive: true,
+          about: 'The certificate in PEM',
+        },
+      },
+      response: { revision },
+      run: {
+        kind: 'procedure',
+        async handle(c, { certificate }) {
+          const found = pemBlocks(certificate).find(({ label }) => label === 'CERTIFICATE');
+          if (found === undefined) throw invalidRequest('certificate must be a certificate in PEM');
+          const { mount } = c;
+          const { result } = await c.transact((storage) => requireAccount({ storage, mount }));
+          const { Authority } = await import('./authority.ts');
+          await new Authority(deps, result, asAbortSignal(c.signal)).revoke(found.der);
+          return {};
+        },
+      },
+    }),
+  ];
+}
+
+async function configure(
+  deps: AcmeDeps,
+  c: ProcedureContext,
+  request: MessageOf<typeof configRequest>,
+): Promise<{ readonly warnings: readonly string[] }> {
+  const { mount } = c;
+  const { result: before } = await c.transact((storage) => accounts.read({ storage, mount }, ONLY));
+  const isSameCa = (request.directoryUrl ?? before?.directoryUrl) === before?.directoryUrl;
+  // Another CA has other terms.
+  const config = changedFields(
+    configFields,
+    request,
+    isSameCa ? before : { ...before, termsAgreed: false },
+  );
+  const { eabKid: id, eabHmacKey: key } = request;
+  if (safeAddress(config.directoryUrl) === undefined)
+    throw invalidRequest('directory_url must start with https://, or be a loopback address');
+  if (!/^(?:[^\s@,?]+@[^\s@,?]+)?$/.test(config.email))
+    throw invalidRequest('email must be one e-mail address');
+  if (
+    config.caCert !== '' &&
+    !pemBlocks(config.caCert).some(({ label }) => label === 'CERTIFICATE')
+  )
+    throw invalidRequest('ca_cert must be a certificate in PEM');
+  if ((id === '') !== (key === '') || !/^[\w+/=-]*$/.test(key))
+    throw invalidRequest('eab_kid and eab_hmac_key must be set together, the key in base64url');
+  await deps.prepareUse('acme', c.signal);
+  const { openAccount } = await import('./authority.ts');
+  const account = await openAccount(
+    deps,
+    { ...config, isOutsideOnly: c.caller.namespace.path !== '' },
+    {
+      known: isSameCa && id === '' ? before : undefined,
+      binding: id === '' ? undefined : { id, key },
+    },
+    asAbortSignal(c.signal),
+  );
+  const { result: hasCerts } = await c.transact((storage) => {
+    accounts.write({ storage, mount }, [ONLY], account);
+    return renewals.isAny({ storage, mount });
+  });
+  const warning =
+    'Certificates of the previous CA stay until they are due: renew them to replace them now';
+  return { warnings: hasCerts && !isSameCa ? [warning] : [] };
+}

@@ -1,0 +1,47 @@
+/**
+ * The vault as an ACME client (RFC 8555). It orders certificates from a public CA, proves their names with DNS-01, and
+ * writes them to KV secrets, where programs read or watch them like any other.
+ *
+ * An order takes minutes, so the leader advances it by one stored step each time that its record is due (`renewal.ts`).
+ * Every step may run twice, and stores what it is going to create elsewhere before it does so. The protocols are loaded
+ * with their first use.
+ */
+import { Networks, systemClock } from '../../../lib/index.ts';
+import { outsideReach } from '../../../outbound/egress/index.ts';
+import type { Plugin } from '../../../vault/index.ts';
+import type { CloudEngineOptions } from '../cloud-engine-options.ts';
+import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
+import { recordKinds } from '../record-kinds.ts';
+import { accountOperations } from './account-operations.ts';
+import { certOperations } from './cert-operations.ts';
+import { type AcmeDeps, kinds } from './records.ts';
+import { zoneOperations } from './zone-operations.ts';
+
+/** Few at once, because CAs and DNS services limit the rate of requests. */
+const atOnce = { all: 4, inFolder: 4 };
+/** Changes of the same name at a cloud would conflict. */
+const oneInZone = { all: 4, inFolder: 1 };
+
+export function acmeEngine({
+  allowAddresses = new Networks([]),
+  clock = systemClock,
+  environment = process.env,
+  prepareUse = alwaysPrepared,
+}: CloudEngineOptions & { readonly prepareUse?: PrepareUse | undefined } = {}): Plugin {
+  const deps: AcmeDeps = { clock, environment, prepareUse, outside: outsideReach(allowAddresses) };
+  const jobs = () => import('./renewal.ts');
+  return {
+    kind: 'secrets',
+    type: 'acme',
+    about: 'Orders and renews certificates of a public CA, and writes them to KV secrets.',
+    records: recordKinds(kinds, {
+      renewal: { atOnce, ended: async (...due) => await (await jobs()).advance(deps, ...due) },
+      txtRecord: {
+        atOnce: oneInZone,
+        ended: async (...due) => await (await jobs()).cleanUp(deps, ...due),
+      },
+    }),
+    errors: { 'acme.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    operations: [...accountOperations(deps), ...zoneOperations(deps), ...certOperations()],
+  };
+}

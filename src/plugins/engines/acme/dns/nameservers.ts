@@ -1,0 +1,86 @@
+import { lookup as systemLookup } from 'node:dns';
+import { Resolver } from 'node:dns/promises';
+import { isIP, type LookupFunction } from 'node:net';
+import { whyNoResponse } from '../../../../lib/index.ts';
+import { serverUnreachable } from '../../../account-rotation/index.ts';
+import type { TxtRecord } from '../records.ts';
+import type { ZoneContext } from './provider.ts';
+
+const PORT = 53;
+const QUERY = { timeout: 1_500, tries: 2 };
+const NAMESERVERS_MAX = 16;
+
+interface DnsAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Parses "HOST", "HOST:PORT" or "[IPV6]:PORT"; undefined for anything else. */
+export function dnsAddress(text: string): DnsAddress | undefined {
+  const [, name, ip = '', digits = PORT] =
+    /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d{1,5}))?$/i.exec(text) ?? [];
+  const port = Number(digits);
+  const isValid = (name !== undefined || isIP(ip) === 6) && port > 0 && port < 65_536;
+  return isValid ? { host: name ?? ip, port } : undefined;
+}
+
+/** Resolves a DNS server to an IP address that the zone's settings may lead to. @throws the look-up's error. */
+export async function reachable(
+  { zone, outside }: ZoneContext,
+  server: string,
+): Promise<DnsAddress> {
+  const { host, port } = dnsAddress(server) ?? { host: '.', port: PORT };
+  if (zone.isOutsideOnly) outside.require(host);
+  if (isIP(host) !== 0) return { host, port };
+  const lookup = zone.isOutsideOnly ? outside.lookup : (systemLookup as LookupFunction);
+  return await new Promise((resolve, reject) => {
+    lookup(host, {}, (error, found) =>
+      error ? reject(error) : resolve({ host: String(found), port }),
+    );
+  });
+}
+
+/**
+ * Finds a nameserver of the zone that lacks a record. They are asked directly, because a resolver would cache that the
+ * record is missing.
+ * @throws StrongroomError `account.server-unreachable`
+ */
+export async function serverWithout(
+  c: ZoneContext,
+  record: TxtRecord,
+): Promise<string | undefined> {
+  const { nameservers, propagationDelayMs } = c.zone;
+  if (nameservers.length === 0 && propagationDelayMs > 0) return undefined;
+  const servers = nameservers.length > 0 ? nameservers : await nameserversOf(c.name);
+  const haveIt = await Promise.all(servers.map((server) => has(c, server, record)));
+  return servers.find((_, at) => !haveIt[at]);
+}
+
+/** @throws StrongroomError `account.server-unreachable` */
+export async function nameserversOf(zone: string, resolver = new Resolver(QUERY)) {
+  try {
+    const found = await resolver.resolveNs(zone);
+    if (found.length > 0) return found.slice(0, NAMESERVERS_MAX);
+    throw Object.assign(new Error('No records'), { code: 'ENODATA' });
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw serverUnreachable(`Cannot look up the NS records of ${zone}`, `${code}; set nameservers`);
+  }
+}
+
+async function has(c: ZoneContext, server: string, { name, value }: TxtRecord): Promise<boolean> {
+  const failed = (error: unknown) =>
+    serverUnreachable(`Cannot look up ${name} at ${server}`, whyNoResponse(error));
+  const { host, port } = await reachable(c, server).catch((error: unknown) => {
+    throw failed(error);
+  });
+  const resolver = new Resolver(QUERY);
+  resolver.setServers([`${isIP(host) === 6 ? `[${host}]` : host}:${port}`]);
+  try {
+    return (await resolver.resolveTxt(name)).some((parts) => parts.join('') === value);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOTFOUND' || code === 'ENODATA') return false;
+    throw failed(error);
+  }
+}

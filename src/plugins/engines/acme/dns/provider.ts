@@ -1,0 +1,42 @@
+import type { AcmeDeps, TxtRecord, Zone, ZoneSettings } from '../records.ts';
+
+/** The lifetime of a challenge's record in caches. */
+export const TTL_SECONDS = 30;
+
+/** One zone, for the time of one step. */
+export interface ZoneContext extends AcmeDeps {
+  readonly name: string;
+  readonly zone: Zone;
+  readonly signal: AbortSignal;
+}
+
+/** A way to change a DNS zone. */
+export interface Provider {
+  /** The settings that it needs. */
+  readonly needs: readonly (keyof ZoneSettings)[];
+  /** The settings that it needs unless it uses the node's identity. */
+  readonly credentials: readonly (keyof ZoneSettings)[];
+  readonly optional: readonly (keyof ZoneSettings)[];
+  /** @returns why the settings are unusable; undefined if they are usable. */
+  faultOf(zone: Zone): string | undefined;
+  /**
+   * Adds or removes one value, and leaves the others at its name, because they may be other clients' challenges. It can
+   * be repeated, and fails if somebody else changes the name meanwhile.
+   * @throws StrongroomError `account.refused`, `account.server-unreachable`
+   */
+  change(c: ZoneContext, record: TxtRecord, isWanted: boolean): Promise<void>;
+}
+
+/** The beginning of error messages. */
+export const cannotChange = ({ name }: TxtRecord): string => `Cannot change the DNS record ${name}`;
+
+/** The values of a name after a change; undefined if they are right already. */
+export function changedValues<T>(
+  values: readonly T[],
+  own: T,
+  isWanted: boolean,
+): readonly T[] | undefined {
+  const others = values.filter((one) => JSON.stringify(one) !== JSON.stringify(own));
+  if (others.length < values.length === isWanted) return undefined;
+  return isWanted ? [...others, own] : others;
+}

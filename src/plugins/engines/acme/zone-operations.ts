@@ -1,0 +1,40 @@
+import { invalidRequest } from '../../../lib/index.ts';
+import { CallerRights, changedFields, changeOf, type Operation } from '../../../vault/index.ts';
+import { credentialFields, zoneFields } from './fields.ts';
+import { type AcmeDeps, certs, zoneOf, zones } from './records.ts';
+
+const allFields = { ...zoneFields, ...credentialFields } as const;
+
+export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
+  return [
+    // All settings are replaced, so nobody can have stored credentials sent to another address.
+    zones.put({
+      summary: 'Sets how the vault writes records in a DNS zone. It replaces all settings',
+      requestFields: changeOf(allFields),
+      async changed(c, request, _, name) {
+        const isOutsideOnly = c.caller.namespace.path !== '';
+        const zone = { ...changedFields(allFields, request, undefined), isOutsideOnly };
+        const { checkZone } = await import('./dns/providers.ts');
+        checkZone(zone);
+        // The node's rights in its cloud are not those of the caller.
+        if (zone.useNodeIdentity) {
+          if (c.namespace.path !== '')
+            throw invalidRequest('Only the root namespace may use the identity of the node');
+          new CallerRights(c).demand(`${c.mount.path}/zones/${name}`, 'update', true);
+        }
+        await prepareUse('acme', c.signal);
+        return zone;
+      },
+    }),
+    ...zones.others({
+      get: 'Shows a zone, but never its credentials',
+      delete: 'Deletes a zone that no certificate uses',
+      describe: (zone) => changedFields(zoneFields, {}, zone),
+      async dropped(c, name) {
+        for await (const [, { domains }] of certs.all(c))
+          if (domains.some((domain) => zoneOf(c, domain) === name))
+            throw invalidRequest('Cannot delete the zone: a certificate has a name in it');
+      },
+    }),
+  ];
+}
