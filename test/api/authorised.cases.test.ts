@@ -41,6 +41,10 @@ const REACHING_OTHERS = new Set([
  * the list of a CA, an HSM, or something that others have wrapped or signed.
  */
 const NOT_TO_BE_DONE = new Set([
+  // They need an account at a CA, and the names of zones are domains.
+  ...'putCert getCert deleteCert renew putZone getZone deleteZone'
+    .split(' ')
+    .map((verb) => `acme.${verb}`),
   'audit.disable',
   'audit.enable',
   'cert.getCrl',

@@ -24,7 +24,7 @@ const NESTED_OR_TOP =
   /^src\/((?:formats|outbound|plugins)\/[^/]+|lib\/(?:jobs|telemetry|wire)|client\/(?:functions|local-proxy|own-identity|vault-http)|cli\/(?:migration|local-cluster)|[^/]+)\//;
 
 /** Packages, and folders of `src/`, that were loaded by processes of the release with `NODE_V8_COVERAGE=folder`. */
-export function loadedIn(folder: string) {
+export function loadedIn(folder: string, folders = NESTED_OR_TOP) {
   const urls = readdirSync(folder).flatMap((file) => {
     const { result } = JSON.parse(readFileSync(join(folder, file), 'utf8')) as {
       readonly result: readonly { readonly url: string }[];
@@ -37,7 +37,7 @@ export function loadedIn(folder: string) {
     [...new Set(sources.flatMap((source) => pattern.exec(source)?.[1] ?? []))].sort();
   return {
     packages: found(/node_modules\/((?:@[^/]+\/)?[^/]+)\//),
-    folders: found(NESTED_OR_TOP),
+    folders: found(folders),
   };
 }
 

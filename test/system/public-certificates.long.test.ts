@@ -38,7 +38,7 @@ test.runIf(hasPebble && hasKnot)(
     await leader.stop('SIGKILL');
     const versionOf = async (version: number) =>
       pebble.verified(
-        (await insist(() => client.kv.get('web', { version }), `version ${version}`)).data,
+        (await insist(() => client.kv.get('web', { version }), `version ${version}`)).data ?? {},
       );
     const first = await versionOf(1);
     await leader.start();

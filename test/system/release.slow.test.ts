@@ -134,6 +134,8 @@ test(
     expect(packages).toContain('pino');
     const late = ['@redis/client', 'jose', 'ldapts', 'mongodb', 'mysql2', 'openpgp', 'pg'];
     expect(packages.filter((name) => late.includes(name))).toEqual([]);
+    const acme = /engines\/acme\/(acme-engine|authority|renewal|dns)\b/;
+    expect(loadedIn(environment.NODE_V8_COVERAGE, acme).folders).toEqual(['acme-engine']);
   },
   START_MS,
 );

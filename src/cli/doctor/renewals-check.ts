@@ -24,7 +24,7 @@ export const renewalsCheck: Check = {
           after,
           limit: PAGE_CERTS,
         };
-        const { items = [], more } = await facts.query('acme.listCerts', request);
+        const { items, more } = await facts.query('acme.listCerts', request);
         for (const { name, problem, renewsAtMs, expiresAtMs } of items) {
           if (problem === '' && renewsAtMs + OVERDUE_MS > facts.nowMs) continue;
           const at = `${mount}/certs/${name}`;

@@ -24,7 +24,7 @@ const FAULT_BY_CUSTOM = 'POST /auth/kubernetes/config token_reviewer_jwt';
 const ASKS_OTHERS =
   /^\/auth\/(?:(aws|azure|gcp|ldap|jwt|oidc|kubernetes)\/(login|oidc)|github\/config)/;
 /** With these, later requests would ask the machine's cloud for its identity, which tests must not do. */
-const USES_MACHINE = /^use_(?:managed|instance)_identity$/;
+const USES_MACHINE = /^use_(?:managed|instance|node)_identity$/;
 /** These return values of the request: a chosen token, or the paths of a query. */
 const GIVEN_BACK = /^\/auth\/token\/create|\/custom-secret-id$|^\/sys\/capabilities|\/authorize$/;
 /** This shows people the paths that they opened themselves. The audit log must not contain those, either. */

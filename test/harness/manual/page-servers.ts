@@ -184,6 +184,7 @@ async function publicCa(identity: TestIdentity): Promise<PageServer> {
     'https://acme.example.net/directory': `${pebble.config.directory_url} ca_cert=@ca.pem`,
     'ns1.example.com': knot.address,
     'ns2.example.com': knot.address,
+    'example.com': 'pages.test',
   };
   return { server: { [Symbol.asyncDispose]: stop }, actual, files: { 'ca.pem': identity.ca } };
 }

@@ -7,13 +7,14 @@ import { systemFile } from '../system-files.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
 const SERVER = systemFile('/usr/sbin/knotd');
+const ZONES = ['example.com', 'example.org', 'pages.test'];
 
 export const hasKnot = requirement('Knot DNS', existsSync(SERVER), 'run npm run test:long');
 
 export type Knot = Awaited<ReturnType<typeof startKnot>>;
 
 /**
- * A real DNS server on loopback. It is the primary of example.com and example.org, and takes updates that are signed
+ * A real DNS server on loopback. It is the primary of `ZONES`, and takes updates that are signed
  * with the key "vault" (SHA-256), "sha384" or "sha512". example.com has another client's challenge for "shared".
  */
 export async function startKnot(secret = randomBytes(32).toString('base64')) {
@@ -22,7 +23,7 @@ export async function startKnot(secret = randomBytes(32).toString('base64')) {
   const address = `127.0.0.1:${port}`;
   const head = '$TTL 30\n@ SOA ns admin 1 60 60 600 1\n@ NS ns\nns A 127.0.0.1\n';
   writeFileSync(folder.file('example.com.zone'), `${head}_acme-challenge.shared TXT "theirs"\n`);
-  writeFileSync(folder.file('example.org.zone'), head);
+  for (const zone of ZONES.slice(1)) writeFileSync(folder.file(`${zone}.zone`), head);
   const key = (id: string, hash: string) =>
     `  - id: ${id}\n    algorithm: hmac-${hash}\n    secret: ${secret}`;
   const config = `server:
@@ -49,8 +50,7 @@ template:
     storage: ${folder.path}
     acl: updates
 zone:
-  - domain: example.com
-  - domain: example.org
+${ZONES.map((zone) => `  - domain: ${zone}`).join('\n')}
 `;
   writeFileSync(folder.file('knot.conf'), config);
   folder.give();
@@ -61,8 +61,7 @@ zone:
   };
   const launch = async () => {
     const started = folder.spawn(SERVER, ['-c', folder.file('knot.conf')]);
-    for (const zone of ['example.com', 'example.org'])
-      await untilAnswering(started, () => resolver().resolveSoa(zone));
+    for (const zone of ZONES) await untilAnswering(started, () => resolver().resolveSoa(zone));
     return started;
   };
   let child = await launch();

@@ -210,7 +210,7 @@ it('no ML-DSA key is stored in any way while a node runs an older release', asyn
       ['gated/keys/import', { pem_bundle }],
       ['gated/config/ca', { pem_bundle }],
     ] as const)
-      await expect(post(path, body), path).rejects.toThrow('a node is too old');
+      await expect(post(path, body)).rejects.toThrow('a node is too old');
     const input = text(Buffer.of(1));
     const batch = { type, batch_input: [{ plaintext: input }] };
     await expect(post('transit/encrypt/gated', batch)).rejects.toThrow(' 400 ');

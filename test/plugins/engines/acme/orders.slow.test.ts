@@ -364,7 +364,7 @@ describe.runIf(hasPebble && hasKnot)('with Pebble and Knot', () => {
       );
       const { state, problem } = await v.at('tenant/acme').settle('own');
       expect(`${state} ${problem}`).toContain(isAllowed ? 'issued' : refusal);
-      if (!isAllowed) expect(await knot.challenges('false.example.com')).toEqual([]);
+      expect(await knot.challenges('false.example.com')).toEqual([]);
     },
   );
 });

@@ -35,7 +35,7 @@ export async function reachable(
   const lookup = zone.isOutsideOnly ? outside.lookup : (systemLookup as LookupFunction);
   return await new Promise((resolve, reject) => {
     lookup(host, {}, (error, found) =>
-      error ? reject(error) : resolve({ host: String(found), port }),
+      error ? reject(error) : resolve({ host: found as string, port }),
     );
   });
 }

@@ -88,7 +88,7 @@ export class MongoServers implements AsyncDisposable {
     if (reach !== undefined && options['loadbalanced'] !== 'true')
       query.set('directconnection', 'true');
     const { tlsCa, tlsCertificateKey: pair } = details;
-    const url = `mongodb${isSrv ? '+srv' : ''}://${hosts}/${encodeURIComponent(database)}?${query}`;
+    const url = `mongodb${isSrv ? '+srv' : ''}://${hosts}/${encodeURIComponent(database)}?${query.toString()}`;
     const client = new driver.MongoClient(url, {
       ...this.#credentials(),
       tls: tlsOf(details, this.#address) !== 'disable',

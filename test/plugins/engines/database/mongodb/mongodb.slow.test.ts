@@ -33,7 +33,7 @@ const login = (name = 'reader') => v.call('database.login', { mount, name });
 const responseOf = (work: Promise<unknown>) =>
   work.then(
     () => 'ok',
-    (error: { readonly codeName?: string }) => error.codeName ?? String(error),
+    (error: Error & { readonly codeName?: string }) => error.codeName ?? String(error),
   );
 const reads = (one: Login, at = server) => responseOf(at.runAs(one, 'shop', { find: 'orders' }));
 const createUser = (at: Mongodb, db: string, one: Login, ...roles: readonly unknown[]) =>
