@@ -152,6 +152,15 @@ describe.runIf(hasPebble)('with a zone in a cloud', () => {
       await v.step('web');
       await unchecked('inf');
       expect([...(await textsOf(SHARED)), ...(await textsOf(OWN))]).toHaveLength(2);
+      while ((await textsOf(SHARED)).length < 3) await v.step('web');
+      // Moto refuses to create a set that has existed before, even after its deletion. Another TTL makes each one new.
+      const values = (await textsOf(SHARED)).map(
+        (one) => `<ResourceRecord><Value>"${one}"</Value></ResourceRecord>`,
+      );
+      await ask(
+        `/${id}/rrset/`,
+        `<ChangeResourceRecordSetsRequest><ChangeBatch><Changes><Change><Action>UPSERT</Action><ResourceRecordSet><Name>${SHARED}.</Name><Type>TXT</Type><TTL>301</TTL><ResourceRecords>${values.join('')}</ResourceRecords></ResourceRecordSet></Change></Changes></ChangeBatch></ChangeResourceRecordSetsRequest>`,
+      );
       await ordered(textsOf, ['theirs']);
     },
   );
