@@ -15,6 +15,7 @@ import {
   userpass,
 } from '../plugins/auth/index.ts';
 import {
+  acmeEngine,
   awsEngine,
   azureEngine,
   databaseEngine,
@@ -25,6 +26,7 @@ import {
   kv1Engine,
   kvEngine,
   type OutsideOptions,
+  type PrepareUse,
   pkiEngine,
   type RotationResult,
   rabbitmqEngine,
@@ -77,6 +79,7 @@ export interface RotationOptions extends KvOptions {
   readonly allowAddresses: Networks;
   /** Counts each attempt to change a password in another system. */
   readonly countAccount: (engine: 'database' | 'directory', result: RotationResult) => void;
+  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /**
@@ -96,6 +99,7 @@ export function plugins(
 ): readonly Plugin[] {
   const order = rotationOrder();
   const allowAddresses = rotation?.allowAddresses ?? new Networks([]);
+  const prepareUse = rotation?.prepareUse;
   const passwords = (engine: 'database' | 'directory') => ({
     order,
     allowAddresses,
@@ -104,8 +108,12 @@ export function plugins(
   return [
     kvEngine({ ...rotation, order }),
     kv1Engine(),
-    pkiEngine(managedKeys(hsms), { isLenient, ...(acme === undefined ? {} : { outside: acme }) }),
-    transitEngine(managedKeys(hsms)),
+    pkiEngine(managedKeys(hsms), {
+      isLenient,
+      prepareUse,
+      ...(acme === undefined ? {} : { outside: acme }),
+    }),
+    transitEngine(managedKeys(hsms), prepareUse),
     sshEngine(managedKeys(hsms)),
     totpEngine(),
     databaseEngine(passwords('database')),
@@ -116,6 +124,7 @@ export function plugins(
     githubEngine({ allowAddresses }),
     googleEngine(),
     azureEngine(),
+    acmeEngine({ allowAddresses, prepareUse }),
     approle(),
     userpass(),
     cert(certificateReader, { allowAddresses }),

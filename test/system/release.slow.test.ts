@@ -132,8 +132,10 @@ test(
     const { packages, folders } = loadedIn(environment.NODE_V8_COVERAGE);
     expect(folders).toContain('formats/x509');
     expect(packages).toContain('pino');
-    const late = ['@redis/client', 'jose', 'ldapts', 'mysql2', 'openpgp', 'pg'];
+    const late = ['@redis/client', 'jose', 'ldapts', 'mongodb', 'mysql2', 'openpgp', 'pg'];
     expect(packages.filter((name) => late.includes(name))).toEqual([]);
+    const acme = /engines\/acme\/(acme-engine|authority|renewal|dns)\b/;
+    expect(loadedIn(environment.NODE_V8_COVERAGE, acme).folders).toEqual(['acme-engine']);
   },
   START_MS,
 );

@@ -6,10 +6,12 @@ import { deliveredSecrets } from './kv/delivered-secrets.ts';
 import { orderedSecrets } from './kv/rotation/ordered-secrets.ts';
 
 export type { RotationResult } from '../account-rotation/index.ts';
+export { acmeEngine } from './acme/acme-engine.ts';
 export { awsEngine } from './aws/aws-engine.ts';
 export { azureEngine } from './azure/azure-engine.ts';
 export { databaseEngine } from './database/database-engine.ts';
 export { directoryEngine } from './directory/directory-engine.ts';
+export type { PrepareUse } from './first-use.ts';
 export { githubEngine } from './github/github-engine.ts';
 export { googleEngine } from './google/google-engine.ts';
 export { type KvOptions, kvEngine } from './kv/kv-engine.ts';

@@ -6,8 +6,10 @@ import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import {
+  ACME_FORMAT,
   KEY_RECORDS_FORMAT,
   LINKED_FORMAT,
+  NEW_KEYS_FORMAT,
   noteFormat,
   SEAL_WRAPPED_FORMAT,
 } from '../data-directory/format.ts';
@@ -42,8 +44,14 @@ export const KEY_RECORDS: Feature = {
   record: 'format/namespace-keys',
   name: 'separately stored namespace key',
 };
-/** The newest format first. */
-const FEATURES = [KEY_RECORDS, LINKS, SEAL_WRAPPED];
+/** The features that engines announce with `prepareUse`. */
+export const ENGINE_FEATURES = {
+  mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
+  acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
+} as const satisfies Record<string, Feature>;
+/** The features whose record `prepareFormat` writes. The newest format first. */
+export const MARKED_FEATURES = [...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
+const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */
 export async function requireAllNodesKnow(

@@ -26,7 +26,7 @@ import {
   type Write,
 } from '../../../store/index.ts';
 import { bringsForeignRights, type SpendableRange, type Survival } from '../../../vault/index.ts';
-import { type Feature, KEY_RECORDS, LINKS } from '../../cluster/formats-in-use.ts';
+import { type Feature, MARKED_FEATURES } from '../../cluster/formats-in-use.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import { READ_ONCE } from './read-once.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
@@ -158,7 +158,7 @@ export class SnapshotKeeper {
         { store: staged, clusterId, isOfPresentRoot },
         options.shares,
       );
-      for (const feature of [KEY_RECORDS, LINKS]) {
+      for (const feature of MARKED_FEATURES) {
         if (this.#has(feature.record, staged)) await this.#options.prepareFormat?.(feature, signal);
       }
       const undone = isForeign ? [] : await this.#endedSince(takenAtMs);
