@@ -54,6 +54,8 @@ const PACKAGES = {
     ...compiler,
     tool('openssl', '/usr/bin/openssl'),
     tool('curl', '/usr/bin/curl'),
+    // It opens exported archives, as their users do.
+    tool('age', '/usr/bin/age', '/usr/bin/age-keygen'),
     tool('openssh-client', '/usr/bin/ssh', '/usr/bin/ssh-keygen'),
   ],
   chaos,

@@ -20,6 +20,7 @@ export {
   folderOfKey,
   isInMount,
   kindOfKey,
+  namespaceOfKey,
   SEALED_SPACE,
   sealedRange,
 } from './location-key.ts';

@@ -65,6 +65,11 @@ export function kindOfKey(key: Uint8Array): number | undefined {
   return key[0] === SEALED_SPACE ? key[LOCATION_HEAD_BYTES - 1] : undefined;
 }
 
+/** The namespace of a store key, or of the start of a range; undefined for a record that is not sealed. */
+export function namespaceOfKey(key: Uint8Array): Uuid | undefined {
+  return key[0] === SEALED_SPACE && key.length >= MOUNT_AT ? key.subarray(1, MOUNT_AT) : undefined;
+}
+
 /** Whether a store key belongs to a record in this mount, in any namespace. Needs no keys. */
 export function isInMount(key: Uint8Array, mount: Uuid): boolean {
   if (key[0] !== SEALED_SPACE || key.length < LOCATION_HEAD_BYTES) return false;

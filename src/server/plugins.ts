@@ -1,10 +1,11 @@
-import { Networks } from '../lib/index.ts';
+import { Networks, StrongroomError } from '../lib/index.ts';
 import {
   approle,
   aws,
   azure,
   cert,
   emergency,
+  exportedMethods,
   gcp,
   github,
   jwt,
@@ -19,6 +20,7 @@ import {
   azureEngine,
   databaseEngine,
   directoryEngine,
+  exportedEngines,
   githubEngine,
   googleEngine,
   type KvOptions,
@@ -40,6 +42,8 @@ import {
   corsPlugin,
   counterPlugin,
   driftPlugin,
+  type ExportControls,
+  exportPlugin,
   type FeatureDeps,
   inventoryPlugin,
   issuerPlugin,
@@ -138,9 +142,36 @@ export type Features = FeatureDeps & VaultFeatures;
  * The features above the core of a vault, for `createVault`.
  * @param allowAddresses networks that may be contacted although they belong to this machine or its link.
  */
-export function features(core: VaultCore, allowAddresses = new Networks([])): Features {
+export function features(
+  core: VaultCore,
+  allowAddresses = new Networks([]),
+  exportControls?: ExportControls,
+): Features {
   const deps = openFeatureParts(core, allowAddresses);
-  return { ...deps, plugins: featurePlugins(deps) };
+  const exports = exportsOf(core, exportControls);
+  return {
+    ...deps,
+    plugins: [...featurePlugins(deps), exports],
+    forget() {
+      deps.forget();
+      exports.forget();
+    },
+    stop() {
+      deps.stop();
+      exports.forget();
+    },
+  };
+}
+
+function exportsOf(core: VaultCore, given?: ExportControls) {
+  return exportPlugin({
+    core,
+    exported: { ...exportedEngines, ...exportedMethods },
+    controls() {
+      if (given !== undefined) return given;
+      throw new StrongroomError('request.unknown-operation', 'This process cannot export keys');
+    },
+  });
 }
 
 function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
@@ -171,7 +202,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
 /** Every plug-in of a node, for its declarations only, such as the rights that an operation needs. They can't run. */
 export function allPlugins(): readonly Plugin[] {
   const idle = { core: { backend: {} } } as FeatureDeps;
-  return declaredPlugins([...featurePlugins(idle), ...plugins()]);
+  return declaredPlugins([...featurePlugins(idle), exportsOf(idle.core), ...plugins()]);
 }
 
 /** Every operation by name, for its declaration only. */

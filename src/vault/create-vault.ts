@@ -19,6 +19,7 @@ import { LeaseEnder } from './leases/lease-ender.ts';
 import { storeLifeTimes } from './mounts/life-times.ts';
 import { MountTable } from './mounts/mount-table.ts';
 import { OperationPaths } from './mounts/operation-paths.ts';
+import { withoutWritesToLeaving } from './namespaces/moved-namespaces.ts';
 import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
 import { resolvePath } from './namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
@@ -194,7 +195,8 @@ function configured(storeLifetimes: () => Promise<void>): Plugin {
 export function createVault<Features extends VaultFeatures>(
   options: VaultOptions<Features>,
 ): FullVault<Features> {
-  const { backend, clock, random, log, metrics, engines } = options;
+  const { clock, random, log, metrics, engines } = options;
+  const backend: VaultBackend = withoutWritesToLeaving(options.backend, () => namespaces);
   const records = new RecordCache(backend.store, () => backend.barrier());
   const storage = storageAccess(backend.store, records, damagedNames(log, metrics));
   const runner = new TransactionRunner(storage, (tx, signal) => backend.commit(tx, signal));
@@ -308,6 +310,7 @@ export function createVault<Features extends VaultFeatures>(
     storage,
     runner,
     plugins,
+    namespaces,
     clock,
     log,
     metrics,

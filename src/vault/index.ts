@@ -147,3 +147,5 @@ export { knownName } from './tokens/known-name.ts';
 export { scanBelow } from './tokens/scan-below.ts';
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';
+export type { Exported, ReadProtected } from './plugin/exported.ts';
+export { movedAway } from './namespaces/moved-namespaces.ts';

@@ -43,7 +43,7 @@ import {
   type RequestHead,
 } from './message.ts';
 import { isOfCluster, isOpen } from './open-paths.ts';
-import { redirectOf } from './redirect.ts';
+import { redirectOf, toOtherCluster } from './redirect.ts';
 import {
   METHODS,
   pathOf,
@@ -181,6 +181,7 @@ export class HttpDispatcher implements HttpResponder {
     const named = callerOf(request, peer, requestId, runner.parts);
     const sender = consoleCaller(request, target.path, named);
     const { location, found } = await this.#whereIs(target, content, sender, gone);
+    if (location.movedTo !== undefined) return toOtherCluster(request, location.movedTo);
     if (found === undefined && !target.isOfApi) return this.#greeting(request);
     if (location.namespace !== '' && isOfCluster(location.path))
       throw new HttpFault(400, 'operation unavailable in namespaces');

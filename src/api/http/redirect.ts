@@ -1,4 +1,6 @@
+import { movedAway } from '../../vault/index.ts';
 import { responseOf } from './envelope.ts';
+import { refusalOf } from './failure.ts';
 import type { HttpCallDeps } from './http-call.ts';
 import { type HttpResponse, onlyHeader } from './message.ts';
 import { isOfNode } from './open-paths.ts';
@@ -24,4 +26,10 @@ export function redirectOf(
   if (leaderAddress === undefined)
     return responseOf({ status: 503, body: { errors: ['no active Vault instance found'] } });
   return { status: 307, headers: { location: `${leaderAddress}${request.target}` } };
+}
+
+/** Redirects a request for a namespace that has moved. The body is for clients that follow no redirects. */
+export function toOtherCluster({ target }: HttpCallDeps['request'], address: string): HttpResponse {
+  const refusal = refusalOf(movedAway(address), '');
+  return responseOf({ ...refusal, status: 307, headers: { location: address + target } });
 }

@@ -13,3 +13,4 @@ export { ldapLogins } from './ldap/shared-login.ts';
 export { signedTokenVerifier } from './oauth/signed-token-verifier.ts';
 export { scep } from './scep/scep.ts';
 export { userpass } from './userpass/userpass.ts';
+export { exportedMethods } from './exported-methods.ts';

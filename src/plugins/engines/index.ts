@@ -32,3 +32,4 @@ export const handedOut = [deliveredSecrets, deliveredLogins] as const;
 export function rotationOrder(): RotationOrder {
   return new RotationOrder([orderedSecrets, databaseRoles.ordered(), directoryRoles.ordered()]);
 }
+export { exportedEngines } from './exported-engines.ts';

@@ -23,3 +23,5 @@ export { syncPlugin } from './secret-sync/sync-plugin.ts';
 export { moveSyncs } from './secret-sync/sync-records.ts';
 export { toolsPlugin } from './tools/tools-operations.ts';
 export { trafficPlugin } from './traffic/traffic-operations.ts';
+export type { ExportControls } from './export/export-deps.ts';
+export { exportPlugin } from './export/export-plugin.ts';

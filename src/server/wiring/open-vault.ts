@@ -1,7 +1,7 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type KvOptions } from '../../plugins/engines/index.ts';
-import { Deliveries } from '../../plugins/features/index.ts';
+import { Deliveries, type ExportControls } from '../../plugins/features/index.ts';
 import {
   createVault,
   type FullVault,
@@ -28,6 +28,8 @@ export interface ProcessDeps
   readonly hsms: HsmKeys;
   /** Only the main process has it, because workers don't write. */
   readonly prepareLinks?: KvOptions['prepareLinks'];
+  /** Only the main process has them, for the same reason. */
+  readonly exports?: ExportControls;
 }
 
 /**
@@ -37,7 +39,7 @@ export interface ProcessDeps
 export async function openVault(
   node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
   gate: Gate,
-  { access, hsms, prepareLinks, ...own }: ProcessDeps,
+  { access, hsms, prepareLinks, exports, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -55,7 +57,7 @@ export async function openVault(
     backend,
     ...(tracing === undefined ? {} : { traceAudit: tracing.audit }),
     engines,
-    features: (core) => features(core, rotation.allowAddresses),
+    features: (core) => features(core, rotation.allowAddresses, exports),
     signedTokens: signedTokenVerifier(rotation.allowAddresses),
     approvalOutlet: outlets.approval,
     namespacesBelowMax: config.limits.namespacesBelowMax,

@@ -19,6 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
+import { createExportControls } from '../operations/export-controls.ts';
 import { prepareLinks } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
@@ -181,7 +182,9 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     isOpenToAll: config.profile !== undefined,
   };
   const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
+  const exports = createExportControls({ ...attempts, seal, records, reports });
   const opened = await openVault(foundation, gate, {
+    exports,
     access,
     hsms,
     prepareLinks: allowLinks,
@@ -262,6 +265,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     gate,
     foreignSeals,
     prepareLinks: allowLinks,
+    prepareTransfers: exports.prepareTransfers,
     health,
     identity: portIdentity,
     clientCa,

@@ -111,6 +111,8 @@ export interface Vault {
     readonly namespace: string;
     readonly path: string;
     readonly mounted: { readonly mount: string; readonly type: string } | undefined;
+    /** The address of the cluster to which the namespace has moved. */
+    readonly movedTo?: string | undefined;
     /** Why nothing could be looked up: this process is sealed, or a snapshot is being restored. */
     readonly closedBy?: StrongroomError;
   };

@@ -10,7 +10,7 @@ import { Pace, promptly } from './duty-pacing.ts';
 import { Lane } from './lane.ts';
 import { LeftoverKinds, Leftovers } from './leftovers.ts';
 import { type FoundKind, findKind } from './record-kinds.ts';
-import { type DutyDeps, runDuty } from './run-duty.ts';
+import { type DutyDeps, isPaused, runDuty } from './run-duty.ts';
 import { SharedTransactions } from './shared-transactions.ts';
 import { transactAlone } from './transact.ts';
 
@@ -215,10 +215,10 @@ export class DutyWorker {
   ): Promise<ExpiredKey | undefined> {
     for (const lane of this.#lanes.values()) lane.beginScan();
     const isLeftover = (key: ExpiredKey) => this.#leftoverKinds.of(key) !== undefined;
-    const { backend, clock } = this.#deps;
+    const { backend, clock, namespaces } = this.#deps;
     const due = await dueRecords({ store: backend.store, clock }, untilMs, KEYS_PER_SCAN, {
       after: from,
-      isMeant: (key) => !isLeftover(key) || this.#fewLeft-- > 0,
+      isMeant: (key) => (!isLeftover(key) || this.#fewLeft-- > 0) && !isPaused(namespaces, key.key),
       goOn: () => this.#pace.goOnSlowly(),
     });
     onFirst?.(due.find((key) => !isLeftover(key))?.expiresAtMs);

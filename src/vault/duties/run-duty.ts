@@ -1,3 +1,4 @@
+import { namespaceOfKey } from '../../barrier/index.ts';
 import {
   type Cancellation,
   type Clock,
@@ -9,6 +10,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { EndedContext } from '../plugin/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
@@ -28,6 +30,7 @@ export interface DutyDeps {
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
   readonly plugins: readonly Plugin[];
+  readonly namespaces: Pick<NamespaceRegistry, 'byUuid'>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -35,7 +38,7 @@ export interface DutyDeps {
 
 /** Lets the plug-in that stores an expired record end it. */
 export async function runDuty(
-  { backend, clock, log, storage }: DutyDeps,
+  { backend, clock, log, storage, namespaces }: DutyDeps,
   key: Uint8Array,
   { mount, kind, name }: FoundKind,
   {
@@ -49,7 +52,7 @@ export async function runDuty(
     signal.abort(new StrongroomError('request.deadline-exceeded', 'Timed out')),
   );
   try {
-    if (!backend.isLeader() || stopping.aborted) return 'done';
+    if (!backend.isLeader() || stopping.aborted || isPaused(namespaces, key)) return 'done';
     const { namespace, path } = storage.locationOf(key);
     const area = mount.area(kind.number);
     const value = unlessDamaged(() => stored(storage, area, path));
@@ -77,6 +80,17 @@ export async function runDuty(
   } finally {
     limit.cancel();
   }
+}
+
+/**
+ * Whether a record's namespace is leaving for another cluster, or is arriving and not served yet. Only one of the two
+ * clusters may revoke and rotate at other servers.
+ */
+export function isPaused(namespaces: DutyDeps['namespaces'], key: Uint8Array): boolean {
+  const uuid = namespaceOfKey(key);
+  if (uuid === undefined) return false;
+  const namespace = namespaces.byUuid(uuid);
+  return namespace === undefined || namespace.isLeaving === true;
 }
 
 function isStill(left: Uint8Array | undefined, value: Uint8Array | typeof DAMAGED): boolean {

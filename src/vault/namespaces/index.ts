@@ -6,4 +6,7 @@ export {
   rootNamespace,
 } from './namespace-registry.ts';
 export { namespacesWithin } from './namespaces-within.ts';
-export { listNamespaces } from './stored-namespaces.ts';
+export { forwardings, requireHere } from './moved-namespaces.ts';
+export { scheduleErasure } from './namespace-deletion.ts';
+export { requireFreeName } from './namespace-operations.ts';
+export { fullPath, listNamespaces, read as readNamespace, records as namespaceRecords } from './stored-namespaces.ts';

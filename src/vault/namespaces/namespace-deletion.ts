@@ -2,14 +2,20 @@ import { sealedRange } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
-import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { namespaceSegments } from '../storage/paths.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 
 const DELETIONS_A_PASS = 100;
 const FINISH_MS = 30_000;
 const deletions = systemArea(ROOT_NAMESPACE, systemKind.deletion);
+
+/** Lets the leader destroy a namespace's key and records soon, without revoking anything. @param uuid in hex */
+export function scheduleErasure(storage: StorageTransaction, uuid: string, path: string): void {
+  storage.put(deletions, [uuid], encodeRecord({ path }));
+}
 
 /**
  * Finishes the deletion of a namespace in steps that can be repeated. The key is destroyed first, which makes

@@ -18,13 +18,16 @@ export function resolvePath(
   let [namespace, path] = [input, whole];
   for (;;) {
     const here = namespaces.find(namespace);
-    if (here.isAbsent === true) return { namespace, path, mounted: undefined };
+    if (here.isAbsent === true) return { namespace, path, mounted: undefined, movedTo: here.movedTo };
     const mounted = mounts.mountOf(here, path);
     const end = path.indexOf('/');
     const first = path.slice(0, Math.max(end, 0));
     if (mounted !== undefined || end < 0 || isReserved(first)) return { namespace, path, mounted };
     const inner = namespaceInside(namespaces, here, first);
-    if (inner === undefined) return { namespace, path, mounted };
+    if (inner === undefined) {
+      const { movedTo } = namespaces.find(`${here.path}/${first}`);
+      return { namespace, path, mounted, movedTo };
+    }
     [namespace, path] = [inner.path, path.slice(end + 1)];
   }
 }

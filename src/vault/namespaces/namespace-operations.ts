@@ -23,6 +23,7 @@ import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records
 import { isNameOfRoot, isReserved, namespaceSegments } from '../storage/paths.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { changeOperations } from './change-operations.ts';
+import { forwardings, leaving } from './moved-namespaces.ts';
 import type { NamespaceDeletion } from './namespace-deletion.ts';
 import { notFound } from './namespace-registry.ts';
 import {
@@ -56,6 +57,7 @@ const NOTHING_MADE = [
   'namespace.exists',
   'namespace.not-found',
   'namespace.too-many',
+  'namespace.moving',
   'store.conflict',
 ] as const;
 
@@ -138,6 +140,21 @@ export function namespaceOperations(
   ];
 }
 
+/** Checks that a new namespace can have this path. @throws StrongroomError `namespace.exists`, `namespace.not-found` */
+export async function requireFreeName(storage: StorageView, full: readonly string[]): Promise<void> {
+  if (read(storage, full) !== undefined) {
+    throw new StrongroomError(
+      'namespace.exists',
+      'Cannot create the namespace: it already exists, or is still being deleted',
+    );
+  }
+  const parent = full.slice(0, -1);
+  const above = parent.length === 0 ? undefined : read(storage, parent);
+  if (parent.length > 0 && (above === undefined || above.deleting === true)) throw notFound();
+  if (above?.leaving !== undefined) throw leaving();
+  await refuseNameOfMount(storage, above, full.at(-1) ?? '');
+}
+
 /** Rejects a namespace that has the name of a mount, because a policy rule for `name/...` would then apply to both. */
 async function refuseNameOfMount(
   storage: StorageView,
@@ -206,16 +223,7 @@ async function create(
 ) {
   const uuid = context.random.bytes(UUID_BYTES);
   const check = async (storage: StorageView) => {
-    if (read(storage, full) !== undefined) {
-      throw new StrongroomError(
-        'namespace.exists',
-        'Cannot create the namespace: it already exists, or is still being deleted',
-      );
-    }
-    const parent = full.slice(0, -1);
-    const above = parent.length === 0 ? undefined : read(storage, parent);
-    if (parent.length > 0 && (above === undefined || above.deleting === true)) throw notFound();
-    await refuseNameOfMount(storage, above, full.at(-1) ?? '');
+    await requireFreeName(storage, full);
     await requireCapacity(storage, full, namespacesBelowMax);
   };
   // The first check runs before a key is created, so that a request for an existing name costs nothing.
@@ -229,6 +237,7 @@ async function create(
         await check(storage);
         storage.put(records, full, encodeRecord(record));
         storage.put(ids, [hex(uuid)], encodeRecord({ path: full.join('/') }));
+        storage.delete(forwardings, full);
         putDefaultPolicy(storage, uuid);
       },
       { answer: () => answer },
@@ -290,6 +299,7 @@ async function requireEmpty(
 ): Promise<NamespaceRecord> {
   const found = read(storage, full);
   if (found === undefined) throw notFound();
+  if (found.leaving !== undefined) throw leaving();
   const below = await storage.list(records, full, { limit: 1 });
   if (below.names.length === 0) return found;
   throw new StrongroomError(

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { fromHex, hex, StrongroomError } from '../../lib/index.ts';
+import { equalBytes, fromHex, hex, StrongroomError } from '../../lib/index.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
@@ -20,7 +20,8 @@ const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: Namespac
   }),
   decode(bytes, path) {
     const record = decodeRecord<NamespaceRecord>(bytes);
-    return { record, ref: { uuid: fromHex(record.uuid), path } };
+    const ref = { uuid: fromHex(record.uuid), path };
+    return { record, ref: record.leaving === undefined ? ref : { ...ref, isLeaving: true } };
   },
 };
 
@@ -33,6 +34,12 @@ const byId: RecordKind<string> = {
     path: [id],
   }),
   decode: (bytes) => decodeRecord<{ readonly path: string }>(bytes).path,
+};
+
+const forwarded: RecordKind<string> = {
+  prefix: 'namespace-moved:',
+  location: (path) => ({ ...byPath.location(path), kind: systemKind.movedNamespace }),
+  decode: (bytes) => decodeRecord<{ readonly address: string }>(bytes).address,
 };
 
 export const rootNamespace: NamespaceRef = { uuid: ROOT_NAMESPACE, path: '' };
@@ -64,10 +71,29 @@ export class NamespaceRegistry {
     // The name "root" is checked last, because earlier versions allowed a namespace with this name.
     if (found === undefined && isNameOfRoot(bare)) return rootNamespace;
     if (found === undefined || found.record.deleting === true) {
-      return { uuid: NO_NAMESPACE, path: bare, isAbsent: true };
+      const movedTo = this.#newAddressOf(bare);
+      return { uuid: NO_NAMESPACE, path: bare, isAbsent: true, ...(movedTo && { movedTo }) };
     }
     const lockedBy = this.#lockOf(bare);
     return lockedBy === undefined ? found.ref : { ...found.ref, lockedBy };
+  }
+
+  /** Where an absent namespace has moved, by itself or with one that contained it. */
+  #newAddressOf(path: string): string | undefined {
+    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
+      const address = this.#records.read(forwarded, path.slice(0, end));
+      if (address !== undefined) return address;
+    }
+    return undefined;
+  }
+
+  /** Whether a namespace is moving to another cluster, or has moved and is still being erased. */
+  leavingState(uuid: Uuid): 'leaving' | 'left' | undefined {
+    if (equalBytes(uuid, ROOT_NAMESPACE)) return undefined;
+    const path = this.#records.read(byId, hex(uuid));
+    const record = path === undefined ? undefined : this.#records.read(byPath, path)?.record;
+    if (record?.leaving === undefined) return undefined;
+    return record.deleting === true ? 'left' : 'leaving';
   }
 
   /** The locked namespace that blocks this one, which may be the same. */

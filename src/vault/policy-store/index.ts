@@ -5,4 +5,4 @@ export {
   readOfPolicy,
 } from './policy-fields.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
-export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';
+export { DAY_MS, USES, usesOf, usesRecordedSince } from './stored-uses.ts';

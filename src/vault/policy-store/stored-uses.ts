@@ -15,7 +15,7 @@ import type { UsedRule } from './rule-uses.ts';
 
 export const DAY_MS = 86_400_000;
 /** The number of this kind among the vault's own records. On disk: never renumber. */
-const USES = 50;
+export const USES = 50;
 /** The record that says since when uses have been recorded. Its path has two parts, unlike that of a policy. */
 const BEGAN = ['since', 'when'];
 

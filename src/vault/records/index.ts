@@ -7,3 +7,4 @@ export type { PolicyRecord } from './policy-record.ts';
 export { systemArea } from './record-areas.ts';
 export { Setting } from './setting.ts';
 export type { TokenRecord } from './token-record.ts';
+export type { NamespaceRecord } from './namespace-record.ts';

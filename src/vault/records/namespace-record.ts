@@ -9,6 +9,10 @@ export interface NamespaceRef {
   readonly isAbsent?: true;
   /** Path of the locked namespace: this one or one that contains it. Requests are refused until it is unlocked. */
   readonly lockedBy?: string;
+  /** The namespace is moving to another cluster, so it accepts no writes. */
+  readonly isLeaving?: true;
+  /** For an absent namespace: the address of the cluster that it has moved to. */
+  readonly movedTo?: string;
 }
 
 /** A namespace as it is stored, under its path. */
@@ -21,6 +25,13 @@ export interface NamespaceRecord {
   readonly customMetadata?: Readonly<Record<string, string>>;
   /** Set while the namespace is locked: SHA-256 of its unlock key, in hex. */
   readonly unlockHash?: string;
+  /** Set while it moves to another cluster, as part of the namespace `top`. `recipient` is that cluster's age key. */
+  readonly leaving?: {
+    readonly id: string;
+    readonly top: string;
+    readonly recipient: string;
+    readonly address: string;
+  };
 }
 
 /** The path of `inner` relative to `outer`; undefined if `inner` is neither the same nor below. */

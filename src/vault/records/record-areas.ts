@@ -65,6 +65,12 @@ export const systemKind = {
   brokeredService: 28,
   /** The versions of a policy, by its name. */
   policyHistory: 29,
+  /** The new addresses of namespaces that have moved to another cluster, by path. In the root namespace only. */
+  movedNamespace: 90,
+  /** Transfers from other clusters, by a hash of their path. In the root namespace only. */
+  arrival: 91,
+  /** Requests for the custodians' consent to an export. In the root namespace only. */
+  exportConsent: 92,
 } as const;
 
 /** An area of the vault's own records. */

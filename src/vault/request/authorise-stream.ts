@@ -1,5 +1,6 @@
 import { hasCode, invalidRequest, type Payload, StrongroomError } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
+import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
 import { checkMessage } from '../plugin/message.ts';
 import type { Caller } from '../records/caller.ts';
@@ -38,6 +39,7 @@ export async function authoriseStream(
   const policyPath = operation.policyPath(payload);
   let caller: Caller | undefined;
   try {
+    requireHere(namespace, 'read');
     await deps.authenticator.prepare(request.token, namespace, nowMs);
     caller = deps.authenticator.authenticate(request.token, namespace, nowMs);
     requireAddress(caller, request.remoteAddress);

@@ -1,5 +1,6 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
+import { requireHere } from '../namespaces/moved-namespaces.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { checkMessage } from '../plugin/message.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
@@ -26,11 +27,13 @@ export function resolveRequest(
   payload: Payload,
 ): ResolvedRequest {
   try {
+    const namespace = namespaces.find(request.namespace);
+    requireHere(namespace, operation.effect);
     return {
       request,
       operation,
       payload,
-      namespace: namespaces.find(request.namespace),
+      namespace,
       policyPath: checkPolicyPath(operation.policyPath(payload)),
       nowMs: clock.wallMs(),
     };

@@ -3,6 +3,7 @@ import { equalBytes, hasCode, latin1Text, StrongroomError } from '../../lib/inde
 import type { Revision, WatchEvent } from '../../store/index.ts';
 import type { Vault } from '../contract/vault.ts';
 import { notMounted } from '../mounts/mount-table.ts';
+import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
 import { checkMessage } from '../plugin/message.ts';
 import type { Plugin, RecordChange, SecretEvent } from '../plugin/plugin.ts';
@@ -64,6 +65,7 @@ export async function* watchSecrets(
     await backend.freshen(seen, request.signal);
   }
   const namespace = namespaces.find(request.namespace);
+  requireHere(namespace, 'read');
   const watch = await openWatch(deps, engines, namespace, request);
   yield* withEnd(changesOf(deps, namespace, watch, request), watch.ended);
 }

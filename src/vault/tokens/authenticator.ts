@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { type Clock, type Random, StrongroomError } from '../../lib/index.ts';
+import { type Clock, fromHex, hex, type Random, StrongroomError } from '../../lib/index.ts';
 import type { IdentitySource } from '../identity/identity-source.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import { type NamespaceRegistry, relativePath } from '../namespaces/namespace-registry.ts';
@@ -64,6 +64,13 @@ const tokenKeyKind: RecordKind<Uint8Array> = {
     kind: systemKind.single,
     path: TOKEN_KEY_PATH,
   }),
+  decode: (bytes) => bytes,
+};
+
+const broughtKeyKind: RecordKind<Uint8Array> = {
+  prefix: 'brought-token-key:',
+  rememberAbsent: true,
+  location: (id) => ({ ...tokenKeyKind.location(''), namespace: fromHex(id) }),
   decode: (bytes) => bytes,
 };
 
@@ -230,7 +237,15 @@ export class Authenticator {
     const namespace = namespaceOfToken(token);
     return namespace === undefined
       ? undefined
-      : { namespace, hash: hashToken(key, token), seen: undefined };
+      : { namespace, hash: hashToken(this.#broughtKey(namespace) ?? key, token), seen: undefined };
+  }
+
+  /** The key for token hashes that a namespace has brought from another cluster, so that its tokens stay valid. */
+  #broughtKey(namespace: Uuid | undefined): Uint8Array | undefined {
+    // The namespace is looked up first, because a token can name any.
+    const found = namespace && this.#namespaces.byUuid(namespace);
+    if (found === undefined || found.path === '') return undefined;
+    return this.#records.read(broughtKeyKind, hex(found.uuid));
   }
 
   /** The caller of an earlier request, if their token is still valid. `batch` is the content of a batch token. */
@@ -273,7 +288,8 @@ export class Authenticator {
    * @throws StrongroomError `seal.sealed`, `auth.permission-denied` before the vault was set up.
    */
   hash(token: string): string {
-    return hashToken(this.#tokenKey(), token);
+    const key = this.#tokenKey();
+    return hashToken(this.#broughtKey(namespaceOfToken(token)) ?? key, token);
   }
 
   /** Clears all data about tokens. Call it when the node is sealed. */

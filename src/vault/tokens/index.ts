@@ -1,4 +1,4 @@
-export { Authenticator, type RefusedToken } from './authenticator.ts';
+export { Authenticator, type RefusedToken, TOKEN_KEY_PATH } from './authenticator.ts';
 export {
   BY_HAND,
   type ClientRecord,

@@ -4,7 +4,7 @@ import type { Ending } from '../../../vault/plugin/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** The record kind of the inventory. It is stored on disk, so never renumber it. */
-const INVENTORY = 72;
+export const INVENTORY = 72;
 /** The inventory's records, by the first part of their path. */
 const READS = 'reads';
 const ENDINGS = 'endings';

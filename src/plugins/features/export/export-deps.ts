@@ -1,0 +1,29 @@
+import type { Cancellation } from '../../../lib/index.ts';
+import type { Exported, VaultCore } from '../../../vault/index.ts';
+
+/** Collects key shares until there are enough. */
+export interface ShareAgreement extends Disposable {
+  state(): { readonly needed: number; readonly given: number };
+  submit(
+    share: string,
+  ): Promise<{ readonly needed: number; readonly given: number; readonly isReached: boolean }>;
+}
+
+/** What exports need from the leader's node. */
+export interface ExportControls {
+  newAgreement(): ShareAgreement;
+  /** Whether this is a timely answer to the challenge of `recovery.begin`, by a holder of the root key. */
+  isRootProof(answer: { readonly challenge: Uint8Array; readonly proof: Uint8Array }): boolean;
+  /** Rejects a transfer unless all nodes support it. @throws StrongroomError `cluster.change-refused` */
+  prepareTransfers(signal: Cancellation): Promise<void>;
+  /** The newest format of stored records that this release knows. */
+  readonly dataFormat: number;
+}
+
+export interface ExportDeps {
+  readonly core: VaultCore;
+  /** How each plug-in is exported, by its type. */
+  readonly exported: Readonly<Record<string, Exported>>;
+  /** @throws StrongroomError `request.unknown-operation` in a vault without a node. */
+  controls(): ExportControls;
+}

@@ -1,0 +1,38 @@
+import type { Plugin } from '../../../vault/index.ts';
+import { arrivalOperations } from './arrivals.ts';
+import { Consents } from './consents.ts';
+import type { ExportDeps } from './export-deps.ts';
+import { moveOperations } from './move-operations.ts';
+import { readOperations } from './read-operations.ts';
+import { Senders } from './senders.ts';
+
+/**
+ * `export.*`: the ways out of the vault. An archive or another vault gets what the caller reads through ordinary
+ * operations, and with the custodians' consent also keys. Another cluster gets stored records, sealed for it.
+ *
+ * `forget` drops shares and running transfers. Call it when the node is sealed or stops.
+ */
+export function exportPlugin(deps: ExportDeps): Plugin & { forget(): void } {
+  const [consents, senders] = [new Consents(deps), new Senders(deps)];
+  return {
+    kind: 'system',
+    type: 'export',
+    about: 'Exports secrets and keys, and moves namespaces between clusters.',
+    errors: {
+      'export.no-consent': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
+      'export.interrupted': { grpc: 'ABORTED', http: 409, retry: 'never' },
+      'export.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
+    },
+    operations: [
+      ...readOperations(deps),
+      ...consents.operations(),
+      ...senders.operations(),
+      ...moveOperations(deps),
+      ...arrivalOperations(deps),
+    ],
+    forget() {
+      consents.forget();
+      senders.forget();
+    },
+  };
+}

@@ -1,0 +1,31 @@
+import type { Clock, SecretBytes } from '../../lib/index.ts';
+import type { ExportControls } from '../../plugins/features/index.ts';
+import { checkRootProof, type Seal } from '../../seal/index.ts';
+import { type FormatDeps, prepareFeature, TRANSFERS } from '../cluster/formats-in-use.ts';
+import type { SystemRecords } from '../cluster/system-records.ts';
+import { DATA_FORMAT } from '../data-directory/format.ts';
+
+/** Connects the operations `export.*` to the seal and to the other nodes. */
+export function createExportControls(
+  deps: FormatDeps &
+    Pick<ExportControls, 'newAgreement'> & {
+      readonly seal: Seal;
+      readonly records: SystemRecords;
+      readonly clock: Clock;
+    },
+): ExportControls {
+  let root: SecretBytes | undefined;
+  deps.seal.onUnsealed((opened) => {
+    root = opened;
+  });
+  deps.seal.onSealed(() => {
+    root = undefined;
+  });
+  return {
+    newAgreement: deps.newAgreement,
+    isRootProof: (answer) =>
+      root !== undefined && checkRootProof(root, answer, deps.clock) === 'proved',
+    prepareTransfers: (signal) => prepareFeature(deps, TRANSFERS, signal),
+    dataFormat: DATA_FORMAT,
+  };
+}

@@ -1,0 +1,31 @@
+import type { Payload } from '../../lib/index.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import type { StorageView } from '../storage/storage.ts';
+
+/**
+ * Reads the part of an item that no other operation returns.
+ * @returns the fields of the request that would write it in Vault's API, or the reason why it can't leave. Undefined if
+ *   the item has no such part.
+ */
+export type ReadProtected = (
+  c: { readonly storage: StorageView; readonly mount: MountRef },
+  name: string,
+) => Payload | string | undefined;
+
+/** How the mounts of a plug-in are exported. */
+export interface Exported {
+  /** By the item's path below the mount, such as "keys/{name}". */
+  readonly protectedItems?: Readonly<Record<string, ReadProtected>>;
+  /**
+   * Whether a second cluster may run a copy of the engine. One that manages accounts on other servers may only move,
+   * because two copies would rotate the same passwords.
+   */
+  readonly isCopyable?: boolean;
+  /** The kinds of records that a copy leaves out. */
+  readonly uncopiedKinds?: readonly number[];
+  /** The secret that a record belongs to, and the path below the mount at which policies allow reading it. */
+  secretOf?(
+    kind: number,
+    path: readonly string[],
+  ): { readonly path: readonly string[]; readonly readAt: string } | undefined;
+}
