@@ -25,6 +25,7 @@ export { bindManagedKey, managedKeys, noHsms, notConfigured } from './managed-ke
 export { isGrowing } from './mounts/convert-mount.ts';
 export { mountAt, mountsOf } from './mounts/mount-at.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
+export { movedAway } from './namespaces/moved-namespaces.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
 export { authResponse } from './plugin/auth-response.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
@@ -41,6 +42,7 @@ export type { ProcedureContext, ReadContext, WriteContext } from './plugin/conte
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { asDuty } from './plugin/duty-context.ts';
+export type { Exported, ReadProtected } from './plugin/exported.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export type { InForce } from './plugin/in-force.ts';
 export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';
@@ -147,5 +149,3 @@ export { knownName } from './tokens/known-name.ts';
 export { scanBelow } from './tokens/scan-below.ts';
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';
-export type { Exported, ReadProtected } from './plugin/exported.ts';
-export { movedAway } from './namespaces/moved-namespaces.ts';

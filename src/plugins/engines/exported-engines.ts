@@ -9,7 +9,7 @@ import {
 import { rootKeys as awsKeys } from './aws/accounts.ts';
 import { ownSecretAt } from './azure/config.ts';
 import { connections } from './database/connections.ts';
-import { kinds as databaseKinds, roots as databaseRoots } from './database/records.ts';
+import { roots as databaseRoots } from './database/records.ts';
 import { CONFIG_KEY, readRoot } from './directory/config/config.ts';
 import { kinds as directoryKinds } from './directory/records.ts';
 import { kinds as githubKinds } from './github/config.ts';
@@ -22,7 +22,7 @@ import { brokers, CURRENT, roots as rabbitmqRoots } from './rabbitmq/records.ts'
 import { kinds as kubernetesKinds } from './service-accounts/records.ts';
 import { requireIssuer } from './ssh/issuers.ts';
 import { privateKeyText } from './ssh/openssh/private-key.ts';
-import { type StoredKey as TotpKey, KEY as TOTP_KEY } from './totp/records.ts';
+import { KEY as TOTP_KEY, type StoredKey as TotpKey } from './totp/records.ts';
 import { backupText } from './transit/keys/backup.ts';
 import { KEY, type KeyRecord, readVersion } from './transit/keys/key-record.ts';
 
@@ -95,12 +95,15 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
     protectedItems: {
       'config/connection'(c) {
         const broker = brokers.read(c, CURRENT);
-        return broker && present({
-          ...rabbitmqRoots.read(c, broker.id)?.login,
-          connection_uri: broker.uri,
-          username_template: broker.usernameTemplate,
-          password_policy: broker.passwordPolicy,
-        });
+        return (
+          broker &&
+          present({
+            ...rabbitmqRoots.read(c, broker.id)?.login,
+            connection_uri: broker.uri,
+            username_template: broker.usernameTemplate,
+            password_policy: broker.passwordPolicy,
+          })
+        );
       },
     },
   },

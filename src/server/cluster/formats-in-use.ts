@@ -5,7 +5,12 @@
 import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import { LINKED_FORMAT, noteFormat, SEAL_WRAPPED_FORMAT, TRANSFER_FORMAT } from '../data-directory/format.ts';
+import {
+  LINKED_FORMAT,
+  noteFormat,
+  SEAL_WRAPPED_FORMAT,
+  TRANSFER_FORMAT,
+} from '../data-directory/format.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { readIdentity, writeIdentity } from './identity.ts';
 import type { NodeReport } from './peer-request.ts';
@@ -82,7 +87,8 @@ export async function prepareFeature(
       revisionOf(records, feature.record),
     ]);
     await requireAllNodesKnow(deps, feature, signal);
-    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal)) return;
+    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal))
+      return;
   }
 }
 

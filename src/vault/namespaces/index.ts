@@ -1,4 +1,7 @@
+export { forwardings, requireHere } from './moved-namespaces.ts';
+export { scheduleErasure } from './namespace-deletion.ts';
 export { namespaceInside } from './namespace-in-path.ts';
+export { requireFreeName } from './namespace-operations.ts';
 export {
   NamespaceRegistry,
   relativePath,
@@ -6,7 +9,9 @@ export {
   rootNamespace,
 } from './namespace-registry.ts';
 export { namespacesWithin } from './namespaces-within.ts';
-export { forwardings, requireHere } from './moved-namespaces.ts';
-export { scheduleErasure } from './namespace-deletion.ts';
-export { requireFreeName } from './namespace-operations.ts';
-export { fullPath, listNamespaces, read as readNamespace, records as namespaceRecords } from './stored-namespaces.ts';
+export {
+  fullPath,
+  listNamespaces,
+  read as readNamespace,
+  records as namespaceRecords,
+} from './stored-namespaces.ts';

@@ -2,7 +2,13 @@ import { sealedRange } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
-import { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  ROOT_NAMESPACE,
+  systemArea,
+  systemKind,
+} from '../records/record-areas.ts';
 import { namespaceSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';

@@ -18,7 +18,8 @@ export function resolvePath(
   let [namespace, path] = [input, whole];
   for (;;) {
     const here = namespaces.find(namespace);
-    if (here.isAbsent === true) return { namespace, path, mounted: undefined, movedTo: here.movedTo };
+    if (here.isAbsent === true)
+      return { namespace, path, mounted: undefined, movedTo: here.movedTo };
     const mounted = mounts.mountOf(here, path);
     const end = path.indexOf('/');
     const first = path.slice(0, Math.max(end, 0));

@@ -141,7 +141,10 @@ export function namespaceOperations(
 }
 
 /** Checks that a new namespace can have this path. @throws StrongroomError `namespace.exists`, `namespace.not-found` */
-export async function requireFreeName(storage: StorageView, full: readonly string[]): Promise<void> {
+export async function requireFreeName(
+  storage: StorageView,
+  full: readonly string[],
+): Promise<void> {
   if (read(storage, full) !== undefined) {
     throw new StrongroomError(
       'namespace.exists',

@@ -253,7 +253,9 @@ function store(
   const [namespace, system] = [fromHex(uuid), hex(SYSTEM_MOUNT)];
   for (const [mountId, kind, path, text, expiresAtMs] of records) {
     const isAllowed =
-      mount === undefined ? mountId !== system || !HSM_KINDS.includes(kind) : mountId === mount.uuid;
+      mount === undefined
+        ? mountId !== system || !HSM_KINDS.includes(kind)
+        : mountId === mount.uuid;
     if (!isAllowed) throw refused('a page has a record that cannot be part of it');
     const value = Buffer.from(text, 'base64');
     const options = expiresAtMs === null ? {} : { expiresAtMs };

@@ -150,7 +150,8 @@ export class Copy {
 
   #idOf(path: string, uuid: Uuid): Uuid {
     if (path.startsWith('auth/')) return uuid;
-    const id = this.#newIds.get(hex(uuid)) ?? newMountId(this.#deps.core.random, isSealWrapped(uuid));
+    const id =
+      this.#newIds.get(hex(uuid)) ?? newMountId(this.#deps.core.random, isSealWrapped(uuid));
     this.#newIds.set(hex(uuid), id);
     return id;
   }

@@ -1,10 +1,10 @@
 import { identityKind } from '../../../vault/identity/index.ts';
 import { systemKind, type VaultCore } from '../../../vault/index.ts';
+import { USES } from '../../../vault/policy-store/index.ts';
 import { mountedKind } from '../../../vault/records/index.ts';
 import { DELIVERIES } from '../drift/stored-deliveries.ts';
 import { INVENTORY } from '../inventory/stored-endings.ts';
 import { syncKinds } from '../secret-sync/sync-records.ts';
-import { USES } from '../../../vault/policy-store/index.ts';
 
 const everywhere = { ...mountedKind, deliveries: DELIVERIES };
 const own = {
@@ -21,6 +21,9 @@ export function kindName({ engines }: VaultCore, type: string | undefined, kind:
   const declared = engines
     .flatMap((plugin) => (plugin.type === type ? Object.entries(plugin.records ?? {}) : []))
     .map(([name, { number }]) => [name, number] as const);
-  const names = [...(type === undefined ? Object.entries(own) : declared), ...Object.entries(everywhere)];
+  const names = [
+    ...(type === undefined ? Object.entries(own) : declared),
+    ...Object.entries(everywhere),
+  ];
   return names.find(([, number]) => number === kind)?.[0] ?? `kind ${kind}`;
 }

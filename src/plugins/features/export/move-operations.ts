@@ -8,6 +8,7 @@ import { createHmac } from 'node:crypto';
 import { hex, invalidRequest } from '../../../lib/index.ts';
 import {
   CallerRights,
+  decodeRecord,
   defineOperation,
   encodeRecord,
   isSameSecret,
@@ -27,7 +28,6 @@ import {
   readNamespace,
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
-import { decodeRecord } from '../../../vault/index.ts';
 import type { NamespaceRecord } from '../../../vault/records/index.ts';
 import type { Consent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
@@ -159,7 +159,11 @@ async function finish(
 
 function namespaceAt({ storage, namespace }: ReadContext, below: string) {
   const full = fullPath(namespace, below);
-  return { full, record: readNamespace(storage, full), ref: { ...namespace, path: full.join('/') } };
+  return {
+    full,
+    record: readNamespace(storage, full),
+    ref: { ...namespace, path: full.join('/') },
+  };
 }
 
 /** Changes the records of a namespace and of those inside it. */

@@ -56,7 +56,8 @@ export async function* outgoingPages(
   using storage = openStorageView({ view, barrier });
   const sent = await sentNamespaces(storage, scope);
   const copy = move === undefined ? new Copy(deps, report) : undefined;
-  const carry = copy?.carry ?? carryMoved(deps, new Set(sent.map(({ ref }) => hex(ref.uuid))), report);
+  const carry =
+    copy?.carry ?? carryMoved(deps, new Set(sent.map(({ ref }) => hex(ref.uuid))), report);
   for (const namespace of sent) requireReadable(outgoing, namespace);
   yield { kind: 'plan', plan: planOf(deps, storage, { ...outgoing, sent, copy }) };
   for (const [part, from] of sent.entries()) {
@@ -142,7 +143,11 @@ function planOf(
     const bytes = storage.get(systemArea(scope.namespace.uuid, systemKind.mount), path.split('/'));
     if (copy === undefined || bytes === undefined || mounts.length === 0)
       throw invalidRequest(`Cannot send the mount: ${MANAGES_ACCOUNTS}`);
-    return { ...common, namespaces: [], mount: copy.mountRecord(path, decodeRecord<MountRecord>(bytes)) };
+    return {
+      ...common,
+      namespaces: [],
+      mount: copy.mountRecord(path, decodeRecord<MountRecord>(bytes)),
+    };
   }
   const namespaces = sent.map(({ ref }) => {
     const stored = ref.path === '' ? undefined : readNamespace(storage, ref.path.split('/'));

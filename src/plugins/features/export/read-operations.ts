@@ -3,8 +3,8 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   CallerRights,
   defineOperation,
-  message,
   type MountRef,
+  message,
   mountAt,
   type Operation,
   pluginError,
@@ -34,7 +34,11 @@ export function readOperations(deps: ExportDeps): readonly Operation[] {
       pathTemplate: 'sys/export/begin',
       capability: 'none',
       http: { isPosted: true },
-      request: { path: pathField, to: destinationFields.to, recipient: destinationFields.recipient },
+      request: {
+        path: pathField,
+        to: destinationFields.to,
+        recipient: destinationFields.recipient,
+      },
       response: { revision, ...scopeFields, type: { type: 'string', about: "The mount's type" } },
       run: {
         kind: 'read',
@@ -93,7 +97,11 @@ export function readOperations(deps: ExportDeps): readonly Operation[] {
             (given) => given.to !== 'cluster' && containsMount(given, c.namespace, at),
           );
           new CallerRights(c).demand(`${at}/${item}`, 'read');
-          const found = protectedPart(deps, { storage: c.storage, mount: requireMount(c, at) }, item);
+          const found = protectedPart(
+            deps,
+            { storage: c.storage, mount: requireMount(c, at) },
+            item,
+          );
           if (typeof found === 'string') return { withheld: found };
           return { fields: found === undefined ? '' : JSON.stringify(found) };
         },

@@ -109,8 +109,9 @@ export class Senders {
   async #consent(c: ProcedureContext, id: string): Promise<Consent> {
     const { caller, nowMs } = c;
     const isTransfer = ({ to }: Consent) => to === 'cluster';
-    return (await c.transact((storage) => requireConsent({ storage, caller, nowMs }, id, isTransfer)))
-      .result;
+    return (
+      await c.transact((storage) => requireConsent({ storage, caller, nowMs }, id, isTransfer))
+    ).result;
   }
 
   async #begin(c: ProcedureContext, path: string, id: string) {
@@ -173,7 +174,10 @@ export class Senders {
       const isLast = content.kind === 'end';
       if (isLast) await pages.return(undefined);
       return {
-        page: await sealPage({ ...content, format: PAGE_FORMAT, secret, number }, consent.recipient),
+        page: await sealPage(
+          { ...content, format: PAGE_FORMAT, secret, number },
+          consent.recipient,
+        ),
         records: content.kind === 'records' ? content.records.length : 0,
         isLast,
       };
