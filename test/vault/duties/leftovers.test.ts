@@ -125,6 +125,7 @@ describe('the dependents of tokens that wait for their removal', () => {
       storage,
       runner,
       plugins: [tokenKinds()],
+      namespaces: { byUuid: (uuid: Uint8Array) => ({ uuid, path: '' }) },
       clock: v.clock,
       log: quietLogger,
       metrics: quietMetrics,

@@ -13,6 +13,7 @@ const listed = (names: string) => names.trim().split(/\s+/).sort();
 /** Each of them requires something else: a share, a join token, a wrapping token, a client's secret. */
 const ANONYMOUS = `
   cluster.join cluster.locate
+  export.agree export.getConsent
   issuer.discovery issuer.keys
   mfa.validate
   namespace.listedMounts
@@ -36,6 +37,7 @@ const LOGINS = `
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
   approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
+  export.begin export.withdrawConsent
   drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
   namespace.listReachable namespace.reachableMounts search.browse search.find search.findFields`;
 
