@@ -13,6 +13,7 @@ import { databaseCommands } from './database.ts';
 import { doctorCommand } from './doctor.ts';
 import { driftCommands } from './drift.ts';
 import { emergencyCommands } from './emergency.ts';
+import { exportCommands } from './export.ts';
 import { identityCommands } from './identity.ts';
 import { importCommands } from './import.ts';
 import { inventoryCommand } from './inventory.ts';
@@ -116,6 +117,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     namespaceCommands,
     importCommands,
     exportCommand,
+    exportCommands,
     setupCommand,
     serverCommand,
     ceremonyCommands,

@@ -41,5 +41,8 @@ export const kvFileCommands: CommandTable = {
 };
 
 export const exportCommand: CommandTable = {
-  export: { ...exportRow, about: 'the same as "kv export"' },
+  export: {
+    ...exportRow,
+    about: 'take data out of this cluster; with only a path, the same as "kv export"',
+  },
 };

@@ -7,9 +7,12 @@ import { bodyOf, dataOf } from './source-vault.ts';
 export class TargetVault {
   readonly #http: VaultHttp;
   readonly #namespace: string;
+  readonly #side: string;
   readonly #signal: AbortSignal | undefined;
 
-  constructor(http: VaultHttp, namespace: string, signal?: AbortSignal) {
+  /** @param side how errors name this vault. */
+  constructor(http: VaultHttp, namespace: string, signal?: AbortSignal, side = 'here') {
+    this.#side = side;
     this.#http = http;
     this.#namespace = namespace;
     this.#signal = signal;
@@ -23,7 +26,7 @@ export class TargetVault {
   async read<Data = Payload>(path: string): Promise<Data | undefined> {
     const response = await this.#send('GET', path);
     if (response.status === 404) return undefined;
-    return dataOf(requireResponse(response, `Cannot read ${path} here`));
+    return dataOf(requireResponse(response, `Cannot read ${path} ${this.#side}`));
   }
 
   async write(path: string, body: Payload): Promise<Payload> {

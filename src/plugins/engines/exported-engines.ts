@@ -7,13 +7,10 @@ import {
   type ReadProtected,
 } from '../../vault/index.ts';
 import { rootKeys as awsKeys } from './aws/accounts.ts';
-import { ownSecretAt } from './azure/config.ts';
 import { connections } from './database/connections.ts';
 import { roots as databaseRoots } from './database/records.ts';
 import { CONFIG_KEY, readRoot } from './directory/config/config.ts';
 import { kinds as directoryKinds } from './directory/records.ts';
-import { kinds as githubKinds } from './github/config.ts';
-import { ownKeyAt } from './google/config.ts';
 import { kinds as kvKinds } from './kv/secret.ts';
 import { SECRET } from './kv1/plain-secret.ts';
 import { readRecord } from './pki/mount-records.ts';
@@ -122,17 +119,6 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
         const key = awsKeys.read(c, 'config')?.key;
         return key && { access_key: key.id, secret_key: key.secret };
       },
-    },
-  },
-  gcpcredentials: {
-    protectedItems: { config: (c) => present({ credentials: ownKeyAt(c)?.key?.secret }) },
-  },
-  azurecredentials: {
-    protectedItems: { config: (c) => present({ client_secret: ownSecretAt(c)?.key?.secret }) },
-  },
-  github: {
-    protectedItems: {
-      config: (c) => present({ private_key: setting(c, githubKinds.config)?.['privateKey'] }),
     },
   },
   serviceaccount: {

@@ -58,6 +58,12 @@ async function generateRoot(cli: Cli): Promise<void> {
   const out = cli.options.text('out');
   if (out !== undefined) newDestination(out);
   if (cli.options.has('one-share')) return await submitShare(cli, out);
+  const request = { ...(await proofOfRoot(cli)), ...lifeOf(cli) };
+  await printOnce(cli, await cli.call('recovery.generateRoot', request), out);
+}
+
+/** Opens the root key on this machine, with the HSM of `--config` or with shares, and answers a challenge with it. */
+export async function proofOfRoot(cli: Cli) {
   const { holdRoot } = await import('../../../server/index.ts');
   const sealed = await cli.call('recovery.begin', {});
   using holder = await holdRoot(sealed, {
@@ -67,10 +73,7 @@ async function generateRoot(cli: Cli): Promise<void> {
   });
   // Requests a new challenge, because the old one may have expired while people typed their shares.
   const { challenge } = await cli.call('recovery.begin', {});
-  const proof = holder.prove(challenge);
-  const request = { challenge, proof, ...lifeOf(cli) };
-  const response = await cli.call('recovery.generateRoot', request);
-  await printOnce(cli, response, out);
+  return { challenge, proof: holder.prove(challenge) };
 }
 
 /** Submits one share, so that holders need not meet. */

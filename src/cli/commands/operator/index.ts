@@ -4,6 +4,7 @@ import { vaultForm } from '../../vault-compat/form.ts';
 import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
+import { consentCommand } from './consent.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
 import { recoverCommand } from './recover.ts';
@@ -22,6 +23,7 @@ export const operatorCommands: CommandTable = {
   ...rotateCommands,
   ...slotCommands,
   ...generateRootCommand,
+  ...consentCommand,
   ...recoverCommand,
   ...switchRegionCommand,
   ...raftCommands,

@@ -35,8 +35,13 @@ import { HSM_KINDS } from './carried-records.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { innermost } from './export-scope.ts';
 import { moveField, receiptField } from './move-operations.ts';
-import { interrupted } from './senders.ts';
-import { openPage, recipientOf, type TransferPage, type TransferPlan } from './transfer-page.ts';
+import {
+  interrupted,
+  openPage,
+  recipientOf,
+  type TransferPage,
+  type TransferPlan,
+} from './transfer-page.ts';
 
 const area = systemArea(ROOT_NAMESPACE, systemKind.arrival);
 const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);

@@ -57,7 +57,7 @@ const LEASE_KINDS: readonly number[] = [
   mountedKind.waitingLease,
   mountedKind.awayServer,
 ];
-const IN_HSM = 'keys in an HSM never leave it; register them there as managed keys';
+const IN_HSM = 'keys in an HSM never leave it, so what uses them does not work in the copy';
 
 /**
  * Carries everything of a namespace that moves, and cuts its ties to the namespaces that stay.
@@ -75,7 +75,6 @@ export function carryMoved(deps: ExportDeps, moving: ReadonlySet<string>, report
       report(ref.path, 'leases of tokens that stay here: they move, and last until they expire');
       return { ...record, value: encodeRecord(lease) };
     }
-    if (kind === systemKind.managedKey) report(ref.path, IN_HSM);
     if (HSM_KINDS.includes(kind)) return undefined;
     if (kind !== systemKind.token) return record;
     const token = decodeRecord<TokenRecord>(record.value);

@@ -12,7 +12,11 @@ import {
   systemKind,
   type VaultCore,
 } from '../../../vault/index.ts';
-import { namespacesWithin, readNamespace } from '../../../vault/namespaces/index.ts';
+import {
+  namespacesWithin,
+  readNamespace,
+  requireUnlocked,
+} from '../../../vault/namespaces/index.ts';
 import { type MountRecord, relativePath, systemArea } from '../../../vault/records/index.ts';
 import { openStorageView } from '../../../vault/storage/index.ts';
 import { TOKEN_KEY_PATH } from '../../../vault/tokens/index.ts';
@@ -27,13 +31,18 @@ import {
 } from './carried-records.ts';
 import type { ExportDeps } from './export-deps.ts';
 import type { Asking, ExportScope } from './export-scope.ts';
-import type { CarriedRecord, PageContent, TransferPlan } from './transfer-page.ts';
+import {
+  type CarriedRecord,
+  interrupted,
+  type PageContent,
+  type TransferPlan,
+} from './transfer-page.ts';
 
 /** A page is one transaction of the receiver. A larger record is sent alone. */
 const PAGE_BYTES = 512 * 1024;
 const PAGE_RECORDS = 1_000;
 /** All namespaces of a transfer appear in one transaction, and leave in one. */
-export const NAMESPACES_MAX = 1_000;
+const NAMESPACES_MAX = 1_000;
 
 type StoreView = ReturnType<VaultCore['backend']['store']['view']>;
 
@@ -58,7 +67,10 @@ export async function* outgoingPages(
   const copy = move === undefined ? new Copy(deps, report) : undefined;
   const carry =
     copy?.carry ?? carryMoved(deps, new Set(sent.map(({ ref }) => hex(ref.uuid))), report);
-  for (const namespace of sent) requireReadable(outgoing, namespace);
+  for (const namespace of sent) {
+    requireReadable(outgoing, namespace);
+    requireUnlocked(deps.core.namespaces.find(namespace.ref.path));
+  }
   yield { kind: 'plan', plan: planOf(deps, storage, { ...outgoing, sent, copy }) };
   for (const [part, from] of sent.entries()) {
     let page: CarriedRecord[] = move === undefined ? [] : tokenKeyOf(storage, from.ref);
@@ -79,6 +91,11 @@ export async function* outgoingPages(
       bytes += size;
     }
     yield { kind: 'records', part, records: page };
+  }
+  if (move !== undefined) {
+    // After a cancelled move, the last page would make both clusters serve the namespace.
+    using now = deps.core.storage.view();
+    if (readNamespace(now, move.path.split('/'))?.leaving?.id !== move.id) throw interrupted();
   }
   yield { kind: 'end', receipt: move?.receipt ?? '' };
 }

@@ -12,7 +12,7 @@ import type { ExportDeps } from './export-deps.ts';
 import { type Asking, describeScope, pathField, scopeOf } from './export-scope.ts';
 import { beginMove } from './move-operations.ts';
 import { outgoingPages } from './outgoing-pages.ts';
-import { PAGE_FORMAT, type PageContent, sealPage } from './transfer-page.ts';
+import { interrupted, PAGE_FORMAT, type PageContent, sealPage } from './transfer-page.ts';
 
 /** Each transfer keeps an old state of the store alive, so they are few, and end when nobody continues them. */
 const TRANSFERS_MAX = 4;
@@ -202,11 +202,4 @@ export class Senders {
     transfer?.idle?.cancel();
     transfer?.pages.return(undefined).catch(() => undefined);
   }
-}
-
-export function interrupted() {
-  return pluginError(
-    'export.interrupted',
-    'Cannot continue the transfer: it was interrupted or has begun again; nothing is lost, run the export again',
-  );
 }

@@ -6,7 +6,7 @@
 import { webcrypto } from 'node:crypto';
 import type { Barrier } from '../../../barrier/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
-import { decodeRecord, encodeRecord } from '../../../vault/index.ts';
+import { decodeRecord, encodeRecord, pluginError } from '../../../vault/index.ts';
 import type { MountRecord, NamespaceRecord } from '../../../vault/records/index.ts';
 
 /** The format of pages. A cluster refuses any other. */
@@ -75,6 +75,13 @@ export async function openPage(sealed: Uint8Array, barrier: Barrier): Promise<Tr
   }
   if (page?.format === PAGE_FORMAT) return page;
   throw invalidRequest('Cannot read the page: its format is unknown; update this cluster first');
+}
+
+export function interrupted() {
+  return pluginError(
+    'export.interrupted',
+    'Cannot continue the transfer: it was interrupted or has begun again; nothing is lost, run the export again',
+  );
 }
 
 /** The public age key for which other clusters seal what they send here. */
