@@ -1,3 +1,4 @@
+import { hasCode } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
@@ -72,7 +73,10 @@ async function pathThere(cli: Cli, path: string, address: string): Promise<strin
 
 /** The other cluster gives up first, so that the two never serve the same tokens and leases. */
 async function cancel(cli: Cli, { to, path, at }: Transfer, recipient: string): Promise<number> {
-  const leaving = cli.options.flag('move') ? await cli.call('export.getMove', { path }) : undefined;
+  const leaving = await cli.call('export.getMove', { path }).catch((error: unknown) => {
+    // The path of a copy need not be a valid name of a namespace.
+    if (!hasCode(error, 'request.invalid')) throw error;
+  });
   if (leaving?.state === 'moved') throw usageError('Cannot cancel the move: it has finished');
   if (leaving?.state === 'moving' && leaving.recipient !== recipient)
     throw usageError(`Cannot cancel the move: it goes to another cluster, ${leaving.newAddress}`);

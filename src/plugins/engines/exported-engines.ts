@@ -14,14 +14,21 @@ import { kinds as directoryKinds } from './directory/records.ts';
 import { kinds as kvKinds } from './kv/secret.ts';
 import { SECRET } from './kv1/plain-secret.ts';
 import { readRecord } from './pki/mount-records.ts';
-import type { KeyRecord as PkiKey } from './pki/records.ts';
+import { type KeyRecord as PkiKey, kinds as pkiKinds } from './pki/records.ts';
 import { brokers, CURRENT, roots as rabbitmqRoots } from './rabbitmq/records.ts';
 import { kinds as kubernetesKinds } from './service-accounts/records.ts';
-import { requireIssuer } from './ssh/issuers.ts';
+import { type Issuer, requireIssuer } from './ssh/issuers.ts';
 import { privateKeyText } from './ssh/openssh/private-key.ts';
+import { kinds as sshKinds } from './ssh/records.ts';
 import { KEY as TOTP_KEY, type StoredKey as TotpKey } from './totp/records.ts';
 import { backupText } from './transit/keys/backup.ts';
-import { KEY, type KeyRecord, readVersion } from './transit/keys/key-record.ts';
+import {
+  KEY,
+  type KeyRecord,
+  readVersion,
+  VERSION,
+  type VersionRecord,
+} from './transit/keys/key-record.ts';
 
 const IN_HSM = 'its private key is in an HSM, and never leaves it';
 
@@ -43,6 +50,8 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
   transit: {
     isCopyable: true,
     protectedItems: { 'keys/{name}': transitKey },
+    managedKeyOf: (kind, value) =>
+      kind === VERSION ? decodeRecord<VersionRecord>(value).managedKey : undefined,
     secretOf: (kind, path) => (kind === KEY ? secretAt('keys/', path) : undefined),
   },
   totp: {
@@ -57,6 +66,8 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
   },
   pki: {
     isCopyable: true,
+    managedKeyOf: (kind, value) =>
+      kind === pkiKinds.key ? decodeRecord<PkiKey>(value).managed?.id : undefined,
     protectedItems: {
       'key/{name}'(c, id) {
         const found = readRecord<PkiKey>(c, 'key', [id]);
@@ -67,6 +78,8 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
   },
   ssh: {
     isCopyable: true,
+    managedKeyOf: (kind, value) =>
+      kind === sshKinds.issuer ? decodeRecord<Issuer>(value).managedKey : undefined,
     protectedItems: {
       'issuer/{name}'(c, id) {
         const { privateKey } = requireIssuer(c, id);

@@ -23,6 +23,8 @@ export interface Exported {
   readonly isCopyable?: boolean;
   /** The kinds of records that a copy leaves out. */
   readonly uncopiedKinds?: readonly number[];
+  /** The id of the key in an HSM that a record uses. */
+  managedKeyOf?(kind: number, value: Uint8Array): string | undefined;
   /** The secret that a record belongs to, and the path below the mount at which policies allow reading it. */
   secretOf?(
     kind: number,

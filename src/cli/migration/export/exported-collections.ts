@@ -29,7 +29,9 @@ const PROTECTED: Readonly<Record<string, string>> = {
 
 /** Settings that an export has in addition to those of an import. */
 const ADDED: Readonly<Record<string, readonly Collection[]>> = {
-  rabbitmq: [{ item: 'config/connection', written: () => ({ verify_connection: false }) }],
+  rabbitmq: [
+    { item: 'config/connection', written: () => ({}), first: () => ({ verify_connection: false }) },
+  ],
 };
 
 export type Mount = Pick<Mounted, 'at' | 'type' | 'isVersioned'>;

@@ -14,8 +14,10 @@ export function transitKey(run: VaultExport, at: string, name: string): ExportIt
   const path = `${at}/keys/${name}`;
   const shaped = (key: Payload) => ({
     ...picked(key, TRANSIT),
-    // A version is its time of creation, or has a public key.
-    keys: Object.entries((key['keys'] ?? {}) as Record<string, number | Payload>).map(
+    // A version is its time of creation, or has a public key. OpenBao shows none for HMAC keys.
+    keys: Object.entries(
+      ((key['type'] !== 'hmac' && key['keys']) || {}) as Record<string, number | Payload>,
+    ).map(
       ([version, one]) => `${version} ${typeof one === 'object' ? text(one['public_key']) : one}`,
     ),
   });

@@ -106,10 +106,12 @@ async function secretOf(
   return {};
 }
 
-/** Drops fields that only repeat another one, because not every vault shows them. */
+/** Drops fields that only repeat another one or a default, because not every vault shows them. */
 function withoutImplied(data: Payload): Payload {
   const isImplied = (name: string) =>
     `token_${name}` in data ||
+    name === 'verify_connection' ||
+    (name === 'credential_type' && data[name] === 'password') ||
     (name === 'kubernetes_role_ref_type' && data[name] === data['kubernetes_role_type']);
   return Object.fromEntries(Object.entries(data).filter(([name]) => !isImplied(name)));
 }

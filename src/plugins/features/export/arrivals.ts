@@ -18,7 +18,6 @@ import {
   revision,
   type StorageTransaction,
   type StorageView,
-  SYSTEM_MOUNT,
   systemKind,
 } from '../../../vault/index.ts';
 import { requireFreePath } from '../../../vault/mounts/index.ts';
@@ -31,7 +30,6 @@ import {
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
 import { systemArea } from '../../../vault/records/index.ts';
-import { HSM_KINDS } from './carried-records.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { innermost } from './export-scope.ts';
 import { moveField, receiptField } from './move-operations.ts';
@@ -45,6 +43,7 @@ import {
 
 const area = systemArea(ROOT_NAMESPACE, systemKind.arrival);
 const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);
+const managedKeys = systemArea(ROOT_NAMESPACE, systemKind.managedKeyId);
 const deletions = systemArea(ROOT_NAMESPACE, systemKind.deletion);
 const at = {
   type: 'string',
@@ -242,6 +241,11 @@ async function receive(
       arrival.put(storage, 'progress', { ...found.next, part: page.part });
       return;
     }
+    const absent = page.managedKeys.filter((id) => !storage.has(managedKeys, [id]));
+    if (absent.length > 0)
+      throw refused(
+        `it uses keys that never leave their HSM, and this cluster has no managed keys with the ids ${absent.join(', ')}`,
+      );
     await activate(storage, arrival, found.staged);
     arrival.put(storage, 'staged');
     arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt });
@@ -255,13 +259,10 @@ function store(
 ): void {
   const uuid = into?.namespace ?? namespaces[part]?.record.uuid;
   if (uuid === undefined) throw refused('a page is for a namespace that was not announced');
-  const [namespace, system] = [fromHex(uuid), hex(SYSTEM_MOUNT)];
+  const namespace = fromHex(uuid);
   for (const [mountId, kind, path, text, expiresAtMs] of records) {
-    const isAllowed =
-      mount === undefined
-        ? mountId !== system || !HSM_KINDS.includes(kind)
-        : mountId === mount.uuid;
-    if (!isAllowed) throw refused('a page has a record that cannot be part of it');
+    if (mount !== undefined && mountId !== mount.uuid)
+      throw refused('a page has a record that cannot be part of it');
     const value = Buffer.from(text, 'base64');
     const options = expiresAtMs === null ? {} : { expiresAtMs };
     storage.put({ namespace, mount: fromHex(mountId), kind }, path, value, options);

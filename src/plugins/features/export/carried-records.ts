@@ -38,8 +38,6 @@ export type Carry = (from: SentNamespace, record: PlainRecord) => PlainRecord | 
 export type Report = (where: string, why: string) => void;
 
 const SYSTEM = hex(SYSTEM_MOUNT);
-/** Registrations of HSM keys name a token of this cluster's nodes, and would give the tenant a key of another HSM. */
-export const HSM_KINDS: readonly number[] = [systemKind.managedKey, systemKind.managedKeyId];
 const { waitingLogin, client, loginCode, ...lasting } = identityKind;
 /** A namespace's own records that a copy contains. */
 const COPIED: ReadonlySet<number> = new Set([
@@ -57,7 +55,6 @@ const LEASE_KINDS: readonly number[] = [
   mountedKind.waitingLease,
   mountedKind.awayServer,
 ];
-const IN_HSM = 'keys in an HSM never leave it, so what uses them does not work in the copy';
 
 /**
  * Carries everything of a namespace that moves, and cuts its ties to the namespaces that stay.
@@ -75,7 +72,6 @@ export function carryMoved(deps: ExportDeps, moving: ReadonlySet<string>, report
       report(ref.path, 'leases of tokens that stay here: they move, and last until they expire');
       return { ...record, value: encodeRecord(lease) };
     }
-    if (HSM_KINDS.includes(kind)) return undefined;
     if (kind !== systemKind.token) return record;
     const token = decodeRecord<TokenRecord>(record.value);
     const ties = (['parent', 'issuer', 'holder'] as const).filter((tie) => isOutside(token[tie]));
@@ -138,8 +134,7 @@ export class Copy {
     }
     if (COPIED.has(kind) || (kind === systemKind.single && path[0] === 'password-policies'))
       return record;
-    const why = kind === systemKind.managedKey ? IN_HSM : this.#notCopied(undefined, kind);
-    this.#report(namespace.path, why);
+    this.#report(namespace.path, this.#notCopied(undefined, kind));
     return undefined;
   }
 

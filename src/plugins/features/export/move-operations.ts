@@ -19,7 +19,6 @@ import {
   type ReadContext,
   revision,
   type StorageTransaction,
-  systemKind,
   type WriteContext,
 } from '../../../vault/index.ts';
 import {
@@ -29,7 +28,7 @@ import {
   readNamespace,
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
-import { type NamespaceRecord, systemArea } from '../../../vault/records/index.ts';
+import type { NamespaceRecord } from '../../../vault/records/index.ts';
 import type { Consent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
 import type { ExportScope } from './export-scope.ts';
@@ -64,14 +63,6 @@ export async function beginMove(
     const known = readNamespace(storage, namespace.path.split('/'))?.leaving;
     const isSame = known?.recipient === recipient && known.address === address;
     if (isSame && known.top === namespace.path) return known.id;
-    for (const { uuid } of await namespacesOf(storage, namespace)) {
-      const keys = await storage.list(systemArea(uuid, systemKind.managedKey), [], { limit: 1 });
-      if (keys.names.length > 0)
-        throw refused(
-          'move',
-          'it has managed keys, which never leave their HSM; replace them first',
-        );
-    }
     await changeAll(storage, namespace, (record) => {
       if (record.leaving === undefined) return { ...record, leaving: fresh };
       throw refused('move', 'it is part of another move, or contains one; finish or cancel that');

@@ -44,6 +44,8 @@ const PAGE_RECORDS = 1_000;
 /** All namespaces of a transfer appear in one transaction, and leave in one. */
 const NAMESPACES_MAX = 1_000;
 
+const IN_HSM = 'keys that never leave their HSM; the copy needs them as managed keys';
+
 type StoreView = ReturnType<VaultCore['backend']['store']['view']>;
 
 export interface Outgoing {
@@ -72,6 +74,7 @@ export async function* outgoingPages(
     requireUnlocked(deps.core.namespaces.find(namespace.ref.path));
   }
   yield { kind: 'plan', plan: planOf(deps, storage, { ...outgoing, sent, copy }) };
+  const managedKeys = new Set<string>();
   for (const [part, from] of sent.entries()) {
     let page: CarriedRecord[] = move === undefined ? [] : tokenKeyOf(storage, from.ref);
     let bytes = 0;
@@ -80,6 +83,10 @@ export async function* outgoingPages(
       const value = barrier.openValue(location, stored.value);
       const record = { ...location, value, expiresAtMs: stored.expiresAtMs };
       const carried = carriedRecord(deps, outgoing, from, record, carry);
+      const mount = carried && from.mounts.get(hex(record.mount));
+      const inHsm = mount && deps.exported[mount.type]?.managedKeyOf?.(record.kind, value);
+      if (inHsm !== undefined && move !== undefined) managedKeys.add(inHsm);
+      else if (inHsm !== undefined) report(`${from.ref.path}/${mount?.path}`, IN_HSM);
       value.fill(0);
       if (carried === undefined) continue;
       const size = stored.key.length + carried[3].length;
@@ -97,7 +104,7 @@ export async function* outgoingPages(
     using now = deps.core.storage.view();
     if (readNamespace(now, move.path.split('/'))?.leaving?.id !== move.id) throw interrupted();
   }
-  yield { kind: 'end', receipt: move?.receipt ?? '' };
+  yield { kind: 'end', receipt: move?.receipt ?? '', managedKeys: [...managedKeys] };
 }
 
 async function sentNamespaces(storage: StorageView, { namespace, mount }: ExportScope) {

@@ -40,8 +40,11 @@ export type PageContent =
   | { readonly kind: 'plan'; readonly plan: TransferPlan }
   /** `part` is the index of the records' namespace in the plan. */
   | { readonly kind: 'records'; readonly part: number; readonly records: readonly CarriedRecord[] }
-  /** The receiver reveals `receipt` once it serves everything, and the sender erases nothing without it. */
-  | { readonly kind: 'end'; readonly receipt: string };
+  /**
+   * The receiver reveals `receipt` once it serves everything, and the sender erases nothing without it. A move needs the
+   * `managedKeys` there, by their ids.
+   */
+  | { readonly kind: 'end'; readonly receipt: string; readonly managedKeys: readonly string[] };
 
 export type TransferPage = PageContent & {
   readonly format: number;

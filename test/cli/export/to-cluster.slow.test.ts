@@ -1,0 +1,175 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { engines } from '../../harness/everything/engines.ts';
+import { logins } from '../../harness/everything/logins.ts';
+import type { Json } from '../../harness/everything/vault-api.ts';
+import { type Node, rule, startNode } from './export-node.ts';
+
+let [here, there]: [Node, Node] = [undefined as never, undefined as never];
+beforeAll(async () => {
+  [here, there] = await Promise.all([startNode(), startNode()]);
+}, 120_000);
+afterAll(() => Promise.all([here, there].map((node) => node?.[Symbol.asyncDispose]())));
+
+const command = (rest: string, to = there) =>
+  `export to-cluster ${to.address} --to-token env:OTHER ${rest}`;
+
+/** Creates a namespace with the secret `kv/key`. */
+async function tenant(name: string) {
+  await here.api.write(`sys/namespaces/${name}`);
+  const api = here.api.in(name);
+  await api.write('sys/mounts/kv', { type: 'kv' });
+  await api.write('kv/key', { value: 'canary' });
+  return api;
+}
+
+/** Begins a move like the command, and reads its pages without delivering them. */
+async function beginMove(name: string) {
+  const consent = await here.ask(command(`${name} --move`));
+  await here.agree(consent);
+  const { transfer } = await here.api.write('sys/export/send', { path: name, consent });
+  const pageAt = (number: number) =>
+    here.api.write('sys/export/page', { consent, transfer, number });
+  const deliver = (page: string, to = there) =>
+    to.api.send('POST sys/export/arrival', { at: name, page });
+  return { pageAt, deliver };
+}
+
+describe('export to-cluster', { timeout: 240_000 }, () => {
+  it('moves a tenant whose keys, logins and tokens keep working, redirects its clients, and moves it back', async () => {
+    const bank = await tenant('bank');
+    const held = new Map<string, Json>();
+    const things = Object.entries({ ...engines, ...logins }).filter(
+      ([name, { needsDatabase }]) => !needsDatabase && !name.startsWith('settings of engines'),
+    );
+    for (const [name, thing] of things) {
+      // Quotas belong to the root namespace.
+      if (name === 'policies') await thing.fill(bank, undefined as never).catch(() => undefined);
+      else held.set(name, await thing.fill(bank, undefined as never));
+    }
+    const useIn = async ({ api }: Node, ...except: string[]) => {
+      for (const [name, thing] of things)
+        if (held.has(name) && !except.includes(name))
+          await thing.use(api.in('bank'), held.get(name), undefined as never);
+    };
+
+    expect(await here.runAgreed(command('bank --move'))).toMatchObject({ status: 0 });
+    await useIn(there);
+    const { token } = held.get('tokens').login;
+    for (const [path, headers] of [
+      ['bank/apps/data/team/db', {}],
+      ['apps/data/team/db', { 'x-vault-namespace': 'bank' }],
+    ] as const) {
+      const options = { headers: { ...headers, 'x-vault-token': token } };
+      const response = await fetch(`${here.url}/v1/${path}`, options);
+      expect([response.status, response.url]).toEqual([200, `${there.url}/v1/${path}`]);
+    }
+    const { err } = await here.run('kv get --namespace bank/shop/eu plain/key');
+    expect(err).toContain(there.url);
+    expect(await here.run(command('bank --move'))).toMatchObject({ status: 0 });
+
+    await expect.poll(async () => (await here.api.send('LIST sys/namespaces')).status).toBe(404);
+    await expect
+      .poll(async () => (await there.runAgreed(command('bank --move', here))).status)
+      .toBe(0);
+    await useIn(here, 'a second factor');
+  });
+
+  it('serves reads and refuses writes during a move, which continues after an interruption', async () => {
+    const api = await tenant('cut');
+    const { pageAt, deliver } = await beginMove('cut');
+    for (const number of [0, 1])
+      expect((await deliver((await pageAt(number)).page)).status).toBe(204);
+    expect(await api.read('kv/key')).toEqual({ value: 'canary' });
+    expect((await api.send('POST kv/key', { value: 'lost' })).status).toBe(503);
+    expect((await there.api.send('GET sys/namespaces/cut')).status).toBe(404);
+    expect((await here.api.send('POST sys/export/move/cut', { receipt: 'guessed' })).status).toBe(
+      400,
+    );
+    expect((await here.api.send('DELETE sys/namespaces/cut')).status).toBe(503);
+
+    expect(await here.run(command('cut --move'))).toMatchObject({ status: 0 });
+    expect(await there.api.in('cut').read('kv/key')).toEqual({ value: 'canary' });
+  });
+
+  it('cannot cancel a move that has arrived, and finishes it instead', async () => {
+    const api = await tenant('late');
+    const { pageAt, deliver } = await beginMove('late');
+    for (const number of [0, 1, 2]) await deliver((await pageAt(number)).page);
+    expect((await here.run(command('late --move --cancel'))).err).toContain('it has arrived');
+    expect((await api.send('POST kv/key', { value: 'lost' })).status).toBe(503);
+    expect(await here.run(command('late --move'))).toMatchObject({ status: 0 });
+    expect((await api.send('GET kv/key')).status).toBe(307);
+  });
+
+  it('accepts writes again after --cancel, and sends no last page', async () => {
+    const api = await tenant('stays');
+    const { pageAt, deliver } = await beginMove('stays');
+    for (const number of [0, 1]) await deliver((await pageAt(number)).page);
+    // Without `--move`, too, because the namespace would otherwise stay read-only.
+    expect(await here.run(command('stays --cancel'))).toMatchObject({ status: 0 });
+    await api.write('kv/key', { value: 'new' });
+    await expect(pageAt(2)).rejects.toThrow('interrupted');
+    expect((await there.api.send('GET sys/namespaces/stays')).status).toBe(404);
+  });
+
+  it('sends pages that only the other cluster opens, unchanged and in order', async () => {
+    await tenant('sealed');
+    const { pageAt, deliver } = await beginMove('sealed');
+    const pages: string[] = [];
+    for (const number of [0, 1, 2]) pages.push((await pageAt(number)).page);
+    const [plan = '', records = '', end = ''] = pages;
+    const changed = Buffer.from(records, 'base64');
+    expect(changed.toString('latin1')).toMatch(/^age-encryption.org\/v1\n/);
+    changed.writeUInt8(changed.readUInt8(changed.length - 40) ^ 1, changed.length - 40);
+    expect((await deliver(plan, here)).status).toBe(400);
+    await deliver(plan);
+    expect((await deliver(changed.toString('base64'))).status).toBe(400);
+    expect((await deliver(end)).status).toBe(409);
+    expect((await there.api.send('GET sys/namespaces/sealed')).status).toBe(404);
+  });
+
+  it('copies a namespace without its tokens, a mount and a folder, and replaces nothing', async () => {
+    const api = await tenant('model');
+    await api.write('sys/mounts/db', { type: 'database' });
+    await api.write('sys/mounts/transit', { type: 'transit' });
+    const { ciphertext } = await api.write('transit/encrypt/k', { plaintext: 'YQ==' });
+    await api.write('sys/auth/userpass', { type: 'userpass' });
+    await api.write('auth/userpass/users/ana', { password: 'right' });
+    const { client_token } = await api.login('userpass/login/ana', { password: 'right' });
+
+    const { status, out } = await here.runAgreed(command('model --as twin'));
+    expect(status).toBe(0);
+    expect(out).toMatch(/model\/db\/: this engine manages accounts/);
+    const twin = there.api.in('twin');
+    expect(await twin.login('userpass/login/ana', { password: 'right' })).toBeTruthy();
+    expect((await twin.as(client_token).send('GET auth/token/lookup-self')).status).toBe(403);
+    await api.write('kv/key', { value: 'still writable' });
+
+    expect((await here.runAgreed(command('model/transit --as keys'))).status).toBe(0);
+    expect((await there.api.write('keys/decrypt/k', { ciphertext })).plaintext).toBe('YQ==');
+
+    for (const path of ['team/a', 'teams/b', 'team'])
+      await here.api.write(`secret/data/${path}`, { data: { path } });
+    expect((await here.runAgreed(command('secret/team'))).err).toContain('mount.in-use');
+    expect((await here.run(command('secret/team --as part'))).status).toBe(0);
+    expect((await there.api.read('part/data/team/a')).data).toEqual({ path: 'team/a' });
+    expect((await there.api.ask('LIST part/metadata')).data.keys).toEqual(['team/']);
+  });
+
+  it('copies everything into a namespace', async () => {
+    await tenant('inner');
+    expect(await here.runAgreed(command('--as whole'))).toMatchObject({ status: 0 });
+    expect(await there.api.in('whole/inner').read('kv/key')).toEqual({ value: 'canary' });
+  });
+
+  it('refuses a token that may not read every secret, and a locked namespace inside', async () => {
+    const api = await tenant('guarded');
+    const policy = rule('*', 'read', 'list', 'update', 'sudo') + rule('guarded/kv/key', 'deny');
+    const token = await here.tokenFor('almost', policy);
+    expect((await here.runAgreed(command('guarded'), token)).err).toContain('permission-denied');
+    await api.write('sys/namespaces/in');
+    await api.write('sys/namespaces/api-lock/lock/in');
+    expect((await here.runAgreed(command('guarded'))).err).toContain('namespace.locked');
+    expect((await there.api.send('GET sys/namespaces/guarded')).status).toBe(404);
+  });
+});

@@ -1,0 +1,117 @@
+// The other vault is a second node, which is used only through the part of Vault's API that OpenBao has, too.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { engines } from '../../harness/everything/engines.ts';
+import { logins } from '../../harness/everything/logins.ts';
+import type { Json } from '../../harness/everything/vault-api.ts';
+import { type Node, startNode } from './export-node.ts';
+
+let [here, there]: [Node, Node] = [undefined as never, undefined as never];
+beforeAll(async () => {
+  [here, there] = await Promise.all([startNode(), startNode()]);
+}, 120_000);
+afterAll(() => Promise.all([here, there].map((node) => node?.[Symbol.asyncDispose]())));
+
+const command = (rest: string) =>
+  `export to-vault ${there.url} --to-token env:OTHER ${rest}`.trim();
+const things = { ...engines, ...logins };
+const fill = (name: string) => things[name]?.fill(here.api, undefined as never);
+const use = (name: string, held?: Json) => things[name]?.use(there.api, held, undefined as never);
+
+describe('export to-vault', { timeout: 240_000 }, () => {
+  it('brings secrets, keys and logins that work there, and --verify confirms it', async () => {
+    const held = new Map<string, Json>();
+    for (const name of [
+      'versions of secrets',
+      'secrets without versions',
+      'transit ciphertexts',
+      'transit signatures',
+      'an SSH authority',
+      'one-time codes',
+      'policies',
+      'a signed login',
+    ])
+      held.set(name, await fill(name));
+    const { root } = await fill('a certificate authority');
+    const { revoked } = await fill('certificates and their revocation list');
+    await fill('a password');
+    await fill('namespaces');
+
+    const keyless = await here.run(command(''));
+    expect(keyless.status).toBe(2);
+    expect(keyless.out).toMatch(/transit\/keys\/rsa-2048: .*consent/);
+    expect(keyless.out).toMatch(/users\/ana: the user needs a new password/);
+    expect((await there.api.send('LIST transit/keys')).status).toBe(404);
+    expect((await here.run(command('--verify'))).status).toBe(3);
+
+    // The role names its issuer by an id, which has only now arrived.
+    expect(await here.runAgreed(command('--with-keys --overwrite'))).toMatchObject({ status: 0 });
+    expect(await here.run(command('--verify'))).toMatchObject({ status: 0 });
+    for (const [name, credentials] of held) await use(name, credentials);
+    const issued = await there.api.write('pki/issue/web', { common_name: 'n.example.com' });
+    expect(issued.issuing_ca.trim()).toBe(root.trim());
+    expect((await there.api.read(`pki/cert/${revoked}`)).revocation_time).toBeGreaterThan(0);
+    expect(await there.api.in('shop/eu').read('plain/key')).toEqual({ of: 'eu' });
+  });
+
+  it('continues a history, and replaces a different one only with --overwrite', async () => {
+    const put = (node: Node, name: string, value: string) =>
+      node.api.write(`secret/data/team/${name}`, { data: { value } });
+    const valueOf = async (name: string) =>
+      (await there.api.read(`secret/data/team/${name}`)).data.value;
+    for (const name of ['grown', 'forked', 'deleted']) await put(here, name, 'first');
+    await here.api.write('secret/data/outside', { data: {} });
+    expect((await here.run(command('secret/team'))).status).toBe(0);
+    expect((await there.api.send('GET secret/data/outside')).status).toBe(404);
+
+    for (const name of ['grown', 'forked']) await put(here, name, 'canary-ours');
+    await put(there, 'forked', 'canary-theirs');
+    await here.api.write('secret/delete/team/deleted', { versions: [1] });
+    const verified = await here.run(command('secret/team --verify'));
+    expect(verified.status).toBe(3);
+    expect(verified.out).toContain('Incomplete: 3 ');
+    expect(await valueOf('grown')).toBe('first');
+
+    const { status, out } = await here.run(command('secret/team'));
+    expect(status).toBe(2);
+    expect(out).toContain('secret/team/forked: its version 2 is different there');
+    expect(out + verified.out).not.toContain('canary');
+    expect([await valueOf('grown'), await valueOf('forked')]).toEqual([
+      'canary-ours',
+      'canary-theirs',
+    ]);
+    expect((await there.api.send('GET secret/data/team/deleted')).status).toBe(404);
+
+    expect((await here.run(command('secret/team --overwrite'))).status).toBe(0);
+    expect(await valueOf('forked')).toBe('canary-ours');
+    expect((await here.run(command('secret/team --verify'))).status).toBe(0);
+  });
+
+  it('does not take another key with the same name and settings for the same', async () => {
+    await Promise.all(
+      [here, there].map(async ({ api }, at) => {
+        await api.write('sys/mounts/twins', { type: 'transit' });
+        await api.write('twins/keys/k', { type: 'hmac', key_size: 32 });
+        await api.write('sys/mounts/codes', { type: 'totp' });
+        await api.write('codes/keys/k', { key: (at === 0 ? 'A' : 'B').repeat(32), digits: 8 });
+      }),
+    );
+    for (const mount of ['twins', 'codes'])
+      expect((await here.run(command(`${mount} --verify`))).out).toContain('another key there');
+  });
+
+  it('holds back users who would lose their second factor', async () => {
+    await fill('a second factor');
+    const { status, out } = await here.run(command('auth/admins'));
+    expect(status).toBe(2);
+    expect(out).toContain('second factor');
+    expect((await there.api.send('GET auth/admins/users/bo')).status).toBe(404);
+  });
+
+  it('refuses itself, a wrong token and an address without TLS', async () => {
+    const refusal = async (url: string, token = 'OTHER') =>
+      (await here.run(`export to-vault ${url} --to-token env:${token}`)).err;
+    expect(await refusal(here.url)).toContain('into itself');
+    expect(await refusal(there.url, 'SHARE')).toContain('check the token');
+    expect(await refusal('http://vault.invalid:8200')).toContain('Invalid address');
+  });
+});
