@@ -68,9 +68,7 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     expect(await here.run(command('bank --move'))).toMatchObject({ status: 0 });
 
     await expect.poll(async () => (await here.api.send('LIST sys/namespaces')).status).toBe(404);
-    await expect
-      .poll(async () => (await there.runAgreed(command('bank --move', here))).status)
-      .toBe(0);
+    expect(await there.runAgreed(command('bank --move', here))).toMatchObject({ status: 0 });
     await useIn(here, 'a second factor');
   });
 

@@ -59,13 +59,14 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     const valueOf = async (name: string) =>
       (await there.api.read(`secret/data/team/${name}`)).data.value;
     for (const name of ['grown', 'forked', 'deleted']) await put(here, name, 'first');
+    await put(here, 'deleted', 'second');
     await here.api.write('secret/data/outside', { data: {} });
     expect((await here.run(command('secret/team'))).status).toBe(0);
     expect((await there.api.send('GET secret/data/outside')).status).toBe(404);
 
     for (const name of ['grown', 'forked']) await put(here, name, 'canary-ours');
     await put(there, 'forked', 'canary-theirs');
-    await here.api.write('secret/delete/team/deleted', { versions: [1] });
+    await here.api.write('secret/delete/team/deleted', { versions: [2] });
     const verified = await here.run(command('secret/team --verify'));
     expect(verified.status).toBe(3);
     expect(verified.out).toContain('Incomplete: 3 ');
