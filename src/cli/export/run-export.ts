@@ -71,7 +71,7 @@ export async function toVault(cli: Cli, url: string, path = ''): Promise<number>
   );
   if (findings === undefined) return exitStatus.failedCheck;
   const end = isVerifying
-    ? 'The other vault has the same data. Passwords and other write-only secrets cannot be compared.'
+    ? 'The other vault has all that can be exported. Not compared: write-only secrets, and items that exist only there.'
     : 'The export is done. Check it with --verify.';
   cli.print({ document: documentOf(findings), table: () => reportOf(findings, end) });
   if (findings.faults === 0) return exitStatus.ok;

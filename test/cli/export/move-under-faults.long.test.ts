@@ -11,6 +11,8 @@ import { newManagedKey } from '../../harness/managed-keys.ts';
 import { hasPostgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { SoftHsm, softHsmInstalled } from '../../harness/softhsm.ts';
 
+const SHORT_S = 15;
+
 function apiOf(cluster: TestCluster): VaultApi {
   const http = new VaultHttp({
     addresses: cluster.addresses.map((address) => `https://${address}`),
@@ -61,6 +63,9 @@ test.skipIf(!hasPostgres)(
       }
     });
     await eventually(async () => written.length > 300, 'the tenant writes');
+    const short = await shop.ask('GET database/creds/app');
+    await shop.write('sys/leases/renew', { lease_id: short.lease_id, increment: SHORT_S });
+    const overdueMs = Date.now() + (SHORT_S + 3) * 1000;
     const { transfer } = await here.write('sys/export/send', { path: 'shop', consent });
     for (const number of [0, 1]) {
       const { page } = await here.write('sys/export/page', { consent, transfer, number });
@@ -77,7 +82,14 @@ test.skipIf(!hasPostgres)(
     }
     await Promise.all([from.untilSettled(), to.untilSettled()]);
     expect((await shop.send('POST kv/late', { lost: true })).status).toBe(503);
+    // Neither cluster revokes while the namespace is between them.
+    await eventually(async () => Date.now() > overdueMs, 'the short lease has expired');
+    expect(await database.accepts(short.data)).toBe(true);
     expect(await move()).toMatchObject({ status: 0 });
+    await eventually(
+      async () => !(await database.accepts(short.data)),
+      'the expired lease is revoked',
+    );
 
     const moved = there.in('shop');
     expect((await moved.ask('LIST kv/w')).data.keys.toSorted()).toEqual(written.toSorted());
@@ -116,7 +128,7 @@ test.skipIf(!softHsmInstalled)(
     await strongroom(from, ['operator', 'consent', id, '--yes', '-c', from.node(1).configFile]);
     const part = await shop.read(`sys/export/protected?consent=${id}&at=transit&item=keys/k`);
     expect(part.withheld).toContain('HSM');
-    expect(part.fields).toBeFalsy();
+    expect(part.fields).toEqual({});
 
     await using to = await TestCluster.start(options);
     const { move } = await agreedMove(from, to);

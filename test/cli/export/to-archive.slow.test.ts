@@ -125,6 +125,19 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect((await read(id, 'transit', 'keys/locked')).status).toBe(403);
   });
 
+  it('needs as many different custodians as the threshold, and survives a mistyped share', async () => {
+    const slot = { kind: 'shamir', shares: 3, threshold: 2 };
+    const [first, second] = (await node.api.write('sys/seal/slots/people', slot)).shares;
+    const { id } = await node.api.write('sys/export/consent', { path: 'totp', to: 'archive' });
+    const path = `sys/export/consent/${id}`;
+    for (const share of [first, first, `${second}0`, ''])
+      await node.api.as('').send(`POST ${path}`, { share });
+    expect(await node.api.read(path)).toMatchObject({ is_granted: false, shares_given: 1 });
+    expect(await node.api.as('').write(path, { share: second })).toMatchObject({
+      is_granted: true,
+    });
+  });
+
   it('leaves out a key that the token may not read, in spite of a consent', async () => {
     const policy =
       rule('*', 'read', 'list', 'update', 'sudo') + rule('transit/keys/locked', 'deny');

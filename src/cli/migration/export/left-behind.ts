@@ -52,6 +52,15 @@ const WHAT: Readonly<Record<string, string>> = {
   managedKey: 'registrations of keys in an HSM',
 };
 
+/** What changes in another vault although its records count as exported, by the type of the mount. */
+const CHANGES: Readonly<Record<string, string>> = {
+  [OWN]: 'entities, groups and auth methods have new ids there',
+  pki: 'issuers have new ids there, and CRL numbers begin again; keys without an issuer, and settings for tidying, EST and SCEP stay behind',
+  ssh: 'issuers have new ids there, and config/zeroaddress stays behind',
+  'auth/aws':
+    'its roles accept an AWS role that was created again, until you set resolve_aws_unique_ids there',
+};
+
 /** @param mount undefined for the namespace's own records. */
 export async function reportLeft(
   namespace: ExportedNamespace,
@@ -62,6 +71,8 @@ export async function reportLeft(
   const type = mount === undefined ? OWN : kindOf(mount);
   const lists = [COVERED[type] ?? COVERED['auth'], COVERED['any'], to === 'archive' && IN_ARCHIVE];
   const covered = lists.join(' ').split(/\s+/);
+  const change = to === 'vault' ? CHANGES[type] : undefined;
+  if (change !== undefined) namespace.remark(at, change);
   try {
     const { kinds } = await namespace.calls.call('export.contents', { at });
     for (const { kind, count, isMore } of kinds) {
