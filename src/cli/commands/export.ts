@@ -1,4 +1,6 @@
+import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 
 const path = { '[path]': 'a namespace, a mount or a folder of secrets; default: everything' };
@@ -10,7 +12,6 @@ const remote = {
   '--to-ca-cert <file>': 'its CA',
 };
 const noPolicy = 'it needs to read everything that it exports; see "Leave" in the manual';
-const load = () => import('../export/run-export.ts');
 
 /** The ways out. Their names begin with "to-", because `export PATH` writes a secret as a file. */
 export const exportCommands: CommandTable = {
@@ -24,7 +25,7 @@ export const exportCommands: CommandTable = {
       ...withKeys,
     },
     noPolicy,
-    run: async (cli, file, what) => (await load()).toArchive(cli, file, what),
+    run: async (cli, file, what) => (await load(cli)).toArchive(cli, file, what),
   },
   'export to-vault': {
     about: 'export into a running Vault or OpenBao; repeat it until you switch over',
@@ -37,7 +38,7 @@ export const exportCommands: CommandTable = {
       '--overwrite': 'also replace what is different there, including the versions of a secret',
     },
     noPolicy,
-    run: async (cli, url, what) => (await load()).toVault(cli, url, what),
+    run: async (cli, url, what) => (await load(cli)).toVault(cli, url, what),
   },
   'export to-cluster': {
     about: 'copy or move into another Strongroom cluster, with keys and logins',
@@ -50,7 +51,15 @@ export const exportCommands: CommandTable = {
       '--cancel': 'delete what an unfinished transfer has stored, and end its move',
     },
     noPolicy,
-    run: async (cli, address, what) =>
-      (await import('../export/run-transfer.ts')).toCluster(cli, address, what),
+    run: async (cli, address, what) => (await load(cli)).toCluster(cli, address, what),
   },
 };
+
+/** Rejects the flags of `export PATH`, which the parser accepts here, too. Ignoring `--mount` would export everything. */
+async function load({ options }: Cli) {
+  const foreign = ['mount', 'out', 'force', 'skip-unreadable'].find((name) => options.has(name));
+  if (foreign !== undefined) throw usageError(`--${foreign} is only for "export PATH"`);
+  const { toArchive, toVault } = await import('../export/run-export.ts');
+  const { toCluster } = await import('../export/run-transfer.ts');
+  return { toArchive, toVault, toCluster };
+}

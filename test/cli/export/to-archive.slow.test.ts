@@ -184,5 +184,6 @@ describe('export to-archive', { timeout: 120_000 }, () => {
 
   it('leaves "export PATH" as the short form of "kv export"', async () => {
     expect((await node.run('export plain/a/b --format env')).out).toMatch(/old=.?value/i);
+    expect((await node.run(newArchive('--mount plain').line)).err).toContain('--mount is only');
   });
 });

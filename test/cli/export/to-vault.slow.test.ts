@@ -113,6 +113,8 @@ describe('export to-vault', { timeout: 240_000 }, () => {
       (await here.run(`export to-vault ${url} --to-token env:${token}`)).err;
     expect(await refusal(here.url)).toContain('into itself');
     expect(await refusal(there.url, 'SHARE')).toContain('check the token');
-    expect(await refusal('http://vault.invalid:8200')).toContain('Invalid address');
+    expect(await refusal(there.url.replace('127.0.0.1', '[::ffff:7f00:1]'))).toContain(
+      'Invalid address',
+    );
   });
 });
