@@ -20,7 +20,8 @@ function walk(
   command: Command,
   path: string,
 ): { readonly path: string; readonly command: Command }[] {
-  const own = command.commands.length === 0 ? [{ path, command }] : [];
+  const runs = command.commands.length === 0 || command.registeredArguments.length > 0;
+  const own = runs ? [{ path, command }] : [];
   return [...own, ...command.commands.flatMap((one) => walk(one, `${path} ${one.name()}`))];
 }
 

@@ -20,7 +20,7 @@ const VOTER_ADDRESSES = ['127.0.0.1:8200', '127.0.0.1:8203', '127.0.0.1:8206'];
 const PORTS_PER_NODE = 3;
 /** Commands that samples can run besides the product. None of them changes the machine. */
 const TOOLS =
-  'amtool base64 bash bwrap cat chmod curl cut date dirname env git grep head initdb jq ls mkdir node openssl pg_ctl pgrep psql rm script sed sh sleep sort ssh-keygen stty tail tr';
+  'age age-keygen amtool base64 bash bwrap cat chmod curl cut date dirname env git grep head initdb jq ls mkdir node openssl pg_ctl pgrep psql rm script sed sh sleep sort ssh-keygen stty tail tr';
 /** Addresses of other sites. Names in `.example` belong to nobody (RFC 2606 2), and an `otpauth:` address is a key. */
 const STRANGER =
   /\b(?!otpauth)[a-z]+:\/\/(?!(?:[^\s/@]*@)?127(?:\.\d+){3}|localhost|[\w.-]+\.example\b)/;

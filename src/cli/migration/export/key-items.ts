@@ -157,7 +157,9 @@ export class Issuers {
 
   async #putSsh(issuer: Payload): Promise<void> {
     const { namespace, settings } = this.#run;
-    const key = required(await namespace.protectedPart(this.#at, `issuer/${issuer['issuer_id']}`));
+    const key = required(
+      await namespace.protectedPart(this.#at, `issuer/${text(issuer['issuer_id'])}`),
+    );
     const name = text(issuer['issuer_name']);
     const path = `${this.#at}/issuers/import${name === '' ? '' : `/${name}`}`;
     await settings.write(path, { ...key, public_key: issuer['public_key'] });
@@ -171,11 +173,11 @@ export class Issuers {
       const { key_name } = await namespace.listed(`${at}/key/${keyId}`);
       // Several issuers may share a key, whose name can be given only once.
       const { key_id } = await settings.write(`${at}/keys/import`, key);
-      if (text(key_name) !== '') await settings.write(`${at}/key/${key_id}`, { key_name });
+      if (text(key_name) !== '') await settings.write(`${at}/key/${text(key_id)}`, { key_name });
     }
     await settings.write(`${at}/issuers/import/cert`, { pem_bundle: issuer['certificate'] });
     const id = (await this.#find(issuer))?.['issuer_id'];
-    await settings.write(`${at}/issuer/${id}`, picked(issuer, ISSUER));
+    await settings.write(`${at}/issuer/${text(id)}`, picked(issuer, ISSUER));
   }
 }
 
@@ -190,5 +192,5 @@ function picked(data: Payload, names: string): Payload {
 }
 
 function text(value: unknown): string {
-  return String(value ?? '').trim();
+  return typeof value === 'string' ? value.trim() : '';
 }

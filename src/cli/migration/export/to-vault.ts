@@ -150,7 +150,7 @@ async function putIdentitiesAndPolicies(run: VaultExport): Promise<void> {
   await putSet(run, { name: 'sys/* (defaults)', items: () => changed });
   const written = ({ template, ...rest }: Payload) => ({
     ...rest,
-    template: accessors.translated(String(template ?? '')),
+    template: accessors.translated(typeof template === 'string' ? template : ''),
   });
   await putCollection(run, IDENTITY, listed('oidc/key'));
   for (const list of ['oidc/role', 'oidc/scope'])

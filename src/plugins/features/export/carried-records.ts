@@ -38,10 +38,14 @@ export type Carry = (from: SentNamespace, record: PlainRecord) => PlainRecord | 
 export type Report = (where: string, why: string) => void;
 
 const SYSTEM = hex(SYSTEM_MOUNT);
-const { waitingLogin, client, loginCode, ...lasting } = identityKind;
+const PASSING: readonly number[] = [
+  identityKind.waitingLogin,
+  identityKind.client,
+  identityKind.loginCode,
+];
 /** A namespace's own records that a copy contains. */
 const COPIED: ReadonlySet<number> = new Set([
-  ...Object.values(lasting),
+  ...Object.values(identityKind).filter((kind) => !PASSING.includes(kind)),
   systemKind.policy,
   systemKind.policyHistory,
   systemKind.mount,

@@ -286,6 +286,7 @@ function givenTo(agreement: ShareAgreement): number {
   }
 }
 
-function shown({ tokenHash: _, ...rest }: Consent): Omit<Consent, 'tokenHash'> {
+function shown(consent: Consent): Omit<Consent, 'tokenHash'> {
+  const { tokenHash: _, ...rest } = consent;
   return rest;
 }

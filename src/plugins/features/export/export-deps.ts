@@ -15,7 +15,7 @@ export interface ExportControls {
   /** Whether this is a timely answer to the challenge of `recovery.begin`, by a holder of the root key. */
   isRootProof(answer: { readonly challenge: Uint8Array; readonly proof: Uint8Array }): boolean;
   /** Rejects a transfer unless all nodes support it. @throws StrongroomError `cluster.change-refused` */
-  prepareTransfers(signal: Cancellation): Promise<void>;
+  readonly prepareTransfers: (signal: Cancellation) => Promise<void>;
   /** The newest format of stored records that this release knows. */
   readonly dataFormat: number;
 }
@@ -25,5 +25,5 @@ export interface ExportDeps {
   /** How each plug-in is exported, by its type. */
   readonly exported: Readonly<Record<string, Exported>>;
   /** @throws StrongroomError `request.unknown-operation` in a vault without a node. */
-  controls(): ExportControls;
+  readonly controls: () => ExportControls;
 }

@@ -128,7 +128,10 @@ export function moveOperations(deps: ExportDeps): readonly Operation[] {
           if (record?.leaving === undefined || record.deleting === true) return {};
           if (record.leaving.top !== ref.path)
             throw refused('cancel the move of', 'it moves as part of a namespace above it');
-          await changeAll(c.storage, ref, ({ leaving: _, ...rest }) => rest);
+          await changeAll(c.storage, ref, (one) => {
+            const { leaving: _, ...rest } = one;
+            return rest;
+          });
           return {};
         },
       },

@@ -53,7 +53,7 @@ export interface Outgoing {
   readonly move: (NonNullable<TransferPlan['move']> & { readonly receipt: string }) | undefined;
   readonly report: Report;
   /** The caller of the latest request, so that rights that were taken away count at once. */
-  asking(): Asking;
+  readonly asking: () => Asking;
 }
 
 /** The pages of a transfer, all read at one revision. Ending the generator releases that state. */
