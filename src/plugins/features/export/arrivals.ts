@@ -203,7 +203,7 @@ async function begin(
   await deps.controls().prepareTransfers(c.signal);
   if (plan.isSealWrapped) await core.backend.prepareSealWrap?.(c.signal);
   await c.transact(async (storage) => {
-    if (arrival.progress(storage)?.secret === secret) return;
+    if (isSameSecret(arrival.progress(storage)?.secret ?? '', secret)) return;
     const uuids = plan.namespaces.map(({ record }) => record.uuid);
     arrival.discard(storage, uuids);
     await requireUnused(storage, staged);

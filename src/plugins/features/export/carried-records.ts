@@ -38,6 +38,7 @@ export type Carry = (from: SentNamespace, record: PlainRecord) => PlainRecord | 
 export type Report = (where: string, why: string) => void;
 
 const SYSTEM = hex(SYSTEM_MOUNT);
+const TOKEN_KIND = systemKind.token;
 const PASSING: readonly number[] = [
   identityKind.waitingLogin,
   identityKind.client,
@@ -76,7 +77,7 @@ export function carryMoved(deps: ExportDeps, moving: ReadonlySet<string>, report
       report(ref.path, 'leases of tokens that stay here: they move, and last until they expire');
       return { ...record, value: encodeRecord(lease) };
     }
-    if (kind !== systemKind.token) return record;
+    if (kind !== TOKEN_KIND) return record;
     const token = decodeRecord<TokenRecord>(record.value);
     const ties = (['parent', 'issuer', 'holder'] as const).filter((tie) => isOutside(token[tie]));
     if (ties.length === 0) return record;
