@@ -4,6 +4,7 @@ export { azure } from './azure/azure.ts';
 export { cert } from './cert/cert.ts';
 export { emergency } from './emergency/emergency.ts';
 export type { EmergencyEvent } from './emergency/emergency-events.ts';
+export { exportedMethods } from './exported-methods.ts';
 export { gcp } from './gcp/gcp.ts';
 export { github } from './github/github.ts';
 export { jwt } from './jwt/jwt.ts';

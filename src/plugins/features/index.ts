@@ -5,6 +5,8 @@ export { corsPlugin } from './cors/cors-operations.ts';
 export { Deliveries } from './drift/deliveries.ts';
 export { driftPlugin } from './drift/drift-plugin.ts';
 export { whyPlugin } from './explain-access/why-plugin.ts';
+export type { ExportControls } from './export/export-deps.ts';
+export { exportPlugin } from './export/export-plugin.ts';
 export { type FeatureDeps, openFeatureParts } from './feature-deps.ts';
 export { issuerPlugin } from './identity-tokens/issuer-plugin.ts';
 export { type MountIdentity, mountIdentity, mountTokens } from './identity-tokens/mount-tokens.ts';

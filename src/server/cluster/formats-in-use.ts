@@ -12,6 +12,7 @@ import {
   NEW_KEYS_FORMAT,
   noteFormat,
   SEAL_WRAPPED_FORMAT,
+  TRANSFER_FORMAT,
 } from '../data-directory/format.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { readIdentity, writeIdentity } from './identity.ts';
@@ -44,13 +45,18 @@ export const KEY_RECORDS: Feature = {
   record: 'format/namespace-keys',
   name: 'separately stored namespace key',
 };
+export const TRANSFERS: Feature = {
+  format: TRANSFER_FORMAT,
+  record: 'format/transfers',
+  name: 'cluster transfer',
+};
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
-export const MARKED_FEATURES = [...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
+export const MARKED_FEATURES = [TRANSFERS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
 const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */

@@ -22,6 +22,11 @@ export const KEY_RECORDS_FORMAT = 4;
 export const NEW_KEYS_FORMAT = 4;
 /** The format with the ACME engine. An older release would let its certificates expire without a warning. */
 export const ACME_FORMAT = 4;
+/**
+ * The format with namespaces that move between clusters. An older release would write to one that is leaving, and refuse
+ * the tokens of one that has arrived. What arrives may use any other format, so this one must be the newest.
+ */
+export const TRANSFER_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

@@ -34,6 +34,7 @@ import { ControlKey } from '../lost-majority/control-key.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
 import { createAuditControls } from '../operations/audit-controls.ts';
 import { createClusterControls } from '../operations/cluster-controls.ts';
+import { createExportControls } from '../operations/export-controls.ts';
 import { createNodeControls, noteVersion } from '../operations/node-controls.ts';
 import { createRecoveryControls } from '../operations/recovery-controls.ts';
 import { createSealControls, isLifter } from '../operations/seal-controls.ts';
@@ -184,7 +185,9 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     newAgreement: () => Agreement.ofCluster(identity.clusterId, sealRecords, clock),
     isOpenToAll: config.profile !== undefined,
   };
+  const exports = createExportControls({ ...attempts, seal, records, reports });
   const opened = await openVault(foundation, gate, {
+    exports,
     access,
     hsms,
     prepareLinks: (signal) => allowFormat(LINKS, signal),
