@@ -107,7 +107,10 @@ const mayImport = {
     'lib',
     'lib/telemetry',
   ],
+  // The host of external plug-ins needs as much of the core as features do.
+  'plugins/external': ['vault', 'formats/x509', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'plugins/external',
     'plugins/account-rotation',
     'plugins/features',
     'vault',
@@ -205,6 +208,7 @@ const mayImport = {
     'client',
     'outbound/egress',
     'plugins/engines',
+    'plugins/external',
     'plugins/features',
     'outbound/google',
     'hsm',
@@ -322,11 +326,11 @@ forbidden.find(({ name }) => name === 'door-of-delivery').from.pathNot.push(insi
 
 // Features need more of the core than other plug-ins do, so they also enter its folders, each through its index.ts.
 const doorOfVault = forbidden.find(({ name }) => name === 'door-of-vault');
-doorOfVault.from.pathNot.push(inside('plugins/features'));
+doorOfVault.from.pathNot.push(inside('plugins/(features|external)'));
 forbidden.push({
   name: 'door-of-vault-for-features',
   severity: 'error',
-  from: { path: inside('plugins/features') },
+  from: { path: inside('plugins/(features|external)') },
   to: {
     path: inside('vault'),
     pathNot: ['^src/vault/index\\.ts$', '^src/vault/[a-z-]+/index\\.ts$'],

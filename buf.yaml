@@ -8,6 +8,7 @@ lint:
   ignore:
     - proto/google
     - proto/grpc
+    - proto/hosted
   except:
     # Request messages are named after the service's subject (KvPutRequest), and answers that carry
     # nothing but a revision are shared.

@@ -1,5 +1,6 @@
 // Generates src/lib/wire/generated from proto/: static protobufjs modules, and the table of all methods with their
-// types. There is one module for the public API, one for the protocol between nodes, and one for the gRPC standards.
+// types. There is one module for the public API, one for the protocol between nodes, one for external plug-ins, and one
+// for the gRPC standards.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,6 +20,7 @@ const protosIn = (folder) =>
 const bundles = {
   api: protosIn('proto/strongroom/v1'),
   internal: protosIn('proto/strongroom/internal/v1'),
+  hosted: protosIn('proto/hosted/v1'),
   standard: [
     ...protosIn('proto/google/rpc'),
     ...protosIn('proto/grpc/health/v1'),

@@ -34,6 +34,7 @@ import {
   totpEngine,
   transitEngine,
 } from '../plugins/engines/index.ts';
+import { ExternalPlugins, hostingPlugins } from '../plugins/external/index.ts';
 import {
   bookmarkPlugin,
   brokerPlugin,
@@ -85,6 +86,7 @@ export interface RotationOptions extends KvOptions {
  * @param hsms of this node. An engine that uses private keys gets `managedKeys(hsms)`.
  * @param acme what the node may contact to verify the owner of a name.
  * @param rotation how it may change secrets where they are used.
+ * @param external runs the plug-ins that are programs of their own.
  */
 export function plugins(
   outlet?: StepListener,
@@ -92,6 +94,7 @@ export function plugins(
   hsms: HsmKeys = noHsms,
   acme?: OutsideOptions,
   rotation?: RotationOptions,
+  external = new ExternalPlugins(),
 ): readonly Plugin[] {
   const order = rotationOrder();
   const allowAddresses = rotation?.allowAddresses ?? new Networks([]);
@@ -107,7 +110,7 @@ export function plugins(
     transitEngine(managedKeys(hsms)),
     sshEngine(managedKeys(hsms)),
     totpEngine(),
-    databaseEngine(passwords('database')),
+    databaseEngine({ ...passwords('database'), external }),
     rabbitmqEngine({ allowAddresses }),
     directoryEngine({ isLenient, otherLogins: [ldapLogins], ...passwords('directory') }),
     serviceAccountEngine(allowAddresses),
@@ -129,6 +132,7 @@ export function plugins(
     github(allowAddresses),
     emergency(outlet),
     managedKeyPlugin(hsms),
+    ...hostingPlugins(external),
   ];
 }
 

@@ -16,7 +16,13 @@ export { activePerson } from './identity/active-person.ts';
 export { isSameRedirect } from './identity/redirect-address.ts';
 export { isSameSecret } from './identity/same-secret.ts';
 export { ALGORITHMS as SIGNING_ALGORITHMS, halfHash } from './identity/signing-algorithms.ts';
-export { endOwnLease, holdLease, issueLease } from './leases/issue-lease.ts';
+export {
+  endOwnLease,
+  holdLease,
+  issueLease,
+  leaseCreated,
+  plannedEndMs,
+} from './leases/issue-lease.ts';
 export { leasesLeft } from './leases/left-leases.ts';
 export { type RegisteredAccount, type SweptServer, sweepOperation } from './leases/sweep.ts';
 export type { HsmKeyPair, HsmKeys, NamedKeyPair } from './managed-keys/hsm-keys.ts';

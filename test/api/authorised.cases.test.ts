@@ -43,6 +43,12 @@ const REACHING_OTHERS = new Set([
 const NOT_TO_BE_DONE = new Set([
   'audit.disable',
   'audit.enable',
+  // These need the file of an external plug-in, as in test/plugins/external/.
+  ...['register', 'get', 'deregister'].map((name) => `catalog.${name}`),
+  ...['read', 'list', 'write', 'patch', 'delete'].flatMap((verb) => [
+    `plugin.${verb}`,
+    `pluginauth.${verb}`,
+  ]),
   'cert.getCrl',
   'cert.putCrl',
   'cubbyhole.get',

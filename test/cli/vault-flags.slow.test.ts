@@ -338,5 +338,7 @@ it('suggests the nearest command or flag after a typo', async () => {
   expect((await vault('token', 'create', '-role=')).err).toContain('The role is empty');
   expect((await vault('kv', 'ptu', 'secret/a')).err).toContain('Did you mean "kv put"?');
   expect((await vault('token', 'create', '-policies=a')).err).toContain('Did you mean -policy?');
-  expect((await vault('plugin', 'list')).err).toContain('"vault plugin" is not supported');
+  expect((await vault('plugin', 'runtime', 'list')).err).toContain(
+    '"vault plugin runtime" is not supported',
+  );
 });

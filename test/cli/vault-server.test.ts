@@ -148,7 +148,7 @@ describe('a configuration that was written for Vault', () => {
 
   it.each([
     ['ui = false', /console is always served/],
-    ['plugin_directory = "/x"', /setting plugin_directory/],
+    ['plugin_tmpdir = "/x"', /setting plugin_tmpdir/],
     ['raw_storage_endpoint = true', /setting raw_storage_endpoint/],
     ['telemetry { statsd_address = "x" }', /setting telemetry/],
   ])('prints a note about %s, and starts', (line, note) => {

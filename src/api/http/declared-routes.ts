@@ -41,7 +41,7 @@ export function declaredRoutes(operations: Iterable<OperationFace>): readonly Ro
     // An operation without a capability gets its verb from its effect.
     const own = verbs[capability === 'none' ? effect : capability];
     const verb = http?.isPosted === true ? 'write' : own;
-    if (verb === undefined) return [];
+    if (verb === undefined || http?.hasOwnRoute === true) return [];
     // Operations that list a folder also list the root, which has no name.
     const whole = isListing(verb) ? [pathTemplate.replace(/\/\{\w+\}$/, '')] : [];
     const paths = [pathTemplate, ...Object.values(namedBy), ...whole, ...(http?.alsoAt ?? [])];
@@ -64,7 +64,7 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
       ...(isListing(verb) ? PAGE : []),
     ]),
   );
-  const { bodyField, bodyType } = http;
+  const { bodyField, bodyType, otherFields } = http;
   const payloadOf: (c: RouteCall) => Record<string, unknown> =
     bodyField === undefined ? (c) => read(c.fields) : (c) => ({ [bodyField]: c.body(bodyType) });
   const numbers = inPath.filter((field) => isNumber(request[field]?.type));
@@ -75,6 +75,12 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
   const names = inPath.filter((field) => isLookup && request[field]?.isName === true);
   const handle = (c: RouteCall) => {
     const payload = payloadOf(c);
+    if (otherFields?.when(payload) === true) {
+      const others = c.fields.unread.filter(
+        (field) => ![...inPath, ...otherFields.except].includes(field.name),
+      );
+      payload[otherFields.into] = c.fields.objectOf(others.map((field) => field.name));
+    }
     for (const field of inPath) payload[field] = c.path[field];
     for (const field of numbers) payload[field] = Number(payload[field]);
     for (const field of encoded)

@@ -63,6 +63,7 @@ import {
 import { signInRoutes } from './sign-in/sign-in.ts';
 import { Catalogue } from './spec/catalogue.ts';
 import { allRoutes } from './vault-api/all-routes.ts';
+import { externalHelp } from './vault-api/external-mounts.ts';
 import { mountTypeAt } from './vault-api/mount-type.ts';
 import type { NodeFacts } from './vault-api/seal.ts';
 import { asJwt } from './vault-api/wrapping.ts';
@@ -253,7 +254,11 @@ export class HttpDispatcher implements HttpResponder {
   #find({ verb }: RequestContent, { path, mounted }: HttpCallDeps['location']) {
     if (verb === 'options') return undefined;
     if (verb !== 'help') return this.#routes.find(verb, path, mounted);
-    const help = route('read', path, (c) => this.#catalogue.help(path, mounted, c));
+    const help = route('read', path, (c) =>
+      mounted?.external === undefined
+        ? this.#catalogue.help(path, mounted, c)
+        : externalHelp(c, mounted, path),
+    );
     return { route: help, path: {} };
   }
 

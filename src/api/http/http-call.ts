@@ -96,7 +96,14 @@ export class HttpCall implements RouteCall {
 
   /** Whether the route needs no token. */
   get isOpen(): boolean {
-    return this.parts.route?.isOpen === true || isOpen(this.parts.location.path);
+    const { route, location } = this.parts;
+    return (
+      route?.isOpen === true || location.mounted?.external?.isOpen === true || isOpen(location.path)
+    );
+  }
+
+  get mounted(): RouteCall['mounted'] {
+    return this.parts.location.mounted;
   }
 
   get token(): string | undefined {

@@ -1,5 +1,5 @@
 import type { HandlerResponseOf, http, KnownName, RequestOf } from '../../lib/wire/index.ts';
-import type { OperationFace } from '../../vault/index.ts';
+import type { OperationFace, Vault } from '../../vault/index.ts';
 import type { Fields } from './fields/fields.ts';
 import type { Json } from './fields/json.ts';
 import type { Verb } from './message.ts';
@@ -25,6 +25,8 @@ export interface RouteCall {
   readonly accept: string;
   /** How long the response should stay wrapped. */
   readonly wrapMs: number | undefined;
+  /** The mount that the path leads to, if this node knows one. */
+  readonly mounted?: Mounted | undefined;
   /** Runs an operation with the caller's rights. @throws StrongroomError */
   invoke<Name extends string>(
     operation: Name & KnownName<Name>,
@@ -85,6 +87,8 @@ export interface Route {
   readonly aliasOf?: string;
   /** Whether the route only returns a hint to the right path. Such routes aren't documented. */
   readonly isHint?: boolean;
+  /** Whether the route matches only where such a mount is known, because its template fits almost any path. */
+  readonly needsMount?: boolean;
   /** The time limit of its requests, instead of the default. */
   readonly timeoutMs?: number | undefined;
   /** Answers a request. @returns undefined for a response without a body. */
@@ -101,12 +105,9 @@ export function aliasRoute(operation: string, ...parts: Parameters<typeof route>
 }
 
 /** Where an engine or auth method is mounted, such as "team/kv" or "auth/approle". */
-export interface Mounted {
-  readonly mount: string;
-  readonly type: string;
-}
+export type Mounted = NonNullable<ReturnType<Vault['locationOf']>['mounted']>;
 
-type RouteKey = Pick<Route, 'verb' | 'template' | 'type'>;
+type RouteKey = Pick<Route, 'verb' | 'template' | 'type' | 'needsMount'>;
 
 interface Compiled<Entry> {
   readonly route: Entry;
@@ -156,7 +157,8 @@ export class RouteTable<Entry extends RouteKey = Route> {
     for (const { route: entry, start, part, pattern, tail } of routes ?? []) {
       if (tail === undefined || mounted === undefined) {
         const isLikely = path.startsWith(start) && (part === undefined || parts.has(part));
-        const groups = isLikely ? pattern.exec(path)?.groups : undefined;
+        const groups =
+          isLikely && entry.needsMount !== true ? pattern.exec(path)?.groups : undefined;
         if (groups !== undefined) return { route: entry, path: groups };
       } else if (entry.type === mounted.type && path.startsWith('auth/') === (start !== '')) {
         // The mount decides, because two engines may have similar paths, and a mount may be called "a/data". An engine

@@ -14,7 +14,7 @@ export type DevFlags = Partial<ReturnType<typeof devFlagsOf>> & {
 };
 
 export function devFlagsOf(
-  options: Options<`dev-${'root-token-id' | 'listen-address' | 'kv-v1' | 'tls' | 'tls-cert-dir' | 'no-store-token'}`>,
+  options: Options<`dev-${'root-token-id' | 'listen-address' | 'kv-v1' | 'tls' | 'tls-cert-dir' | 'no-store-token' | 'plugin-dir'}`>,
 ) {
   return {
     devRootTokenId: options.text('dev-root-token-id'),
@@ -22,6 +22,7 @@ export function devFlagsOf(
     devKvV1: options.flag('dev-kv-v1'),
     devTls: options.flag('dev-tls'),
     devTlsCertDir: options.text('dev-tls-cert-dir'),
+    devPluginDir: options.text('dev-plugin-dir'),
     devNoStoreToken: options.flag('dev-no-store-token'),
   };
 }
@@ -83,6 +84,9 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
           }
         : {}),
       ...(flags.logLevel === undefined ? {} : { log: { level: flags.logLevel } }),
+      ...(flags.devPluginDir === undefined
+        ? {}
+        : { plugins: { folder: resolve(flags.devPluginDir) } }),
       raft: { tickMs: TICK_MS },
       seal: { slots: [{ name: 'main', kind: 'shamir' }] },
       audit: {

@@ -30,6 +30,7 @@ import { namespaceCommands } from './namespace.ts';
 import { operatorCommands } from './operator/index.ts';
 import { pathCommands } from './path.ts';
 import { pkiCommands } from './pki.ts';
+import { pluginCommands } from './plugin.ts';
 import { policyCommands } from './policy.ts';
 import { printCommands } from './print.ts';
 import { rotationCommands } from './rotation.ts';
@@ -113,6 +114,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     topCommand,
     auditCommands,
     secretsCommands,
+    pluginCommands,
     namespaceCommands,
     importCommands,
     exportCommand,

@@ -27,8 +27,7 @@ const tokenType = {
     choices: ['default-service', 'default-batch', 'service', 'batch'],
   }),
 };
-const PLUGINS = 'engines and auth methods are built into the server, each in one version';
-const pluginVersion = { 'plugin-version': flag.text('the plugin version', { refused: PLUGINS }) };
+const pluginVersion = { 'plugin-version': flag.text('the version of an external plug-in') };
 const lockoutFlags = {
   'user-lockout-threshold': flag.count('the number of failed logins that lock a user out'),
   'user-lockout-duration': flag.duration('how long the lockout lasts'),
@@ -38,7 +37,7 @@ const lockoutFlags = {
   'user-lockout-disable': flag.switch('disable user lockout'),
 };
 const newMountFlags = {
-  'plugin-name': flag.text('the plugin name', { refused: PLUGINS }),
+  'plugin-name': flag.text('the name of an external plug-in, if the type is "plugin"'),
   'external-entropy-access': flag.switch('use an external source of randomness', {
     refused: 'every engine uses the random numbers of the server',
   }),
@@ -77,7 +76,8 @@ export function mountForms(group: 'secrets' | 'auth') {
       about: `enable a new ${what}`,
       flags: { ...settingFlags, ...newMountFlags, ...tokenType, ...pluginVersion },
       failure: group === 'auth' ? 'enabling $1 auth' : 'enabling',
-      async run(c, type) {
+      async run(c, given) {
+        const type = (given === 'plugin' && c.options.text('plugin-name')) || given;
         const path = trimSlashes(c.options.text('path') || type);
         await c.api.send('POST', `${base}/${path}`, {
           type,
@@ -121,7 +121,9 @@ export function mountForms(group: 'secrets' | 'auth') {
   };
 }
 
-type Settings = VaultCall<keyof typeof settingFlags | keyof typeof tokenType>;
+type Settings = VaultCall<
+  keyof typeof settingFlags | keyof typeof tokenType | keyof typeof pluginVersion
+>;
 
 function settingsOf({ options }: Settings): object {
   const version = options.text('version');
@@ -143,6 +145,7 @@ function configOf({ options }: Settings): object {
     default_lease_ttl: options.text('default-lease-ttl'),
     max_lease_ttl: options.text('max-lease-ttl'),
     listing_visibility: options.text('listing-visibility'),
+    plugin_version: options.text('plugin-version'),
     token_type: options.text('token-type'),
     audit_non_hmac_request_keys: options.value('audit-non-hmac-request-keys'),
     audit_non_hmac_response_keys: options.value('audit-non-hmac-response-keys'),

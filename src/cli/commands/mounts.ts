@@ -13,7 +13,8 @@ const listing = {
   print: (cli: Cli, response: ResponseOf<'namespace.listMounts'>) => {
     const details = cli.options.flag('detailed') ? ({ Id: 'id', Options: 'options' } as const) : {};
     const path = (mount: messages.MountResponse) => `${mount.path}/`;
-    const columns = { Path: path, Type: 'type', ...details, Description: 'description' } as const;
+    const type = (mount: messages.MountResponse) => mount.pluginName || mount.type;
+    const columns = { Path: path, Type: type, ...details, Description: 'description' } as const;
     printItems<typeof response, 'mounts'>('mounts', columns, 'None.\n')(cli, response);
   },
 };

@@ -16,6 +16,7 @@ export const serverCommand: CommandTable = {
       '--dev-tls': 'use TLS, and print where the CA is',
       '--dev-tls-cert-dir <folder>': 'folder for the CA, vault-ca.pem',
       '--dev-kv-v1': 'mount "secret" without versions',
+      '--dev-plugin-dir <folder>': 'the folder of external plug-ins',
       '--dev-no-store-token': "don't write ~/.vault-token",
     },
     isLocal: true,

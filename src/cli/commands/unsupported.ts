@@ -4,7 +4,6 @@ import { vaultOnly } from '../vault-compat/form.ts';
 
 const SHARES =
   'a namespace is unsealed whenever the vault is: use "namespace lock" to block access';
-const PLUGINS = 'engines and auth methods are built into the server, and cannot be added';
 
 /** Commands of Vault or OpenBao that this server does not support, with the reason. */
 const ABSENT: Readonly<Record<string, string>> = {
@@ -20,7 +19,7 @@ const ABSENT: Readonly<Record<string, string>> = {
     'other storage backends cannot be read: docs/from-vault.md describes how to import their data',
   'operator raft join': 'a node joins with a token: see "strongroom operator members join-token"',
   'operator validate-config': '"vault server -config=FILE" reports problems before it starts',
-  plugin: PLUGINS,
+  'plugin runtime': 'plug-ins run in a sandbox of the node, and not in containers',
 };
 
 export const unsupportedCommands: CommandTable = Object.fromEntries(

@@ -28,6 +28,8 @@ export interface Check {
   readonly problem: string;
   /** Why a problem that this check finds matters. */
   readonly why: string;
+  /** Whether the cluster uses what is checked. If not, the check isn't listed. Absent: it always is. */
+  applies?(facts: Facts): Promise<boolean>;
   /**
    * Runs the check.
    * @returns the problems, or "skipped" if the user did not request the check.

@@ -8,8 +8,15 @@ import { azureRolesCheck } from './azure-roles-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { Facts } from './facts.ts';
+import { pluginCheck } from './plugin-check.ts';
 
-const checks: readonly Check[] = [...clusterChecks, alertCheck, azureRolesCheck, ...accessChecks];
+const checks: readonly Check[] = [
+  ...clusterChecks,
+  alertCheck,
+  azureRolesCheck,
+  pluginCheck,
+  ...accessChecks,
+];
 
 interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
   readonly result: 'ok' | 'trouble' | 'unknown' | 'skipped';
@@ -27,7 +34,11 @@ export async function doctor(cli: Cli): Promise<number> {
   const results: Result[] = [];
   const isRoot = cli.namespace === '';
   for (const check of checks)
-    if (check.fromDay <= day && (isRoot || check.isOfCluster !== true))
+    if (
+      check.fromDay <= day &&
+      (isRoot || check.isOfCluster !== true) &&
+      (await applies(check, facts))
+    )
       results.push(await resultOf(check, facts));
   const isFine = results.every(({ result }) => result === 'ok' || result === 'skipped');
   cli.print({
@@ -35,6 +46,11 @@ export async function doctor(cli: Cli): Promise<number> {
     table: () => `${results.map(lineOf).join('')}\n${summary(results)}\n`,
   });
   return isFine ? exitStatus.ok : exitStatus.failedCheck;
+}
+
+/** If that is unknown, the checks that need the same facts report why. */
+async function applies(check: Check, facts: Facts): Promise<boolean> {
+  return (await check.applies?.(facts).catch(() => false)) ?? true;
 }
 
 async function resultOf(check: Check, facts: Facts): Promise<Result> {

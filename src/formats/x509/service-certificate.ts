@@ -14,11 +14,14 @@ const SERIAL_BYTES = 16;
 export async function createServiceCertificate({
   names,
   days,
+  isClientToo = false,
   clock,
   random,
 }: {
   readonly names: readonly string[];
   readonly days: number;
+  /** Whether the service also shows the certificate when it connects to others. */
+  readonly isClientToo?: boolean;
   readonly clock: Clock;
   readonly random: Random;
 }): Promise<{ readonly certificatePem: string; readonly privateKeyPem: string }> {
@@ -37,7 +40,10 @@ export async function createServiceCertificate({
       extensions: extensions.present([
         extensions.ofAuthority(0),
         extensions.altNames({ ...noAltNames, dns: names }, true),
-        extensions.extendedKeyUsage([extendedKeyUsages.ServerAuth]),
+        extensions.extendedKeyUsage([
+          extendedKeyUsages.ServerAuth,
+          ...(isClientToo ? [extendedKeyUsages.ClientAuth] : []),
+        ]),
       ]),
     },
     { name, key, signature: { bits: 0, isPss: false } },

@@ -29,12 +29,12 @@ const NAME = 1;
 const PACKAGE = 2;
 const DEPENDENCY = 3;
 
-/** All files of `proto/` except those for communication between nodes. Server reflection returns them. */
+/** All files of `proto/` except those for communication between nodes and with plug-ins. Server reflection returns them. */
 export function publicProtoFiles(): readonly ProtoFile[] {
   const set = readProgramFile(programFile('lib/wire/generated/descriptors.binpb'));
   return fieldsOf(set)
     .map(([, descriptor]) => protoFile(descriptor))
-    .filter(({ name }) => !name.startsWith('strongroom/internal/'));
+    .filter(({ name }) => !/^(?:strongroom\/internal|hosted)\//.test(name));
 }
 
 function protoFile(descriptor: Uint8Array): ProtoFile {

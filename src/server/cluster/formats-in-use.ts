@@ -5,7 +5,12 @@
 import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import { LINKED_FORMAT, noteFormat, SEAL_WRAPPED_FORMAT } from '../data-directory/format.ts';
+import {
+  LINKED_FORMAT,
+  noteFormat,
+  PLUGINS_FORMAT,
+  SEAL_WRAPPED_FORMAT,
+} from '../data-directory/format.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { readIdentity, writeIdentity } from './identity.ts';
 import type { NodeReport } from './peer-request.ts';
@@ -33,8 +38,14 @@ export const SEAL_WRAPPED: Feature = {
 };
 export const LINKS_RECORD = 'format/links';
 const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'link' };
+export const PLUGINS_RECORD = 'format/plugins';
+const PLUGINS: Feature = {
+  format: PLUGINS_FORMAT,
+  record: PLUGINS_RECORD,
+  name: 'external plug-in',
+};
 /** The newest format first. */
-const FEATURES = [LINKS, SEAL_WRAPPED];
+const FEATURES = [PLUGINS, LINKS, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */
 export async function requireAllNodesKnow(
@@ -57,19 +68,28 @@ export async function requireAllNodesKnow(
 }
 
 /** On the leader, before a link or a permission for one is stored. @throws StrongroomError `cluster.change-refused` */
-export async function prepareLinks(
-  deps: FormatDeps & { readonly records: Pick<SystemRecords, 'write'> },
-  signal: Cancellation,
-): Promise<void> {
+export function prepareLinks(deps: WritingDeps, signal: Cancellation): Promise<void> {
+  return prepare(deps, LINKS, signal);
+}
+
+/** On the leader, before a plug-in is registered. @throws StrongroomError `cluster.change-refused` */
+export function preparePlugins(deps: WritingDeps, signal: Cancellation): Promise<void> {
+  return prepare(deps, PLUGINS, signal);
+}
+
+type WritingDeps = FormatDeps & { readonly records: Pick<SystemRecords, 'write'> };
+
+async function prepare(deps: WritingDeps, feature: Feature, signal: Cancellation): Promise<void> {
   const { records } = deps;
-  while (records.get(LINKS.record) === undefined) {
+  while (records.get(feature.record) === undefined) {
     // A node that joins meanwhile changes the counter, so the nodes are then checked again.
     const expected = new Map([
       revisionOf(records, NEXT_NODE_RECORD),
-      revisionOf(records, LINKS.record),
+      revisionOf(records, feature.record),
     ]);
-    await requireAllNodesKnow(deps, LINKS, signal);
-    if (await records.write(new Map([[LINKS.record, Uint8Array.of(1)]]), expected, signal)) return;
+    await requireAllNodesKnow(deps, feature, signal);
+    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal))
+      return;
   }
 }
 

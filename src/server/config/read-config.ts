@@ -85,6 +85,11 @@ export function readNodeConfig(file: string): NodeConfig {
         path: absolute(program.path),
       })),
     },
+    plugins: {
+      ...config.plugins,
+      ...(config.plugins.folder === undefined ? {} : { folder: absolute(config.plugins.folder) }),
+      readable: config.plugins.readable.map(absolute),
+    },
     log: {
       ...config.log,
       ...(config.log.file === undefined ? {} : { file: absolute(config.log.file) }),

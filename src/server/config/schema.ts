@@ -101,6 +101,21 @@ const rotation = z.strictObject({
   allowAddresses: networks.default([]),
 });
 
+/** External plug-ins. Never set by the API, because the machine's administrator decides what a node runs. */
+const plugins = z.strictObject({
+  folder: path.optional(),
+  sandbox: z.enum(['auto', 'required', 'off']).default('auto'),
+  readable: z.array(path).max(LIST_ITEMS_MAX).default([]),
+  allowEnv: z
+    .array(z.string().regex(/^\w{1,128}$/))
+    .max(LIST_ITEMS_MAX)
+    .default([]),
+  inNamespaces: z.boolean().default(false),
+  log: z.boolean().default(false),
+  timeoutMs: milliseconds(100, 25_000).default(20_000),
+  processesMax: z.int().min(1).max(4096).default(64),
+});
+
 /** The proxies that are trusted to report the addresses of clients. */
 const forwardedFor = z.strictObject({
   proxies,
@@ -292,6 +307,7 @@ export const nodeConfigSchema = z
       .prefault({}),
     acme: acme.prefault({}),
     rotation: rotation.prefault({}),
+    plugins: plugins.prefault({}),
     log: z
       .strictObject({
         level: z.enum(['debug', 'info', 'warn', 'error', 'silent']).default('info'),

@@ -27,6 +27,7 @@ export function describeConfig(config: NodeConfig): ConfigDescription {
     peerAddress: config.peer.advertise ?? config.peer.listen,
     metricsListen: config.metrics?.listen ?? '',
     logLevel: config.log.level,
+    hasPlugins: config.plugins.folder !== undefined,
     profile: config.profile?.name ?? '',
     slots: config.seal.slots.map(({ name, kind }) => ({ name, kind })),
     settings: Object.fromEntries(settings),

@@ -84,6 +84,7 @@ export function openApi(
     readonly gate: Gate;
     readonly foreignSeals: ForeignSeals;
     readonly prepareLinks: (signal: Cancellation) => Promise<void>;
+    readonly preparePlugins: (signal: Cancellation) => Promise<void>;
     readonly health: ApiServerOptions['health'];
     /** The port's certificate; undefined for plain text, which is for development. */
     readonly identity: PortIdentity | undefined;
@@ -111,6 +112,7 @@ export function openApi(
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
     prepareLinks: deps.prepareLinks,
+    preparePlugins: deps.preparePlugins,
     clock,
     log,
   });

@@ -1,6 +1,7 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type KvOptions } from '../../plugins/engines/index.ts';
+import { ExternalPlugins } from '../../plugins/external/index.ts';
 import { Deliveries } from '../../plugins/features/index.ts';
 import {
   createVault,
@@ -28,6 +29,7 @@ export interface ProcessDeps
   readonly hsms: HsmKeys;
   /** Only the main process has it, because workers don't write. */
   readonly prepareLinks?: KvOptions['prepareLinks'];
+  readonly preparePlugins?: KvOptions['prepareLinks'];
 }
 
 /**
@@ -37,7 +39,7 @@ export interface ProcessDeps
 export async function openVault(
   node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
   gate: Gate,
-  { access, hsms, prepareLinks, ...own }: ProcessDeps,
+  { access, hsms, prepareLinks, preparePlugins, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -46,16 +48,27 @@ export async function openVault(
   const outlets = await openApprovalWebhooks(config.emergency.webhooks, metrics);
   const rotation = await secretRotation(config.rotation, metrics);
   const isCompatible = config.profile !== undefined;
-  const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, {
-    ...rotation,
-    prepareLinks,
-  });
+  const external = new ExternalPlugins(config.plugins, preparePlugins);
+  const engines = plugins(
+    outlets.emergency,
+    isCompatible,
+    hsms,
+    config.acme,
+    {
+      ...rotation,
+      prepareLinks,
+    },
+    external,
+  );
   const vault: FullVault<Features> = createVault({
     ...own,
     backend,
     ...(tracing === undefined ? {} : { traceAudit: tracing.audit }),
     engines,
-    features: (core) => features(core, rotation.allowAddresses),
+    features(core) {
+      external.attach(core);
+      return features(core, rotation.allowAddresses);
+    },
     signedTokens: signedTokenVerifier(rotation.allowAddresses),
     approvalOutlet: outlets.approval,
     namespacesBelowMax: config.limits.namespacesBelowMax,
@@ -70,6 +83,7 @@ export async function openVault(
     if (barrier !== undefined) return;
     vault.forget();
     deliveries.forget();
+    external.reset();
   });
   // Adds the operations of plug-ins, which are not in the protocol files.
   await learnOperations(vault.operations.values());
@@ -79,5 +93,6 @@ export async function openVault(
     backend,
     engines,
     deliveries,
+    external,
   };
 }

@@ -19,7 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { prepareLinks } from '../cluster/formats-in-use.ts';
+import { prepareLinks, preparePlugins } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -181,10 +181,12 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     isOpenToAll: config.profile !== undefined,
   };
   const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
+  const allowPlugins = (signal: Cancellation) => preparePlugins({ records, reports }, signal);
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
     prepareLinks: allowLinks,
+    preparePlugins: allowPlugins,
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,
@@ -251,6 +253,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const vault: RunningVault = opened.vault;
   const { backend, engines, deliveries } = opened;
   closers.add('vault', () => vault.stop());
+  closers.own('plug-ins', opened.external);
+  participation.onLeading(() => opened.external.reset());
   closers.own('randomness of HSMs', mixInHsm(foundation, { keyring, hsms, random: keyRandom }));
   const portIdentity = config.api.insecurePlaintext
     ? undefined
@@ -262,6 +266,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     gate,
     foreignSeals,
     prepareLinks: allowLinks,
+    preparePlugins: allowPlugins,
     health,
     identity: portIdentity,
     clientCa,

@@ -9,6 +9,7 @@ import type { OperationFace } from '../plugin/operation.ts';
 import type { SecretEvent } from '../plugin/plugin.ts';
 import type { Capability, Factor } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
+import type { MountOfPath } from '../records/mount-record.ts';
 import type { CachedResponse } from './cached-response.ts';
 
 /** How fresh a read must be. */
@@ -110,7 +111,7 @@ export interface Vault {
   ): {
     readonly namespace: string;
     readonly path: string;
-    readonly mounted: { readonly mount: string; readonly type: string } | undefined;
+    readonly mounted: MountOfPath | undefined;
     /** Why nothing could be looked up: this process is sealed, or a snapshot is being restored. */
     readonly closedBy?: StrongroomError;
   };

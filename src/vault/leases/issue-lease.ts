@@ -76,12 +76,43 @@ export async function issueLease<Made extends object>(
         ...cutWarnings(grant.ttlMs, record.ttlMs),
       ],
     };
-    await c.transact((storage) => goLive(storage, at, c), { answer: () => response });
+    const forRetry = grant.isLong === true ? undefined : { answer: () => response };
+    await c.transact((storage) => goLive(storage, at, c), forRetry);
     return response;
   } catch (error) {
     await revokeIssued(c, at, record);
     throw error;
   }
+}
+
+/**
+ * Like `issueLease`, for something that exists already, because its name wasn't known before. A crash before this call
+ * leaves it without a lease.
+ * @param undo removes it if no lease could be stored. Its errors are only logged.
+ */
+export async function leaseCreated<Made extends object>(
+  c: ProcedureContext,
+  grant: LeaseGrant,
+  created: Made,
+  undo: () => Promise<unknown>,
+): ReturnType<typeof issueLease<Made>> {
+  let isStored = false;
+  try {
+    return await issueLease(c, grant, () => {
+      isStored = true;
+      return Promise.resolve(created);
+    });
+  } catch (error) {
+    const warn = () =>
+      c.log.warn({ mount: c.mount.path }, 'Credentials got no lease, and could not be revoked');
+    if (!isStored) await undo().catch(warn);
+    throw error;
+  }
+}
+
+/** When a lease would end if it were issued now. @throws StrongroomError `request.invalid` if none can be. */
+export function plannedEndMs(c: ProcedureContext, grant: LeaseGrant): number {
+  return decideLease(c, grant).endsAtMs;
 }
 
 /**

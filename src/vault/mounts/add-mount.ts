@@ -6,6 +6,7 @@ import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { isReserved, pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { describedMount, type Mountable, mountPath } from './mount-path.ts';
+import { catalogueOf, refuseVersion } from './plugin-catalogue.ts';
 import { type TuningRequest, tuned } from './tuning.ts';
 
 const MOUNTS_MAX = 1000;
@@ -18,6 +19,7 @@ export async function addMount(
     readonly kind: Mountable;
     readonly path: string;
     readonly type: string;
+    readonly pluginVersion?: string | undefined;
     readonly description: string;
     readonly options: Readonly<Record<string, string>>;
     /** Whether the mount's values can only be decrypted with an HSM of the seal. This never changes. */
@@ -31,7 +33,18 @@ export async function addMount(
     readonly random: Random;
   },
 ) {
-  const plugin = pluginFor(request);
+  const { kind, type: name, plugins, pluginVersion: version = '' } = request;
+  const external = catalogueOf(plugins)?.choose(storage, request.namespace, {
+    kind,
+    name,
+    version,
+  });
+  const plugin = pluginFor(
+    external === undefined
+      ? { kind, type: name, plugins: plugins.filter(({ hostsExternal }) => !hostsExternal) }
+      : { kind, type: external.type, plugins },
+  );
+  if (external === undefined) refuseVersion(version);
   checkOptions(plugin, request.options);
   const tuning = tuned({}, request.tuning ?? {}, request.kind, plugin);
   const path = await requireFreePath(storage, request.namespace, request.kind, request.path);
@@ -42,6 +55,7 @@ export async function addMount(
     description: request.description,
     options: request.options,
     createdAtMs: request.nowMs,
+    ...(external === undefined ? {} : { plugin: external.plugin }),
     ...(Object.keys(tuning).length === 0 ? {} : { tuning }),
   };
   const area = systemArea(request.namespace, systemKind.mount);

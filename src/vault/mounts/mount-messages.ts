@@ -90,6 +90,12 @@ const sealWrap = {
   about: 'Its values can only be decrypted with an HSM of the seal; never changes',
 } as const;
 
+const pluginVersion = {
+  type: 'string',
+  max: 128,
+  about: 'The version of an external plug-in',
+} as const;
+
 export const mountRequest = message('MountRequest', {
   path,
   type,
@@ -97,12 +103,14 @@ export const mountRequest = message('MountRequest', {
   options,
   sealWrap,
   ...tuning,
+  pluginVersion,
 });
 export const tuneRequest = message('MountTuneRequest', {
   path,
   description: { ...description, optional: true },
   options,
   ...tuning,
+  pluginVersion,
 });
 export const mountResponse = message('MountResponse', {
   revision,
@@ -113,6 +121,8 @@ export const mountResponse = message('MountResponse', {
   options,
   accessor: { type: 'string', about: 'The accessor: identifies it in aliases, never changes' },
   sealWrap,
+  pluginName: { type: 'string', about: 'The external plug-in that serves it, if any' },
+  pluginVersion,
   defaultTtlMs,
   maxTtlMs,
   listingVisibility,

@@ -78,7 +78,7 @@ function mountOperation(
     run: {
       kind: 'write',
       async handle({ storage, namespace, nowMs, random, signal }, request) {
-        const { path, type, description, options, sealWrap, ...tuning } = request;
+        const { path, type, description, options, sealWrap, pluginVersion, ...tuning } = request;
         if (kind === 'secrets') refuseNameOfNamespace(storage, namespace, path);
         return addMount(storage, {
           path,
@@ -86,6 +86,7 @@ function mountOperation(
           description,
           options,
           sealWrap,
+          pluginVersion,
           // If the transaction is repeated, the key already exists and isn't prepared again.
           prepareSealWrap: async () => backend.prepareSealWrap?.(signal),
           tuning,

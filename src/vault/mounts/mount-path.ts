@@ -83,7 +83,7 @@ export function describedOwnMounts(storage: StorageView, namespace: Uuid) {
 }
 
 export function describedMount(kind: Mountable, at: string, record: MountRecord) {
-  const { uuid, type, description, options, tuning = {} } = record;
+  const { uuid, type, description, options, tuning = {}, plugin } = record;
   const { lists, ...settings } = tuning;
   return {
     id: uuid,
@@ -94,6 +94,7 @@ export function describedMount(kind: Mountable, at: string, record: MountRecord)
     // The id of a built-in mount is its type.
     accessor: uuid === type ? `${type}_own` : accessorOf(mountPath(kind, at), record),
     sealWrap: uuid !== type && isSealWrapped(fromHex(uuid)),
+    ...(plugin && { pluginName: plugin.name, pluginVersion: plugin.version }),
     ...settings,
     ...lists,
   };

@@ -1,7 +1,13 @@
 import { hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
+import {
+  isAmongPaths,
+  type MountOfPath,
+  type MountRecord,
+  type MountRef,
+  mountRef,
+} from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, systemKind } from '../records/record-areas.ts';
 import { pathSegments, SEGMENTS_MAX } from '../storage/paths.ts';
@@ -52,16 +58,18 @@ export class MountTable {
   }
 
   /** The mount that contains a path. */
-  mountOf(
-    namespace: NamespaceRef,
-    path: string,
-  ): { readonly mount: string; readonly type: string } | undefined {
+  mountOf(namespace: NamespaceRef, path: string): MountOfPath | undefined {
     const kind = this.#kindOf(namespace);
     try {
       for (let count = 0, end = -1; count < SEGMENTS_MAX; count++) {
         end = path.indexOf('/', end + 1);
         const at = end < 0 ? path : path.slice(0, end);
         const found = at === '' ? undefined : this.#records.read(kind, at);
+        if (found?.plugin !== undefined) {
+          const { name, openPaths = [] } = found.plugin;
+          const isOpen = isAmongPaths(openPaths, path.slice(at.length + 1));
+          return { mount: at, type: found.type, external: { name, isOpen } };
+        }
         if (found !== undefined) return { mount: at, type: found.type };
         if (end < 0) break;
       }

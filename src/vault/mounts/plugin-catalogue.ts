@@ -1,15 +1,31 @@
+import { invalidRequest } from '../../lib/index.ts';
 import { revision } from '../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
+import type { ExternalCatalogue } from '../plugin/external-catalogue.ts';
 import { message } from '../plugin/message.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 
 const plugin = message('KnownPlugin', {
-  kind: { type: 'string', about: '"secrets" or "auth"' },
+  kind: { type: 'string', about: '"secrets", "auth" or "database"' },
   type: { type: 'string', about: 'The type, as in a mount' },
   about: { type: 'string', about: 'A description' },
+  version: { type: 'string', about: 'The version of an external plug-in, if it has one' },
+  sha256: { type: 'string', about: 'The checksum of an external plug-in; empty: it is built in' },
 });
 
-/** Lists the built-in plug-ins. None can be added through the API, which would let callers run code. */
+export function catalogueOf(plugins: readonly Plugin[]): ExternalCatalogue | undefined {
+  return plugins.find(({ catalogue }) => catalogue !== undefined)?.catalogue;
+}
+
+/** Rejects a version for a mount whose plug-in isn't in the catalogue. */
+export function refuseVersion(version: string): void {
+  if (version !== '')
+    throw invalidRequest(
+      'Cannot use pluginVersion: only a registered external plug-in has versions',
+    );
+}
+
+/** Lists the built-in plug-ins, and the external ones that were registered. */
 export function catalogueOperation(plugins: readonly Plugin[]): Operation {
   return defineOperation({
     name: 'namespace.listPlugins',
@@ -24,11 +40,18 @@ export function catalogueOperation(plugins: readonly Plugin[]): Operation {
     },
     run: {
       kind: 'read',
-      handle: () => ({
-        plugins: plugins
-          .filter(({ kind }) => kind !== 'system')
-          .map(({ kind, type, mountedAs = type, about }) => ({ kind, type: mountedAs, about }))
-          .sort((a, b) => (`${a.kind} ${a.type}` < `${b.kind} ${b.type}` ? -1 : 1)),
+      handle: ({ storage }) => ({
+        plugins: [
+          ...plugins
+            .filter(({ kind, hostsExternal }) => kind !== 'system' && !hostsExternal)
+            .map(({ kind, type, mountedAs = type, about }) => ({ kind, type: mountedAs, about })),
+          ...(catalogueOf(plugins)?.list(storage) ?? []).map(({ kind, name, version, sha256 }) => ({
+            kind,
+            type: name,
+            version,
+            sha256,
+          })),
+        ].sort((a, b) => (`${a.kind} ${a.type}` < `${b.kind} ${b.type}` ? -1 : 1)),
       }),
     },
   });

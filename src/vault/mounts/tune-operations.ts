@@ -20,7 +20,7 @@ import {
   readMount,
 } from './mount-path.ts';
 import { isOwnMount, ownMountOf, putOwnMount } from './own-mounts.ts';
-import { catalogueOperation } from './plugin-catalogue.ts';
+import { catalogueOf, catalogueOperation, refuseVersion } from './plugin-catalogue.ts';
 import { loginWithLockout, type TuningRequest, tuned } from './tuning.ts';
 
 /** Operations that show and change the settings of a mount. */
@@ -43,7 +43,7 @@ export function tuneOperations(plugins: readonly Plugin[]): readonly Operation[]
     tuneOperation('secrets', plugins, 'namespace.tuneMount', 'Tunes the settings of an engine'),
     tuneOperation('auth', plugins, 'namespace.tuneAuth', 'Tunes the settings of an auth method'),
     catalogueOperation(plugins),
-    reloadOperation(),
+    reloadOperation(plugins),
   ];
 }
 
@@ -105,7 +105,7 @@ function tuneOperation(
     response: messages.mountResponse,
     run: {
       kind: 'procedure',
-      async handle(c, { path: named, description, options, ...request }) {
+      async handle(c, { path: named, description, options, pluginVersion: version, ...request }) {
         const { uuid: namespace } = c.namespace;
         const { kind, path } = namedMount(base, named);
         const at = mountPath(kind, path);
@@ -119,8 +119,18 @@ function tuneOperation(
           const plugin = own === undefined ? pluginFor({ kind, type, plugins }) : undefined;
           if (plugin !== undefined) checkOptions(plugin, wanted);
           else refuseLoginSettings(request, wanted);
+          const external =
+            previous.plugin && version !== ''
+              ? catalogueOf(plugins)?.choose(storage, namespace, {
+                  ...previous.plugin,
+                  kind,
+                  version,
+                })
+              : undefined;
+          if (external === undefined) refuseVersion(version);
           const record: MountRecord = {
             ...previous,
+            ...(external && { plugin: { ...previous.plugin, ...external.plugin } }),
             description: description ?? previous.description,
             options: wanted,
             tuning: tuned(previous.tuning ?? {}, request, kind, plugin),
@@ -160,26 +170,28 @@ function refuseLoginSettings(request: TuningRequest, options: object): void {
   );
 }
 
-/** Accepts a request to reload plug-ins and does nothing, because ours are part of the node. */
-function reloadOperation(): Operation {
+/** Restarts external plug-ins. It has no effect on the others, which are part of the node. */
+function reloadOperation(plugins: readonly Plugin[]): Operation {
   return defineOperation({
     name: 'namespace.reloadPlugins',
-    summary: 'Has no effect, because engines are part of the node; kept for existing programs',
+    summary: 'Restarts the processes of an external plug-in, or of some mounts',
     pathTemplate: 'sys/plugins/reload/backend',
     capability: 'update',
     needsSudo: () => true,
+    repeat: 'always',
     http: { responseForm: 'nothing' },
     request: {
       plugin: { type: 'string', max: 128, about: 'A type of engine or auth method' },
       mounts: { type: { list: 'string' }, max: 1000, about: 'Paths of mounts, instead of a type' },
-      scope: { type: 'string', max: 16, about: '"global" for the whole cluster; no effect' },
+      scope: { type: 'string', max: 16, about: 'No effect: only the leader runs plug-ins' },
     },
     response: { revision },
     run: {
-      kind: 'read',
-      handle(_, { plugin, mounts }) {
+      kind: 'procedure',
+      async handle({ namespace }, { plugin, mounts }) {
         if ((plugin === '') === (mounts.length === 0))
           throw invalidRequest('exactly one of "plugin" or "mounts" must be provided');
+        await catalogueOf(plugins)?.reload(namespace, plugin, mounts);
         return {};
       },
     },

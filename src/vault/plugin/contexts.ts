@@ -101,4 +101,11 @@ export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, '
    * @throws StrongroomError
    */
   delegate(request: DelegatedRequest): Promise<Payload>;
+  /**
+   * Checks the policies again, with facts about the target that only the handler could find out.
+   * @throws StrongroomError `auth.permission-denied`
+   */
+  requireAllowed(target: { readonly exists: boolean; readonly needsSudo: boolean }): void;
+  /** For operations with `admitsLease`: checks the lease quota. @throws StrongroomError `cluster.too-many-leases` */
+  admitLease(): void;
 }

@@ -76,6 +76,13 @@ export interface OperationOptions<
     namespace: NamespaceRef,
   ): boolean;
   /**
+   * For `create-or-update`: only the handler can find out whether the target exists. It runs if the caller has either
+   * right, and must call `requireAllowed` before it changes anything.
+   */
+  readonly checksExistence?: true;
+  /** Only some of its responses have a lease, so the lease quota applies when the handler calls `admitLease`. */
+  readonly admitsLease?: true;
+  /**
    * Either `create` or `update` is enough to create the target, because Vault requires one and our first release
    * required the other. Changing the target always takes `update`.
    */
@@ -169,6 +176,8 @@ export interface Operation extends OperationFace {
     request: Payload,
     namespace: NamespaceRef,
   ): boolean;
+  readonly checksExistence: boolean;
+  readonly admitsLease: boolean;
   readonly isCreatedByEither: boolean;
   /** The other path at which `read` is also enough. */
   readonly isReadAt: ((request: Payload) => string) | undefined;
@@ -263,6 +272,8 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     // The vault's own operations have no mount, and don't look at it.
     exists: (storage, mount, request, namespace) =>
       options.exists?.(storage, mount as MountRef, typed(request), namespace) ?? true,
+    admitsLease: options.admitsLease ?? false,
+    checksExistence: options.checksExistence ?? false,
     isCreatedByEither: options.isCreatedByEither ?? false,
     isReadAt:
       options.isReadAt === undefined

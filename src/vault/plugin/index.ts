@@ -6,6 +6,7 @@ export type {
   Recipient,
 } from './delivering.ts';
 export type { DutyContext } from './duty-context.ts';
+export type { KnownExternal } from './external-catalogue.ts';
 export type { ValuesInForce } from './in-force.ts';
 export type { Ending } from './inventoried.ts';
 export type { Searching } from './searching.ts';

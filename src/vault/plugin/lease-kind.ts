@@ -35,13 +35,21 @@ export interface LeaseKind {
    * Extends the leased resource at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To
    * refuse the renewal, throw. Absent if the resource doesn't expire there.
    */
-  renew?(c: LeaseContext, lease: IssuedLease): Promise<void>;
+  // oxlint-disable-next-line typescript/no-invalid-void-type
+  renew?(c: LeaseContext, lease: IssuedLease): Promise<RenewedLease | void>;
   /** Runs in the transaction that deletes the lease, whether it was revoked or not. Delete what `noted` has written. */
   forgotten?(
     storage: StorageTransaction,
     mount: LeaseContext['mount'],
     lease: IssuedLease,
   ): void | Promise<void>;
+}
+
+/** The changes that an engine makes to a lease when it is renewed. */
+export interface RenewedLease {
+  readonly data: object;
+  /** It counts only if it is earlier than the requested end. */
+  readonly endsAtMs: number;
 }
 
 export type LeaseContext = DutyContext;
@@ -61,6 +69,8 @@ export interface LeaseGrant {
   readonly renewable?: boolean;
   /** The time limit for creating it, if the default is too short. The operation then needs `http.timeoutMs`, too. */
   readonly makeMs?: number;
+  /** The response is too long to be stored for a retry, which then gets a lease of its own. */
+  readonly isLong?: boolean;
   /** Lets the engine write its own data in the transaction that stores the lease, before anything is created. */
   noted?(storage: StorageTransaction, lease: IssuedLease): void;
 }

@@ -22,6 +22,8 @@ export interface FieldSpec {
     | { readonly message: Readonly<Record<string, FieldSpec>> };
   /** For a string that contains JSON: over HTTP it is sent as JSON, not as text. */
   readonly isJson?: boolean;
+  /** For a JSON object with fields that only an external plug-in knows: policies see each of them as a parameter. */
+  readonly isSpread?: boolean;
   /** For a name in a path that has no blanks or slashes: as in Vault, the HTTP API has no path for other names. */
   readonly isName?: boolean;
   /** For names that can be spelled in several ways: returns the spelling that policies use. */
@@ -147,6 +149,14 @@ export interface HttpForm {
   statusOf?(response: Payload, request: Payload): number | undefined;
   /** The response of a lookup that finds nothing, instead of an error: this text, or no body if it is empty. */
   readonly ifNotFound?: string;
+  /** The operation has a route in `api/http/vault-api/`, and none follows from its declaration. */
+  readonly hasOwnRoute?: boolean;
+  /** If `when` holds for the declared fields of a request, its other fields go into this one as a JSON object. */
+  readonly otherFields?: {
+    readonly into: string;
+    readonly except: readonly string[];
+    when(request: Payload): boolean;
+  };
   /** The request's time limit, if the default is too short. */
   readonly timeoutMs?: number;
   /** Settings that tools write and read back, but that have only one value here. Others are refused. */

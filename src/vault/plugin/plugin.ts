@@ -5,6 +5,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { Operation } from './define-operation.ts';
 import type { DutyContext, EndedContext } from './duty-context.ts';
+import type { ExternalCatalogue } from './external-catalogue.ts';
 import type { InForce } from './in-force.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
@@ -137,6 +138,10 @@ export interface Plugin {
   readonly type: string;
   /** Another name under which people mount it, if an auth method has the same type. */
   readonly mountedAs?: string;
+  /** External plug-ins serve its mounts, so people mount it by their names and never by its type. */
+  readonly hostsExternal?: true;
+  /** Finds external plug-ins for all mounts. Only one plug-in has this. */
+  readonly catalogue?: ExternalCatalogue;
   readonly about: string;
   readonly operations: readonly Operation[];
   /** The plug-in's own error codes, each of which begins with its type. */

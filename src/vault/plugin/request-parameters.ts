@@ -1,4 +1,4 @@
-import type { Payload } from '../../lib/index.ts';
+import { jsonObjectIn, type Payload } from '../../lib/index.ts';
 import { ownNames, type ParameterField, ParameterFields } from '../policy/parameter-fields.ts';
 import { POLICY_FIELDS } from './absent-policies.ts';
 import { insideOf } from './changed-fields.ts';
@@ -16,15 +16,30 @@ export function policyName(name: string): string {
  */
 export function providedParameters(spec: MessageSpec, request: Payload): Record<string, unknown> {
   const input: Record<string, unknown> = {};
+  let spread: Payload | undefined;
   for (const name in request) {
     if (name === 'mount' || name === 'path') continue;
     const value = request[name];
     if (spec[name]?.optional === true ? value === undefined : isDefault(value)) continue;
+    if (spec[name]?.isSpread === true) {
+      spread = jsonObjectIn(value as string);
+      continue;
+    }
     const type = spec[name]?.type;
     const isMessage = typeof type === 'object' && 'message' in type;
     input[policyName(name)] = isMessage ? insideOf(value) : value;
   }
-  return input;
+  return spread === undefined ? input : withSpread(input, spread);
+}
+
+/** Adds fields that have no declaration. Rules ignore case, so a name with several spellings has all their values. */
+function withSpread(declared: Payload, spread: Payload): Record<string, unknown> {
+  const all = new Map(Object.entries(declared));
+  for (const [written, value] of Object.entries(spread)) {
+    const name = written.toLowerCase();
+    all.set(name, all.has(name) ? [all.get(name), value].flat() : value);
+  }
+  return Object.fromEntries(all);
 }
 
 /** The fields of a request by every name that policies use: the protocol's, Vault's, and older ones. */
@@ -45,7 +60,10 @@ export function parameterFields(
     }),
   );
   // If two fields claim a name, it belongs to the one that has it in the protocol.
-  return new ParameterFields([...others, ...own], inPath);
+  // A field without a declaration may be called "path", so it must not pass as a part of the path.
+  const isSpread = fields.some(([, spec]) => spec.isSpread === true);
+  const exempt = [...inPath].filter((name) => !isSpread || (name !== 'mount' && name !== 'path'));
+  return new ParameterFields([...others, ...own], new Set(exempt));
 }
 
 function fieldOf(field: ParameterField, name: string, spec: FieldSpec): ParameterField {

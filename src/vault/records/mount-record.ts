@@ -25,6 +25,28 @@ export interface MountTuning {
   readonly lists?: Readonly<Record<string, readonly string[]>>;
 }
 
+/** The external plug-in that serves a mount. */
+export interface ExternalRef {
+  readonly name: string;
+  /** Such as "v1.2.0"; "" if it was registered without one. */
+  readonly version: string;
+  /** The paths below the mount that need no token, as the plug-in last reported them. */
+  readonly openPaths?: readonly string[];
+}
+
+/** Whether a path matches one of a plug-in's patterns, where "+" is one segment and a final "*" is any rest. */
+export function isAmongPaths(patterns: readonly string[], path: string): boolean {
+  const segments = path.split('/');
+  return patterns.some((pattern) => {
+    const isPrefix = pattern.endsWith('*');
+    const filled = (isPrefix ? pattern.slice(0, -1) : pattern)
+      .split('/')
+      .map((part, at) => (part === '+' ? (segments[at] ?? part) : part))
+      .join('/');
+    return isPrefix ? path.startsWith(filled) : path === filled;
+  });
+}
+
 /** A mount as it is stored, under its path. */
 export interface MountRecord {
   /** The mount's id in hex. */
@@ -36,6 +58,7 @@ export interface MountRecord {
   readonly tuning?: MountTuning;
   /** The mount's previous path, if it was moved. */
   readonly movedFrom?: string;
+  readonly plugin?: ExternalRef;
 }
 
 /** A mount that a request was routed to. */
@@ -47,10 +70,19 @@ export interface MountRef {
   readonly accessor?: string;
   readonly options: Readonly<Record<string, string>>;
   readonly tuning?: MountTuning;
+  readonly plugin?: ExternalRef | undefined;
   /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */
   managedKey?(storage: Pick<StorageView, 'get'>, named: string, signal?: Cancellation): ManagedKey;
   /** The area of one kind of the engine's records. */
   area(kind: number): RecordArea;
+}
+
+/** The mount that contains a path. */
+export interface MountOfPath {
+  readonly mount: string;
+  readonly type: string;
+  /** For an external plug-in: its name, and whether it serves this path without a token. */
+  readonly external?: { readonly name: string; readonly isOpen: boolean };
 }
 
 const AUTH = /^auth\//;
@@ -65,6 +97,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
     accessor: accessorOf(path, record),
     options: record.options,
     tuning: record.tuning ?? {},
+    plugin: record.plugin,
     area(kind) {
       areas[kind] ??= { namespace, mount: uuid, kind };
       return areas[kind];

@@ -87,6 +87,7 @@ export function authorise(options: {
     creation === 'allowed' || (operation.isCreatedByEither && mayUpdate && creation !== 'approval');
   if (mayUpdate && mayCreate) return { dependsOnStored: hasNames };
   if (!mayUpdate && !mayCreate) throw refuse(isThere(options.exists));
+  if (operation.checksExistence) return { dependsOnStored: true };
   const exists = options.exists();
   if (!(exists ? mayUpdate : mayCreate) && options.wasMade?.() !== true) throw refuse(exists);
   return { dependsOnStored: true };

@@ -42,7 +42,7 @@ export class Requests {
     const runner = new TransactionRunner(deps.storage, (tx, signal) =>
       deps.backend.commit(tx, signal),
     );
-    const writes = new WriteRunner(deps, runner, (request) => this.handle(request));
+    const writes = new WriteRunner(deps, runner, (request) => this.handle(request), this.quotas);
     const moved = new MovedRequests(deps);
     this.#runParts = {
       writes,

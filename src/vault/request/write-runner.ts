@@ -15,7 +15,7 @@ import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
-import { countedRoleOf } from '../system/quotas/quota-gate.ts';
+import { countedRoleOf, type QuotaGate } from '../system/quotas/quota-gate.ts';
 import { issueToken } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
 import { Proofs, type Proven } from './proofs.ts';
@@ -39,16 +39,22 @@ export class WriteRunner {
   readonly #deps: RequestDeps;
   readonly #runner: TransactionRunner;
   readonly #latches = new KeyedMutex();
+  readonly #quotas: QuotaGate | undefined;
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
   readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
 
-  /** @param handle runs requests that procedures delegate. */
+  /**
+   * @param handle runs requests that procedures delegate.
+   * @param quotas absent for a runner that runs no procedures.
+   */
   constructor(
     deps: RequestDeps,
     runner: TransactionRunner,
     handle: (request: VaultRequest) => Promise<VaultResponse>,
+    quotas?: QuotaGate,
   ) {
+    this.#quotas = quotas;
     this.#handle = handle;
     this.#proofs = new Proofs(deps);
     this.#renewals = new Renewals(deps);
@@ -229,9 +235,17 @@ export class WriteRunner {
     };
     const delegate: ProcedureContext['delegate'] = async (delegated) =>
       (await this.#handle(delegatedRequest(resolved, delegated))).payload;
+    const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) => {
+      invariant(isAuthorised(resolved), 'Policies apply only to callers with a token');
+      const known = { checksExistence: false, exists: () => exists, needsSudo: () => needsSudo };
+      using storage = this.#deps.storage.view();
+      this.#reauthorise({ ...resolved, operation: { ...operation, ...known } }, storage);
+    };
     const context = Object.assign(new HandlerContext(this.#deps, resolved, undefined), {
       transact,
       delegate,
+      requireAllowed,
+      admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
     });
     const response = await run.handle(context, resolved.payload);
     return withRevision(response, revision);

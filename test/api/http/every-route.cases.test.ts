@@ -75,7 +75,10 @@ function line({ method, path }: Route): string {
 }
 
 it('the route test covers every engine and auth method of a node', () => {
-  const mountable = plugins().filter(({ kind }) => kind !== 'system');
+  // The paths of an external plug-in are its own.
+  const mountable = plugins().filter(
+    ({ kind, hostsExternal }) => kind !== 'system' && !hostsExternal,
+  );
   const bare = mountable.flatMap(({ type, operations }) => (operations.length > 0 ? [type] : []));
   const tried = (type: string) =>
     routes.some(({ path }) =>

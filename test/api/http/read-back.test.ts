@@ -137,7 +137,7 @@ describe('an unsupported setting is refused instead of ignored', () => {
     ['auth/ldap/config', { max_page_size: 100 }, 'max_page_size can only be -1'],
     ['auth/jwt/role/a', { verbose_oidc_logging: true }, 'verbose_oidc_logging can only be false'],
     ['sys/mounts/x', { type: 'kv', local: true }, 'local can only be false'],
-    ['sys/mounts/x', { type: 'kv', config: { plugin_version: 'v1' } }, 'plugin_version can only'],
+    ['sys/mounts/x', { type: 'kv', config: { plugin_version: 'v1' } }, 'Cannot use plugin_version'],
     ['sys/mounts/secret/tune', { user_lockout_config: { lockout_disable: true } }, 'only auth'],
     ['auth/jwt/role/a', { callback_mode: 'direct' }, 'callback_mode can only be "client"'],
     ['auth/approle/role/c', { token_strictly_bind_ip: true }, 'token_bound_cidrs'],

@@ -17,6 +17,7 @@ const goOn = [
   'namespace.delete',
   'namespace.disableAuth',
   'namespace.lock',
+  'namespace.reloadPlugins',
   'namespace.remount',
   'namespace.tuneAuth',
   'namespace.tuneMount',

@@ -49,7 +49,8 @@ function isAllowed(operation: Operation, rules: readonly PolicyRule[], exists: b
   const caller = { acl: Acl.of([rules]), namespace: rootNamespace } as unknown as Caller;
   try {
     authorise({
-      operation,
+      // A handler that finds out itself whether its target exists asks again in this way, with `requireAllowed`.
+      operation: { ...operation, checksExistence: false },
       caller,
       namespace: rootNamespace,
       policyPath: operation.policyPath(request),

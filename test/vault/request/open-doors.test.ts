@@ -23,6 +23,7 @@ const ANONYMOUS = `
   pki.askOcsp pki.getCertificate pki.getCrl pki.getDeltaCrl pki.listIssuers pki.readAuthorities pki.readAuthorityFile
   pki.readCertificateFile pki.readChainFile pki.readCrlFile pki.readIssuerCertificate pki.readOcsp
   pki.findEstLabel pki.scepGet pki.scepPost
+  plugin.open
   provider.describeLogin provider.discovery provider.keys provider.redeem provider.userInfo
   recovery.agreeToRoot recovery.begin recovery.cancelRoot recovery.generateRoot recovery.giveShare
   recovery.rootStatus recovery.startRoot recovery.survey recovery.writeOff
@@ -32,12 +33,12 @@ const ANONYMOUS = `
   wrapping.lookup wrapping.publicKey wrapping.rewrap wrapping.unwrap`;
 const LOGINS = `
   approle.login aws.login azure.login cert.login emergency.login gcp.login github.login kubernetes.login ldap.login scep.login userpass.login
-  jwt.authUrl jwt.callback jwt.login oidc.authUrl oidc.callback oidc.login`;
+  jwt.authUrl jwt.callback jwt.login oidc.authUrl oidc.callback oidc.login pluginauth.login`;
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
   approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
   drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
-  namespace.listReachable namespace.reachableMounts search.browse search.find search.findFields`;
+  namespace.listReachable namespace.reachableMounts plugin.help pluginauth.help search.browse search.find search.findFields`;
 
 it('a caller without a token may log in and use the operations listed here, and nothing else', () => {
   const isLogin = ({ run }: Operation) => run.kind === 'login';

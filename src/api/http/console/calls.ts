@@ -20,7 +20,7 @@ import { type Session, sessionOf, withSession } from './session-cookie.ts';
 export async function callOperation(call: HttpCall): Promise<HttpResponse> {
   return await reportingErrors(async () => {
     const operation = operationOf(call);
-    if (operation.response === authResponse && operation.access === 'anonymous')
+    if ('mfaRequestId' in operation.response && operation.access === 'anonymous')
       throw new StrongroomError(
         'request.invalid',
         `${operation.name} returns a token, which is never given to a page; use /ui/api/login/${operation.name}`,

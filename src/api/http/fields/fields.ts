@@ -107,6 +107,11 @@ export class Fields {
     return text === 'null' ? undefined : text;
   }
 
+  /** Some fields as a JSON object, each as the client wrote it. */
+  objectOf(names: readonly string[]): string {
+    return `{${names.map((name) => `${JSON.stringify(name)}:${this.json(name) ?? 'null'}`).join()}}`;
+  }
+
   value(name: string): unknown {
     if (this.#members.size === 0) return undefined;
     this.#looked.add(name);

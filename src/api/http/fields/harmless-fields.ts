@@ -56,7 +56,7 @@ export const HARMLESS_FIELDS: readonly UnsupportedFields[] = [
   {
     at: /^(?:database\/config|sys\/(?:auth|mounts)\/)/,
     names: 'override_pinned_version config.override_pinned_version plugin_name config.plugin_name',
-    why: 'plug-ins are built in',
+    why: 'no version is pinned, and the type names the plug-in',
   },
   {
     at: /^directory\/config/,

@@ -103,7 +103,7 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
   {
     at: /^database\/config/,
     names: 'hosts local_datacenter consistency protocol_version',
-    why: 'Cassandra is not supported',
+    why: 'Cassandra needs an external plug-in, named in plugin_name',
   },
   {
     at: /^(?:database|directory)\//,

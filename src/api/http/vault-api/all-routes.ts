@@ -7,6 +7,7 @@ import { activityRoutes } from './activity.ts';
 import { brokerServiceRoutes } from './broker-services.ts';
 import { haRoutes } from './cluster.ts';
 import { controlGroupRoutes } from './control-groups.ts';
+import { externalMountRoutes } from './external-mounts.ts';
 import { identityRoutes } from './identity.ts';
 import { kvRoutes } from './kv.ts';
 import { kvPathHints } from './kv-path-hints.ts';
@@ -49,6 +50,7 @@ export function allRoutes(
     ...mfaRoutes,
     ...declaredRoutes(operations.values()),
     ...kvPathHints,
+    ...externalMountRoutes,
   ];
   return [...kvRoutes, ...routes.sort((a, b) => weightOf(b) - weightOf(a))];
 }

@@ -23,6 +23,6 @@ export function vaultTypeOf(type: string): string {
 
 /** The field `mount_type` of a response. */
 export function mountTypeAt(path: string, mounted: Mounted | undefined): string {
-  if (mounted !== undefined) return vaultTypeOf(mounted.type);
+  if (mounted !== undefined) return mounted.external?.name ?? vaultTypeOf(mounted.type);
   return OWN.find(([start]) => `${path}/`.startsWith(start))?.[1] ?? '';
 }

@@ -18,7 +18,6 @@ const LISTS = {
   allowed_managed_keys: 'allowedManagedKeys',
 } as const;
 
-const EXTERNAL = 'engines and auth methods are built in';
 /**
  * Settings with only one possible value. Others are refused, because the client would believe that they have
  * an effect.
@@ -31,7 +30,6 @@ const FIXED: FixedSettings = {
   },
   // `force_no_cache` accepts both values, because no response ever comes from an outdated cache.
   force_no_cache: { is: false, or: [true], why: 'responses never come from a stale cache' },
-  plugin_version: { is: '', why: EXTERNAL },
   delegated_auth_accessors: { is: [], why: 'no engine delegates logins' },
   identity_token_key: {
     is: '',
@@ -137,7 +135,7 @@ function routesOf(kind: MountKind): readonly Route[] {
 async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
   const { path } = c.path;
   refuseOthers(FIXED, c.fields);
-  const type = c.fields.text('type') ?? '';
+  const type = requestedType(c.fields);
   if (type === '') throw invalidRequest('backend type must be specified as a string');
   const wanted = newMount(c.fields, type);
   const made = await c.invoke(kind.enable, { path, ...wanted }).catch((error: unknown) => {
@@ -146,11 +144,19 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
     const text = `plugin not found in the catalog: ${type}; there are ${known}`;
     throw new StrongroomError('mount.unknown-type', text);
   });
-  if (!wanted.sealWrap || made.sealWrap === true) return ignoredOptions(wanted);
+  if (!wanted.sealWrap || made.sealWrap === true)
+    return made.pluginName ? undefined : ignoredOptions(wanted);
   throw new StrongroomError(
     'cluster.change-refused',
     `"${path}/" was created without seal_wrap, which the leader's release does not support: disable it, update all nodes, and enable it again`,
   );
+}
+
+/** Older clients name an external plug-in in a field of its own, with the type "plugin". */
+function requestedType(fields: Fields): string {
+  const type = fields.text('type') ?? '';
+  if (type !== 'plugin') return type;
+  return fields.text('plugin_name') || fields.inside('config').text('plugin_name') || type;
 }
 
 function ignoredOptions({ type, options }: ReturnType<typeof newMount>): Reply | undefined {
@@ -223,7 +229,7 @@ export function mountOf(mount: Mount): MountJson {
   const isOwn = mount.id === type;
   const lockout = lockoutJson(mount);
   return {
-    type: vaultTypeOf(type),
+    type: mount.pluginName || vaultTypeOf(type),
     description: textOf(mount.description),
     accessor: textOf(mount.accessor),
     uuid: uuidOf(textOf(mount.id)),
@@ -238,7 +244,7 @@ export function mountOf(mount: Mount): MountJson {
       ...explicitSettings(mount),
       ...(lockout === undefined ? {} : { user_lockout_config: lockout }),
     },
-    plugin_version: '',
+    plugin_version: textOf(mount.pluginVersion),
     running_plugin_version: '',
     running_sha256: '',
     deprecation_status: 'supported',
@@ -255,6 +261,7 @@ function tuningOf(mount: Mount): JsonObject {
     force_no_cache: false,
     ...explicitSettings(mount),
     ...lockoutJson(mount),
+    ...(mount.pluginVersion ? { plugin_version: mount.pluginVersion } : {}),
     ...(Object.keys(options).length === 0 ? {} : { options }),
   };
 }
@@ -307,6 +314,7 @@ function newMount(fields: Fields, requestedType: string) {
   const options = { ...first, ...fields.map('options') };
   const config = fields.inside('config');
   refuseOthers(FIXED, config);
+  const version = fields.text('plugin_version');
   // As in Vault, "kv" means the engine without versions unless the client requests version 2.
   const isFirst =
     requestedType === 'kv-v1' ||
@@ -318,6 +326,7 @@ function newMount(fields: Fields, requestedType: string) {
     options,
     sealWrap: fields.flag('seal_wrap') === true,
     ...settings(config),
+    ...(version ? { pluginVersion: version } : {}),
   };
 }
 
@@ -333,6 +342,7 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
     maxTtlMs: ttl(fields, 'max_lease_ttl'),
     listingVisibility: fields.text('listing_visibility'),
     tokenType: fields.text('token_type'),
+    pluginVersion: fields.text('plugin_version'),
     ...requestedLockout(fields),
     ...(Object.fromEntries(lists) as Pick<RequestOf<'namespace.tuneMount'>, ListField>),
   };

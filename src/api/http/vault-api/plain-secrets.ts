@@ -45,11 +45,9 @@ function replyOf({ data, defaultTtlMs, maxTtlMs }: HandlerResponseOf<'kv1.get'>)
 }
 
 function dataIn({ fields }: RouteCall): Uint8Array {
-  const members = fields.names.map(
-    (name) => `${JSON.stringify(name)}:${fields.json(name) ?? 'null'}`,
-  );
-  if (members.length === 0) throw invalidRequest('missing data fields');
-  return utf8Bytes(`{${members.join()}}`);
+  const { names } = fields;
+  if (names.length === 0) throw invalidRequest('missing data fields');
+  return utf8Bytes(fields.objectOf(names));
 }
 
 /** When a client should read the secret again. Its writer can set this in the secret itself. */

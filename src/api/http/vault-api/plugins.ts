@@ -4,9 +4,7 @@ import type { Json } from '../fields/json.ts';
 import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
 
 type PluginName = Input<messages.KnownPlugin>;
-/**
- * Our kinds of plug-ins, by their names in Vault's plugin catalogue. Database drivers are no kind of their own here.
- */
+/** Our kinds of plug-ins, by their names in Vault's plugin catalogue. Built-in database drivers aren't listed. */
 const KINDS = { auth: 'auth', secret: 'secrets', database: 'database' } as const;
 type Kind = keyof typeof KINDS;
 
@@ -15,7 +13,7 @@ export const pluginRoutes: readonly Route[] = [
   route('read', 'sys/plugins/catalog', async (c) => {
     const known = await all(c);
     const names = (Object.keys(KINDS) as Kind[]).map((kind) => [kind, namesOf(known, kind)]);
-    const detailed = known.map(({ kind, type = '' }) => catalogueEntry(kind, type));
+    const detailed = known.map(catalogueEntry);
     return { data: { ...(Object.fromEntries(names) as { [name: string]: Json }), detailed } };
   }),
   aliasRoute('namespace.listPlugins', 'list', 'sys/plugins/catalog/{kind}', async (c) => ({
@@ -23,10 +21,13 @@ export const pluginRoutes: readonly Route[] = [
   })),
   aliasRoute('namespace.listPlugins', 'read', 'sys/plugins/catalog/{kind}/{name}', async (c) => {
     const { kind = '', name = '' } = c.path;
-    if (!namesOf(await all(c), kind).includes(name)) return undefined;
-    return {
-      data: { ...catalogueEntry(KINDS[kind as Kind], name), args: null, command: '', sha256: '' },
-    };
+    const version = c.fields.text('version') ?? '';
+    const found = ofKind(await all(c), kind).find(({ type }) => type === name);
+    if (found === undefined) return undefined;
+    if (!found.sha256)
+      return { data: { ...catalogueEntry(found), args: null, command: '', sha256: '' } };
+    const { revision: _, ...registered } = await c.invoke('catalog.get', { kind, name, version });
+    return { data: { ...registered, builtin: false } };
   }),
 ];
 
@@ -35,14 +36,22 @@ async function all(c: RouteCall): Promise<readonly PluginName[]> {
 }
 
 function namesOf(known: readonly PluginName[], kind: string): readonly string[] {
-  if (!Object.hasOwn(KINDS, kind))
-    throw invalidRequest('Plugins are of type auth, secret or database');
-  return known.filter((plugin) => plugin.kind === KINDS[kind as Kind]).map(({ type = '' }) => type);
+  return [...new Set(ofKind(known, kind).map(({ type = '' }) => type))];
 }
 
-function catalogueEntry(kind: string | undefined, name: string): { readonly [name: string]: Json } {
+function ofKind(known: readonly PluginName[], kind: string): readonly PluginName[] {
+  if (!Object.hasOwn(KINDS, kind))
+    throw invalidRequest('Plugins are of type auth, secret or database');
+  return known.filter((plugin) => plugin.kind === KINDS[kind as Kind]);
+}
+
+function catalogueEntry({ kind, type: name, version = '', sha256 }: PluginName): {
+  readonly [name: string]: Json;
+} {
+  const type = kind === 'secrets' ? 'secret' : kind;
+  if (sha256) return { type, name, builtin: false, version, sha256 };
   return {
-    type: kind === 'auth' ? 'auth' : 'secret',
+    type,
     name,
     builtin: true,
     deprecation_status: 'supported',

@@ -31,6 +31,7 @@ export const serverFlags = {
   'dev-tls': flag.switch('start a development server with TLS, and print where its CA is'),
   'dev-tls-cert-dir': flag.text('folder for the CA, vault-ca.pem'),
   'dev-kv-v1': flag.switch('mount "secret" without versions'),
+  'dev-plugin-dir': flag.text('the folder of external plug-ins, which still have to be registered'),
   'dev-no-store-token': flag.switch("don't write ~/.vault-token"),
 };
 
@@ -43,6 +44,7 @@ const DEVELOPMENT = [
   'dev-root-token-id',
   'dev-listen-address',
   'dev-no-store-token',
+  'dev-plugin-dir',
   'log-level',
   'log-format',
 ] as const;

@@ -50,6 +50,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
   if (isOpen && listener.isOpenToAll === undefined && isReachedByOthers(listener.api, api))
     notes.push(OPEN_BEHIND_PROXY);
   const file = settings.text('log_file');
+  const plugins = settings.text('plugin_directory');
   if (settings.flag('ui') === false)
     notes.push('The web console is always served: "ui = false" has no effect');
   for (const name of IGNORED_SILENTLY) settings.text(name);
@@ -66,6 +67,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     lifeTimes: lifeTimesOf(settings),
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
     audit: auditOf(settings, storage.folder, isOpen),
+    ...(plugins === undefined ? {} : { plugins: { folder: resolve(plugins) } }),
     log: {
       level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),
       ...(file === undefined ? {} : { file: resolve(file) }),

@@ -1,3 +1,4 @@
+import type { Payload } from '../../../lib/index.ts';
 import type { MessageOf, MessageSpec } from '../../../vault/index.ts';
 import { flag } from '../common-fields.ts';
 
@@ -45,4 +46,13 @@ export const secretFields = {
   },
 } as const satisfies MessageSpec;
 
-export type Details = MessageOf<typeof detailFields> & MessageOf<typeof secretFields>;
+export type Details = MessageOf<typeof detailFields> &
+  MessageOf<typeof secretFields> & {
+    /** For an external plug-in: its version, and all its settings but the login, by their names in Vault's API. */
+    readonly external?: { readonly version: string; readonly settings: Payload };
+  };
+
+/** The name of a detail in Vault's API. */
+export function settingName(field: string): string {
+  return field.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}

@@ -13,7 +13,7 @@ import {
 } from '../../../vault/index.ts';
 import type { RotationPlan } from '../../account-rotation/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
-import { type Details, detailFields, NO_IDLE } from './connection-fields.ts';
+import { type Details, detailFields, NO_IDLE, settingName } from './connection-fields.ts';
 import { connectionField } from './names.ts';
 import { kinds, roots } from './records.ts';
 
@@ -47,7 +47,7 @@ export const connections = new NamedRecords<Connection>({
   store: storeOf(kinds.connection),
   readableFields: {
     pluginName: text('Type of the database'),
-    pluginVersion: text('No effect'),
+    pluginVersion: text('The version of an external plug-in'),
     connectionDetails: {
       ...text('The settings of the connection, without passwords'),
       isJson: true,
@@ -95,8 +95,11 @@ function describeDetails(details: Details, username: string): object {
   for (const field of Object.keys(detailFields) as (keyof typeof detailFields)[]) {
     const value = details[field];
     if (value === '' || value === 0 || value === false) continue;
+    // Only the plug-in could tell where its address has a password.
+    const isUnread = field === 'connectionUrl' && details.external !== undefined;
+    if (isUnread && !details.connectionUrl.includes('{{password}}')) continue;
     const isTime = field.endsWith('Ms');
-    const name = field.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    const name = settingName(field);
     if (value === NO_IDLE) visible[name] = -1;
     else visible[name] = isTime ? `${Number(value) / 1000}s` : value;
   }

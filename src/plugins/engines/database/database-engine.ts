@@ -2,6 +2,7 @@ import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
+import { ExternalPlugins } from '../../external/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { connections, describeConnection, retireConnection } from './connections.ts';
@@ -31,8 +32,12 @@ export function databaseEngine({
   allowAddresses = new Networks([]),
   countRotation,
   order = new RotationOrder([staticRoles.ordered()]),
-}: PasswordEngineOptions & { readonly databaseKinds?: readonly DatabaseKind[] } = {}): Plugin {
-  const databases = new Databases(databaseKinds, outsideReach(allowAddresses));
+  external = new ExternalPlugins(),
+}: PasswordEngineOptions & {
+  readonly databaseKinds?: readonly DatabaseKind[];
+  readonly external?: ExternalPlugins;
+} = {}): Plugin {
+  const databases = new Databases(databaseKinds, outsideReach(allowAddresses), external);
   const rotator = new PasswordRotator(countRotation);
   const root = databaseRootRotation(databases, rotator, random);
   const { operations, jobs, inventory, inForce } = databaseStaticRoles({

@@ -1,5 +1,6 @@
 import type { Reach } from '../../../lib/index.ts';
 import type { Login, LoginResponse } from '../../account-rotation/index.ts';
+import type { ExternalDatabase } from '../../external/index.ts';
 import type { Details } from './connection-fields.ts';
 
 /** A database login that is about to be created. */
@@ -75,6 +76,11 @@ export interface Database extends AsyncDisposable {
   restartWarnings?(signal: AbortSignal): Promise<readonly string[]>;
   /** Creates a login, and leaves nothing behind if that fails. */
   makeLogin(login: NewLogin, statements: LoginStatements, signal: AbortSignal): Promise<void>;
+  /**
+   * Replaces `makeLogin` if an external plug-in chooses the name.
+   * @param keep stores the lease, and calls `drop` if it can't.
+   */
+  readonly makeNamedLogin?: ExternalDatabase['create'];
   /** Extends a login's expiry date, if the database has one. */
   renewLogin(
     login: Pick<NewLogin, 'username' | 'expiresAtMs'>,

@@ -6,15 +6,17 @@ import {
   type Reach,
   systemClock,
 } from '../../../lib/index.ts';
-import type { MountRef } from '../../../vault/index.ts';
+import type { MountRef, StorageView } from '../../../vault/index.ts';
 import {
   type Login,
   type RotatingAccount,
   ServerConnections,
   serverUnreachable,
 } from '../../account-rotation/index.ts';
+import type { ExternalPlugins } from '../../external/index.ts';
 import type { Connection } from './connections.ts';
 import type { Database, DatabaseKind, DatabaseSettings } from './database-kind.ts';
+import { externalKind, pluginTextOf } from './external-kind.ts';
 
 const CHECK_MS = 10_000;
 
@@ -23,22 +25,48 @@ export class Databases {
   readonly #kinds: ReadonlyMap<string, DatabaseKind>;
   readonly #open: ServerConnections<Database>;
   readonly #outside: Reach;
+  readonly #external: ExternalPlugins;
 
   /** @param outside the network addresses that tenants' connections may lead to. */
-  constructor(kinds: readonly DatabaseKind[], outside: Reach, clock: Clock = systemClock) {
+  constructor(
+    kinds: readonly DatabaseKind[],
+    outside: Reach,
+    external: ExternalPlugins,
+    clock: Clock = systemClock,
+  ) {
+    this.#external = external;
     this.#outside = outside;
     this.#kinds = new Map(
       kinds.flatMap((kind) => kind.plugins.map((name) => [name, kind] as const)),
     );
+    for (const name of this.#kinds.keys()) external.builtInDatabases.add(name);
     this.#open = new ServerConnections(clock);
   }
 
-  /** @throws StrongroomError `request.invalid` */
+  /** The kind of a stored connection, or of one that `externalVersion` has accepted. */
   kindOf(plugin: string): DatabaseKind {
-    const found = this.#kinds.get(plugin);
-    if (found !== undefined) return found;
+    return this.#kinds.get(plugin) ?? externalKind(plugin, this.#external);
+  }
+
+  isBuiltIn(plugin: string): boolean {
+    return this.#kinds.has(plugin);
+  }
+
+  /**
+   * Chooses the version of an external plug-in for a connection.
+   * @throws StrongroomError `request.invalid`
+   */
+  externalVersion(
+    storage: StorageView,
+    namespace: Uint8Array,
+    plugin: string,
+    version: string,
+  ): string {
+    const wanted = { kind: 'database', name: plugin, version } as const;
+    const found = this.#external.choose(storage, namespace, wanted);
+    if (found !== undefined) return found.version;
     throw invalidRequest(
-      `plugin_name ${JSON.stringify(plugin)} is unknown: use one of ${[...this.#kinds.keys()].join(', ')}`,
+      `plugin_name ${JSON.stringify(plugin)} is unknown: use one of ${[...this.#kinds.keys()].join(', ')}, or register an external plug-in`,
     );
   }
 
@@ -96,7 +124,7 @@ export class Databases {
       return await database.check(AbortSignal.timeout(CHECK_MS));
     } catch (error) {
       if (!hasCode(error, 'account.refused', 'account.server-unreachable')) throw error;
-      const why = `error creating database object: error verifying connection: ${error.message}`;
+      const why = `error creating database object: error verifying connection: ${pluginTextOf(error) ?? error.message}`;
       throw invalidRequest(why, { cause: error });
     }
   }

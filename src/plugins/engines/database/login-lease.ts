@@ -85,10 +85,11 @@ async function useWhereItIs(
       const root = connection && roots.read(at, connection.id);
       return root && { connection, root };
     };
+    const made = connectionOfLogin(at, name, connectionId);
     return {
-      own: withRoot(connectionOfLogin(at, name, connectionId)),
+      own: withRoot(made),
       now: withRoot(connections.read(at, name)),
-      statements: statementsOf(at, statementsId),
+      statements: made === undefined ? [] : statementsOf(at, statementsId, made),
     };
   });
   if (own === undefined) throw noRoot(name);

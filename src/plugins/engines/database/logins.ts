@@ -9,9 +9,12 @@ import {
   defineOperation,
   type IssuedLease,
   issueLease,
+  leaseCreated,
+  type MountRef,
   newPassword,
   type Operation,
   type ProcedureContext,
+  plannedEndMs,
   type ReadsMount,
   type StorageTransaction,
 } from '../../../vault/index.ts';
@@ -28,7 +31,7 @@ import { GRACE_MS, isThere, type LoginLease, loginLeases } from './login-lease.t
 import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
 import { roles } from './roles.ts';
-import { statementsIn } from './statement-fields.ts';
+import { statementsFor } from './statement-fields.ts';
 
 export function issueLogin(databases: Databases, random: Random): Operation {
   const usernames = new KnownTemplates(random);
@@ -45,54 +48,68 @@ export function issueLogin(databases: Databases, random: Random): Operation {
           planned(c, { storage, mount }, name),
         );
         const { role, connection, root, password } = plan;
-        const kind = databases.kindOf(connection.plugin);
-        const { template, lengthMax } = kind.usernames;
         const displayName = withoutQuotes(c.caller.record.displayName);
-        const username = usernames.make(
-          connection.details.usernameTemplate || template,
-          lengthMax,
-          { displayName, roleName: name },
-          c.nowMs,
-        );
-        const data: LoginLease = {
-          connection: role.dbName,
-          connectionId: connection.id,
-          username,
-          revocationId: role.revocationId,
-          renewalId: role.renewalId,
+        const grantOf = (username: string) => loginGrant(mount, name, plan, username);
+        const statements = {
+          creation: statementsFor(connection, role.creationStatements),
+          rollback: statementsFor(connection, role.rollbackStatements),
         };
-        const grant = {
-          kind: 'login',
-          path: `creds/${name}`,
-          data,
-          ttlMs: role.defaultTtlMs,
-          maxTtlMs: role.maxTtlMs,
-          noted(storage: StorageTransaction, { id }: IssuedLease) {
-            const at = { storage, mount };
-            if (loginLeases.read(at, connection.id, username) !== undefined)
-              throw nameTaken(username);
-            loginLeases.write(at, [connection.id, username], { lease: id });
-          },
-        };
-        const isOwnName = connection.details.usernameTemplate !== '';
         // A database that is known to be unreachable fails here, before a lease is stored that would have to be
         // revoked.
         const at = { mount, name: role.dbName };
         return await databases.use(at, connection, root, async (database) => {
+          const named = { displayName, roleName: name };
+          if (database.makeNamedLogin !== undefined) {
+            const expiresAtMs = plannedEndMs(c, grantOf('')) + GRACE_MS;
+            const revocation = statementsFor(connection, role.revocationStatements);
+            const login = { ...named, ...statements, password, expiresAtMs };
+            return await database.makeNamedLogin(login, (username, drop) =>
+              leaseCreated(c, grantOf(username), { username, password }, () => drop(revocation)),
+            );
+          }
+          const { template, lengthMax } = databases.kindOf(connection.plugin).usernames;
+          const { usernameTemplate } = connection.details;
+          const username = usernames.make(usernameTemplate || template, lengthMax, named, c.nowMs);
           // Default names are unique. A name from a custom template may belong to an existing account, which the vault
           // must not remove with the lease.
-          if (isOwnName && (await isThere(database, username))) throw nameTaken(username);
-          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
+          if (usernameTemplate !== '' && (await isThere(database, username)))
+            throw nameTaken(username);
+          return await issueLease(c, grantOf(username), async ({ endsAtMs }, signal) => {
             const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
-            const creation = statementsIn(role.creationStatements);
-            const rollback = statementsIn(role.rollbackStatements);
-            await database.makeLogin(login, { creation, rollback }, signal);
+            await database.makeLogin(login, statements, signal);
             return { username, password };
           });
         });
       },
     },
   });
+}
+
+function loginGrant(
+  mount: MountRef,
+  name: string,
+  { role, connection }: ReturnType<typeof planned>,
+  username: string,
+) {
+  const data: LoginLease = {
+    connection: role.dbName,
+    connectionId: connection.id,
+    username,
+    revocationId: role.revocationId,
+    renewalId: role.renewalId,
+  };
+  return {
+    kind: 'login',
+    path: `creds/${name}`,
+    data,
+    ttlMs: role.defaultTtlMs,
+    maxTtlMs: role.maxTtlMs,
+    noted(storage: StorageTransaction, { id }: IssuedLease) {
+      const at = { storage, mount };
+      if (loginLeases.read(at, connection.id, username) !== undefined) throw nameTaken(username);
+      loginLeases.write(at, [connection.id, username], { lease: id });
+    },
+  };
 }
 
 const TEMPLATES_MAX = 64;

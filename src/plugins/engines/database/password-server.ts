@@ -3,7 +3,7 @@ import type { PasswordServer, RotatingAccount } from '../../account-rotation/ind
 import type { Connection } from './connections.ts';
 import type { Database } from './database-kind.ts';
 import type { Databases } from './databases.ts';
-import { statementsIn } from './statement-fields.ts';
+import { statementsFor } from './statement-fields.ts';
 
 /** Lets `PasswordRotator` change passwords at a database. @param at the mount and the name of the connection. */
 export function passwordServer(
@@ -13,7 +13,7 @@ export function passwordServer(
   customStatements: readonly string[],
 ): PasswordServer {
   const kind = databases.kindOf(connection.plugin);
-  const statements = statementsIn(customStatements);
+  const statements = statementsFor(connection, customStatements);
   const use = <T>(work: (database: Database) => Promise<T>) =>
     databases.use(at, connection, root, work);
   const server: PasswordServer = {

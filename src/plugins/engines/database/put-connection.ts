@@ -24,10 +24,11 @@ import {
   workingLogin,
 } from '../../account-rotation/index.ts';
 import { mountField, warningsField } from '../common-fields.ts';
-import { type Details, detailFields, secretFields } from './connection-fields.ts';
+import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
+import { changedSettings } from './external-kind.ts';
 import { connectionField } from './names.ts';
 import { roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
@@ -39,7 +40,7 @@ const ID_LENGTH = 16;
 
 const settings = {
   pluginName: { type: 'string', max: 128, about: 'Such as "postgresql-database-plugin"' },
-  pluginVersion: { type: 'string', max: 128, about: 'No effect, because engines are built in' },
+  pluginVersion: { type: 'string', max: 128, about: 'The version of an external plug-in' },
   allowedRoles: {
     type: { list: 'string' },
     max: 1024,
@@ -70,6 +71,15 @@ const request = {
   ...changeOf(details),
   // `verifyConnection` defaults to true on each write, regardless of the stored value.
   verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
+  pluginSettings: {
+    type: 'string',
+    max: 262_144,
+    sensitive: true,
+    isJson: true,
+    isSpread: true,
+    about:
+      'Further settings for an external plug-in, as a JSON object; over HTTP, all other fields',
+  },
   username: { type: 'string', max: 512, optional: true, about: 'The account of the vault' },
   password: {
     type: 'string',
@@ -92,6 +102,15 @@ export function putConnection(databases: Databases): Operation {
     capability: 'create-or-update',
     engine: 'database',
     exists: (storage, mount, { name }) => connections.read({ storage, mount }, name) !== undefined,
+    http: {
+      otherFields: {
+        into: 'pluginSettings',
+        // These are meant for the vault, which refuses them. A plug-in would ignore them.
+        except: ['skip_static_role_import_rotation', 'self_managed'],
+        when: ({ pluginName }) =>
+          typeof pluginName === 'string' && !databases.isBuiltIn(pluginName),
+      },
+    },
     request,
     response: { revision, warnings: warningsField },
     run: {
@@ -121,8 +140,12 @@ async function put(
   );
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
-  const read = kind.read(changedDetails(kind, wanted.pluginName, request, before));
-  checkTemplate(c, kind, read.details.usernameTemplate);
+  const external = await externalDetails(databases, c, wanted, request, before);
+  const read = kind.read({
+    ...changedDetails(kind, wanted.pluginName, request, before),
+    ...external,
+  });
+  if (external === undefined) checkTemplate(c, kind, read.details.usernameTemplate);
   const target = { plugin: wanted.pluginName, details: read.details };
   const requestedLogin = loginOf(request, read.login, known.root?.login);
   const isLeftOut = before === undefined && requestedLogin.password === '';
@@ -145,7 +168,7 @@ async function put(
     ...target,
     id: isSame ? before.id : randomLetters(c.random, ID_LENGTH),
     version: randomLetters(c.random, ID_LENGTH),
-    pluginVersion: wanted.pluginVersion,
+    pluginVersion: read.details.external?.version ?? wanted.pluginVersion,
     verifyConnection,
     allowedRoles: wanted.allowedRoles,
     rootRotationStatements: wanted.rootRotationStatements,
@@ -219,14 +242,29 @@ function changedDetails(
   request: ConnectionRequest,
   before: Connection | undefined,
 ): Details {
-  for (const field of Object.keys(details) as (keyof Details)[])
+  for (const field of Object.keys(details) as (keyof typeof details)[])
     if (Boolean(request[field]) && !kind.takes.includes(field))
-      throw invalidRequest(`${plugin} does not support ${httpNameOf(field)}`);
+      throw invalidRequest(`${plugin} does not support ${settingName(field)}`);
   return changedFields(details, request, before?.plugin === plugin ? before.details : undefined);
 }
 
-function httpNameOf(field: string): string {
-  return field.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+/** The details that only the connections of external plug-ins have. @throws StrongroomError `request.invalid` */
+async function externalDetails(
+  databases: Databases,
+  c: ProcedureContext,
+  { pluginName, pluginVersion }: MessageOf<typeof settings>,
+  request: ConnectionRequest,
+  before: Connection | undefined,
+): Promise<Pick<Details, 'external'> | undefined> {
+  if (databases.isBuiltIn(pluginName)) {
+    if (request.pluginSettings === '') return undefined;
+    throw invalidRequest(`${pluginName} is built in, so it has no pluginSettings`);
+  }
+  const { result: version } = await c.transact((storage) =>
+    databases.externalVersion(storage, c.namespace.uuid, pluginName, pluginVersion),
+  );
+  const stored = before?.plugin === pluginName ? before.details.external : undefined;
+  return { external: { version, settings: changedSettings(request, stored) } };
 }
 
 /**

@@ -33,6 +33,8 @@ export function roleAddressOperations(databases: Databases): readonly Operation[
     if (role === undefined) throw invalidRequest(`unknown role: ${name}`);
     const { plugin, details, allowedRoles } = requireConnection(c, role.dbName);
     if (!isAllowed(allowedRoles, name)) throw notAllowed(name);
+    if (details.external !== undefined)
+      throw invalidRequest(`Cannot show the address: only the plug-in ${plugin} understands it`);
     const kind = databases.kindOf(plugin);
     return { servers: kind.endpoints(details), ...kind.clientSettings?.(details) };
   };

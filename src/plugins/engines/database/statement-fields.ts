@@ -1,3 +1,5 @@
+import type { Details } from './connection-fields.ts';
+
 /**
  * Converts statements from an HTTP request to a list. They are stored and returned exactly as they were written,
  * because Terraform compares the two.
@@ -13,6 +15,14 @@ export function statementsIn(written: readonly string[]): readonly string[] {
     const text = decoded(one);
     return (listIn(text) ?? [text]).filter((statement) => statement !== '');
   });
+}
+
+/** The statements for a connection. An external plug-in gets them as they were written, because it has its own syntax. */
+export function statementsFor(
+  { details }: { readonly details: Pick<Details, 'external'> },
+  written: readonly string[],
+): readonly string[] {
+  return details.external === undefined ? statementsIn(written) : written;
 }
 
 function listIn(text: string): readonly string[] | undefined {

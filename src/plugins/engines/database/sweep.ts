@@ -1,4 +1,4 @@
-import { SystemRandom } from '../../../lib/index.ts';
+import { invalidRequest, SystemRandom } from '../../../lib/index.ts';
 import {
   decodeRecord,
   type Operation,
@@ -47,6 +47,8 @@ function swept(
   return {
     name,
     async accounts(signal) {
+      if (connection.details.external !== undefined)
+        throw invalidRequest(`Cannot compare the logins: ${connection.plugin} cannot list them`);
       const { template, lengthMax } = kind.usernames;
       const { usernameTemplate } = connection.details;
       const { start, lengthMin } = formOfNames(

@@ -26,7 +26,7 @@ import {
   type Write,
 } from '../../../store/index.ts';
 import { bringsForeignRights, type SpendableRange, type Survival } from '../../../vault/index.ts';
-import { LINKS_RECORD } from '../../cluster/formats-in-use.ts';
+import { LINKS_RECORD, PLUGINS_RECORD } from '../../cluster/formats-in-use.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import { READ_ONCE } from './read-once.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
@@ -74,6 +74,8 @@ export interface SnapshotKeeperOptions {
   readonly requireSpace?: (snapshotBytes: number) => void;
   /** Runs before a snapshot with links is restored. @throws StrongroomError `cluster.change-refused` */
   readonly prepareLinks?: (signal: Cancellation) => Promise<void>;
+  /** The same for a snapshot with external plug-ins. */
+  readonly preparePlugins?: (signal: Cancellation) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -159,6 +161,7 @@ export class SnapshotKeeper {
         options.shares,
       );
       if (this.#has(LINKS_RECORD, staged)) await this.#options.prepareLinks?.(signal);
+      if (this.#has(PLUGINS_RECORD, staged)) await this.#options.preparePlugins?.(signal);
       const undone = isForeign ? [] : await this.#endedSince(takenAtMs);
       // The state may be damaged, or half replaced by an interrupted restore.
       const counters = await this.#options.survival

@@ -42,7 +42,9 @@ async function renew(
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
   const engine = deps.ender.kindOf(at.mount.type, record.kind);
   const lease = { id: idOf(at), data: record.data, endsAtMs };
-  await engine.renew?.(asDuty(c, at.mount), lease);
+  const changed = (await engine.renew?.(asDuty(c, at.mount), lease)) ?? lease;
+  const granted = { data: changed.data, endsAtMs: Math.min(changed.endsAtMs, endsAtMs) };
+  if (granted.endsAtMs <= c.nowMs) throw notRenewable('it is past the max TTL');
   const wantedMs = incrementMs || record.ttlMs;
   const responseOf = (untilMs: number) => {
     const grantedMs = untilMs - c.nowMs;
@@ -60,7 +62,7 @@ async function renew(
   };
   const { result } = await c.transact(
     (storage) => {
-      const renewed = lengthen(storage, at, endsAtMs, c.nowMs);
+      const renewed = lengthen(storage, at, granted, c.nowMs);
       return endOfLease(storage, deps.authenticator, renewed);
     },
     { answer: responseOf },
@@ -71,12 +73,12 @@ async function renew(
 function lengthen(
   storage: Parameters<typeof putLease>[0],
   at: MountedLease,
-  endsAtMs: number,
+  { data, endsAtMs }: Pick<LeaseRecord, 'data' | 'endsAtMs'>,
   nowMs: number,
 ): LeaseRecord {
   const stored = readLease(storage, at);
   if (stored?.state !== 'live') throw leaseNotFound();
-  const renewed = { ...stored, endsAtMs, renewedAtMs: nowMs };
+  const renewed = { ...stored, data, endsAtMs, renewedAtMs: nowMs };
   putLease(storage, at, renewed, endsAtMs);
   return renewed;
 }

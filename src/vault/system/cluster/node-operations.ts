@@ -51,6 +51,7 @@ const configuration = {
   peerAddress: { type: 'string', about: 'Its address for other nodes' },
   metricsListen: { type: 'string', about: 'Address for metrics; empty: none' },
   logLevel: { type: 'string', about: 'The log level in its configuration' },
+  hasPlugins: { type: 'bool', about: 'Whether it has a folder for external plug-ins' },
   profile: { type: 'string', about: 'Its profile; empty: none' },
   slots: { type: { list: { message: slot } }, about: 'The seal slots' },
   settings: { type: 'map', about: 'Settings in force, by name, such as "raft.tickMs"' },

@@ -36,9 +36,9 @@ export class LeaseQuotas {
 }
 
 /** Whether an operation creates a lease or a token. */
-export function issuesLease({ name, run, response }: Operation): boolean {
+export function issuesLease({ name, run, response, admitsLease }: Operation): boolean {
   if (run.kind === 'login' || name === 'token.create') return true;
-  return 'leaseId' in response && !name.startsWith('lease.');
+  return 'leaseId' in response && !admitsLease && !name.startsWith('lease.');
 }
 
 /**

@@ -113,6 +113,15 @@ export class QuotaGate {
     return undefined;
   }
 
+  /** Checks the lease quota of a request that turns out to issue a lease. @throws StrongroomError */
+  admitLease(operation: Operation, request: VaultRequest, payload: Payload): void {
+    const { leases, isExempt } = this.#deps.records.read(kind, '') ?? defaultQuotas;
+    const requester = this.#requesterOf(operation, request, payload);
+    if (requester === undefined || isExempt(requester.path)) return;
+    const tooMany = this.#leases.enter(leases, requester, request);
+    if (tooMany !== undefined) throw tooMany;
+  }
+
   /** Returns what is left of the caller's allowance, if responses should include it. */
   allowanceOf(signal: Cancellation): Allowance | undefined {
     return this.#admitted.get(signal);

@@ -1,0 +1,168 @@
+import type { http } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
+import { flag } from '../input/flag.ts';
+import { trimSlashes } from '../input/secret-path.ts';
+import { printItems } from '../output/print-items.ts';
+import { required } from '../vault-compat/failures.ts';
+import { printed } from '../vault-compat/flags.ts';
+import { type VaultCall, vaultForm } from '../vault-compat/form.ts';
+
+const CATALOGUE = 'sys/plugins/catalog';
+const KINDS = ['secret', 'auth', 'database'];
+
+const args = {
+  '<type>': flag.text('', { choices: KINDS }),
+  '<name>': 'the type of its mounts, or the plugin_name of its connections',
+};
+const versionFlag = { '--version <version>': 'its semantic version, such as v1.2.0' };
+const version = flag.text('its semantic version');
+const idOf = (cli: Cli, kind: string, name: string) => ({
+  kind,
+  name,
+  version: cli.options.text('version') ?? '',
+});
+const pathOf = ({ options }: VaultCall<'version'>, kind: string, name: string) =>
+  `${CATALOGUE}/${kind}/${name}?version=${encodeURIComponent(options.text('version') ?? '')}`;
+
+interface Listed {
+  readonly detailed: readonly { name: string; type: string; version: string }[];
+}
+
+export const pluginCommands: CommandTable = {
+  plugin: { about: 'run plug-ins that were written for Vault or OpenBao' },
+  'plugin register': {
+    about: 'allow a file in plugins.folder of the nodes to run',
+    args,
+    flags: {
+      '--sha256 <hex>': flag.text('its checksum, from its publisher', { isRequired: true }),
+      '--command <file>': 'the name of its file; default: the name',
+      '--arg <text>': flag.list('an argument for it; can be repeated'),
+      '--env <name=value>': flag.list('a variable that plugins.allowEnv lists; can be repeated'),
+      ...versionFlag,
+      '--mount <path>': 'also mount the engine, or enable the auth method, at this path',
+    },
+    run: register,
+    vault: vaultForm({
+      flags: {
+        sha256: flag.text('the checksum of its file'),
+        command: flag.text('the name of its file; default: the name'),
+        args: flag.list('an argument for it'),
+        env: flag.list('a variable for it, as NAME=value'),
+        version,
+      },
+      failure: 'registering plugin $2',
+      request: ({ options }, kind, name) => [
+        'PUT',
+        `${CATALOGUE}/${kind}/${name}`,
+        {
+          sha256: options.text('sha256'),
+          command: options.text('command'),
+          args: options.value('args'),
+          env: options.value('env'),
+          version: options.text('version'),
+        },
+      ],
+      done: (_, name) => `Success! Registered plugin: ${name}`,
+    }),
+  },
+  'plugin list': {
+    about: 'list the built-in and the registered plug-ins',
+    operation: 'namespace.listPlugins',
+    print: printItems(
+      'plugins',
+      {
+        Name: 'type',
+        Type: ({ kind }) => kind.replace(/s$/, ''),
+        Version: (one) => (one.sha256 === '' ? 'built in' : one.version),
+      },
+      'None.\n',
+    ),
+    vault: vaultForm({
+      args: ['[type]'],
+      flags: { format: printed.format, detailed: flag.switch('no effect') },
+      failure: 'listing available plugins',
+      request: () => ['GET', CATALOGUE],
+      async print({ args: [kind], out }, { data }: http.Envelope<Listed>) {
+        const listed = required(data).detailed.filter(({ type }) => type === (kind ?? type));
+        const rows = listed.map((one) => [one.name, one.type, one.version || 'n/a']);
+        await out.rows({ details: listed }, ['Name', 'Type', 'Version'], rows);
+      },
+    }),
+  },
+  'plugin info': {
+    about: 'show how a plug-in was registered',
+    args,
+    flags: versionFlag,
+    operation: 'catalog.get',
+    request: idOf,
+    vault: vaultForm({
+      flags: { ...printed, version },
+      failure: 'reading plugin named $2',
+      request: (c, kind, name) => ['GET', pathOf(c, kind, name)],
+    }),
+  },
+  'plugin deregister': {
+    about: 'stop a plug-in and remove it from the catalogue; its mounts keep their data',
+    args,
+    flags: versionFlag,
+    operation: 'catalog.deregister',
+    request: idOf,
+    done: (_, name) => `Deregistered ${name}, if it was registered with this version`,
+    vault: vaultForm({
+      flags: { version },
+      failure: 'deregistering plugin named $2',
+      request: (c, kind, name) => ['DELETE', pathOf(c, kind, name)],
+      done: (_, name) => `Success! Deregistered plugin (if it was registered): ${name}`,
+    }),
+  },
+  'plugin reload': {
+    about: 'restart the processes of a plug-in',
+    args: { '<name>': '' },
+    operation: 'namespace.reloadPlugins',
+    request: (_, plugin) => ({ plugin }),
+    done: (name) => `Restarted the processes of ${name}, if there were any`,
+    vault: vaultForm({
+      args: [],
+      flags: {
+        plugin: flag.text('the name of the plug-in'),
+        mounts: flag.list('a mount to reload, instead of a name'),
+        type: flag.text('no effect'),
+        scope: flag.text('no effect: only the leader runs plug-ins'),
+      },
+      failure: 'reloading plugin/mounts',
+      async run({ api, options, out }) {
+        const plugin = options.text('plugin');
+        const mounts = options.list('mounts').flatMap((paths) => paths.split(','));
+        await api.send('PUT', 'sys/plugins/reload/backend', { plugin, mounts });
+        const what = plugin === undefined ? `mounts: [${mounts.join(' ')}]` : `plugin: ${plugin}`;
+        out.line(`Success! Reloaded ${what}`);
+      },
+    }),
+  },
+};
+
+async function register(cli: Cli, kind: string, name: string): Promise<void> {
+  const { options } = cli;
+  const at = options.text('mount');
+  if (at !== undefined && kind === 'database')
+    throw usageError('Cannot use --mount for a database plug-in, which serves connections', {
+      next: `strongroom write database/config/NAME plugin_name=${name} ...`,
+    });
+  const id = idOf(cli, kind, name);
+  const response = await cli.call('catalog.register', {
+    ...id,
+    sha256: options.text('sha256') ?? '',
+    command: options.text('command') ?? '',
+    args: options.list('arg'),
+    env: options.list('env'),
+  });
+  if (at === undefined) return cli.printDone(`Registered ${name}`, response);
+  const mount = { path: trimSlashes(at), type: name, pluginVersion: id.version };
+  const mounted = await cli.call(
+    kind === 'auth' ? 'namespace.enableAuth' : 'namespace.mount',
+    mount,
+  );
+  cli.printDone(`Registered ${name}, and mounted it at ${mount.path}/`, mounted);
+}
