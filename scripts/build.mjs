@@ -181,6 +181,7 @@ async function buildChaos() {
   for (const path of [
     'scenarios',
     'environments/containers/emulator',
+    'environments/processes/plugin',
     'environments/processes/shim',
   ])
     cpSync(join(root, 'chaos', path), join(out, path), { recursive: true });

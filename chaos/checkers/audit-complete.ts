@@ -34,6 +34,7 @@ export const auditComplete: Checker = {
     'transit',
     'certificates',
     'database-logins',
+    'plugins',
     'agent-files',
   ],
   async check(evidence) {

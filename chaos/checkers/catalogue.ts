@@ -11,6 +11,7 @@ import { linearizable } from './linearizable.ts';
 import { listAppend } from './list-append.ts';
 import { messagesOpen } from './messages-open.ts';
 import { outlastsClock } from './outlasts-clock.ts';
+import { pluginsSound } from './plugins.ts';
 import { restoredElsewhere } from './restored-elsewhere.ts';
 import { sameState } from './same-state.ts';
 import { sealSound } from './seal-sound.ts';
@@ -36,6 +37,7 @@ export const checkers: readonly Checker[] = [
   neverRefused,
   chainFollowed,
   loginsMatchLeases,
+  pluginsSound,
   filesDelivered,
   auditComplete,
   sameState,

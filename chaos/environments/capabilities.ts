@@ -26,6 +26,7 @@ export const capabilities = {
   'audit.sink': 'fill or hang the sink of the audit log',
   'backups.store': 'make the backup storage unavailable, and damage new backups',
   'database.server': 'run a database beside the nodes, and end it',
+  'plugin.program': 'run an external plug-in on the nodes, and remove its file',
   'agent.files': 'run an agent that writes secrets to files, end it, cut it off and fill its disk',
   'membership.change': 'add and remove nodes',
   'membership.roles': 'make voters learners and voters again',

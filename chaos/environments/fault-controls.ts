@@ -15,6 +15,7 @@ export interface FaultControls {
   readonly backups?: BackupControl;
   readonly database?: DatabaseControl;
   readonly agent?: AgentControl;
+  readonly plugins?: PluginControl;
 }
 
 export interface ProcessControl {
@@ -180,6 +181,22 @@ export interface MembershipControl {
 export interface DatabaseLogin {
   readonly username: string;
   readonly password: string;
+}
+
+/** The mount whose plug-in the faults disturb. The workload `plugins` creates it. */
+export const TROUBLED_MOUNT = 'chaos-plugin';
+
+/** An external plug-in on each node, and the server at which it creates accounts. */
+export interface PluginControl {
+  /** The name of its file. */
+  readonly command: string;
+  readonly sha256: string;
+  /** The address of the server, and the plug-in's login there. */
+  readonly settings: DatabaseLogin & { readonly url: string };
+  /** The names of the accounts at the server. */
+  readonly accounts: () => readonly string[];
+  install(node: string): Promise<void>;
+  remove(node: string): Promise<void>;
 }
 
 /** A PostgreSQL server on this machine for which the vault creates logins. */

@@ -22,6 +22,7 @@ import { clientStorm, fillLog, leaseStorm, signatureFlood, snapshotPressure } fr
 import { loseForGood } from './lost-majority.ts';
 import { demote, membershipChurn } from './membership.ts';
 import { partition } from './partition.ts';
+import { pluginFault, pluginMissing } from './plugins.ts';
 import { kill, pause, powerCut } from './processes.ts';
 import { switchRegion } from './regions.ts';
 import { rollingRestart, upgrade } from './rolling.ts';
@@ -76,6 +77,8 @@ export const faults: readonly Fault[] = [
   backupsDamaged,
   databaseAway,
   databaseCutOff,
+  pluginFault,
+  pluginMissing,
   agentKilled,
   agentCutOff,
   agentDiskFull,

@@ -4,6 +4,7 @@ import { databaseLogins } from './database-logins.ts';
 import { keepsakes } from './keepsakes.ts';
 import { list } from './list.ts';
 import { logins } from './logins.ts';
+import { plugins } from './plugins.ts';
 import { register } from './register.ts';
 import { once } from './repeated-writes.ts';
 import { session } from './session.ts';
@@ -28,6 +29,7 @@ export const workloads: readonly Workload[] = [
   transit,
   certificates,
   databaseLogins,
+  plugins,
   agentFiles,
   keepsakes,
 ];

@@ -461,7 +461,9 @@ describe('a credential', () => {
     const databases = [...text.matchAll(/([a-z]+)[a-z-]*-database-plugin/g)].map(
       ([, name]) => `database ${name?.replace('valkey', 'redis')}`,
     );
-    const leases = allPlugins().flatMap(({ type, leases = {} }) =>
+    // Only an external plug-in itself knows what its credentials are for.
+    const builtIn = allPlugins().filter(({ hostsExternal }) => !hostsExternal);
+    const leases = builtIn.flatMap(({ type, leases = {} }) =>
       type === 'database' ? databases : Object.keys(leases).map((kind) => `${type} ${kind}`),
     );
     expect(new Set(Object.keys({ ...ENGINES, ...SERVERS, ...OTHERS }))).toEqual(new Set(leases));

@@ -21,7 +21,10 @@ import { Router } from './router.ts';
 /** Most capabilities of local processes, plus those that need real packets. Neither environment can cut power. */
 export const containerCapabilities: ReadonlySet<Capability> = new Set<Capability>([
   ...[...processCapabilities].filter(
-    (one) => !['backups.store', 'hsm.keys', 'database.server', 'agent.files'].includes(one),
+    (one) =>
+      !['backups.store', 'hsm.keys', 'database.server', 'agent.files', 'plugin.program'].includes(
+        one,
+      ),
   ),
   'network.duplicate',
   'network.reorder',

@@ -13,6 +13,7 @@ import { NodeFaults } from './node-faults.ts';
 import { mayBeOlder } from './other-build.ts';
 import { ProxiedHsm } from './proxied-hsm.ts';
 import { ClusterToken, hsmsOf, missingForSeal } from './seal-slots.ts';
+import { missingForPlugin } from './test-plugin.ts';
 
 const byShim: readonly Capability[] = ['clock.offset', 'disk.sync', 'audit.sink'];
 const byHsmLink: readonly Capability[] = ['hsm.link', 'hsm.token'];
@@ -27,6 +28,7 @@ const requires = (needs: Needs, some: readonly Capability[]) => some.some((one) 
 export function missingFor(shape: ClusterShape, needs: Needs): string | undefined {
   const anywhere = missingAnywhere(shape, needs);
   if (anywhere !== undefined) return anywhere;
+  if (needs.has('plugin.program') && missingForPlugin() !== undefined) return missingForPlugin();
   return requires(needs, byHsmLink) ? missingForHsmLink : undefined;
 }
 

@@ -16,6 +16,7 @@ import type { Interposers } from './interposers.ts';
 import type { LocalCluster } from './local-cluster.ts';
 import { Membership } from './membership.ts';
 import type { NodeProcess } from './node-process.ts';
+import type { ChaosPlugins } from './plugins.ts';
 import { processControl } from './process-control.ts';
 
 interface ClusterParts {
@@ -27,6 +28,7 @@ interface ClusterParts {
   readonly startSecond?: NonNullable<Cluster['startSecond']>;
   readonly database?: ChaosDatabase;
   readonly agent?: ChaosAgent;
+  readonly plugins?: ChaosPlugins;
 }
 
 /** A cluster of processes whose files are on this machine, with the interface for the runner and the faults. */
@@ -42,12 +44,14 @@ export class ProcessCluster implements Cluster {
   readonly #membership: Membership;
   readonly #database: ChaosDatabase | undefined;
   readonly #agent: ChaosAgent | undefined;
+  readonly #plugins: ChaosPlugins | undefined;
   #observer: StrongroomClient | undefined;
   /** The latest count of the reads that workers have answered, by the id of their main process. */
   readonly #workerReads = new Map<number, number>();
 
   constructor(nodes: readonly PlannedNode[], parts: ClusterParts) {
-    const { local, network, interposers, healPlan, startSecond, database, agent } = parts;
+    const { local, network, interposers, healPlan, startSecond, database, agent, plugins } = parts;
+    this.#plugins = plugins;
     this.#database = database;
     this.#agent = agent;
     this.nodes = nodes;
@@ -70,6 +74,7 @@ export class ProcessCluster implements Cluster {
       ...(backups === undefined ? {} : { backups }),
       ...(database === undefined ? {} : { database }),
       ...(agent === undefined ? {} : { agent }),
+      ...(plugins === undefined ? {} : { plugins }),
     };
   }
 
@@ -142,6 +147,7 @@ export class ProcessCluster implements Cluster {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#agent?.[Symbol.asyncDispose]();
     await this.#database?.[Symbol.asyncDispose]();
+    await this.#plugins?.[Symbol.asyncDispose]();
     await this.#local[Symbol.asyncDispose]();
     this.#healPlan.remove('processes');
     this.#healPlan.remove('folder');

@@ -10,6 +10,7 @@ import { ChaosDatabase } from './database.ts';
 import { Interposers, missingFor } from './interposers.ts';
 import { LocalCluster, type LocalClusterOptions } from './local-cluster.ts';
 import { Loopback } from './loopback.ts';
+import { ChaosPlugins, pluginsOfNodes } from './plugins.ts';
 import { ProcessCluster } from './process-cluster.ts';
 import { ProxiedNetwork } from './proxied-network.ts';
 import { startSecondCluster } from './second-cluster.ts';
@@ -35,6 +36,7 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
   'audit.sink',
   'database.server',
   'agent.files',
+  'plugin.program',
   'membership.change',
   'membership.roles',
   'membership.recover',
@@ -97,6 +99,9 @@ async function startCluster(
       ? await ChaosDatabase.start(local.folder, healPlan)
       : undefined;
     const agent = options.needs.has('agent.files') ? await ChaosAgent.prepare(local) : undefined;
+    const plugins = options.needs.has('plugin.program')
+      ? await ChaosPlugins.start(local)
+      : undefined;
     const startSecond = () => startSecondCluster(shape, local, interposers, healPlan);
     return new ProcessCluster(shape.nodes, {
       local,
@@ -106,6 +111,7 @@ async function startCluster(
       startSecond,
       ...(database === undefined ? {} : { database }),
       ...(agent === undefined ? {} : { agent }),
+      ...(plugins === undefined ? {} : { plugins }),
     });
   } catch (cause) {
     throw new StrongroomError(
@@ -124,6 +130,7 @@ export function configOf(needs: ReadonlySet<Capability>): Pick<LocalClusterOptio
     config: {
       ...(needs.has('log.short') ? { raft: { logKeepBytes: SHORT_LOG_BYTES } } : {}),
       ...(needs.has('backups.store') ? { backups: backupsOfNodes } : {}),
+      ...(needs.has('plugin.program') ? { plugins: pluginsOfNodes } : {}),
     },
   };
 }

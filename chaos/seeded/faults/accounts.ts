@@ -45,6 +45,19 @@ export const accountFaults: readonly SeededFault[] = [
     trials: trialsBy('chain-followed'),
   },
   {
+    name: 'plugin-writes-lost',
+    what: 'an external plug-in can store a key only once',
+    patches: [
+      {
+        file: 'plugins/external/host/callbacks',
+        search: 'storage.put(area, pathOf(entry.key), entry.value)',
+        replacement:
+          '(storage.has(area, pathOf(entry.key)) ? undefined : storage.put(area, pathOf(entry.key), entry.value))',
+      },
+    ],
+    trials: [{ scenario: 'plugins', ground: 'processes', by: ['plugins-sound'] }],
+  },
+  {
     name: 'files-written-in-place',
     what: 'the agent writes over files, so that programs find half of them',
     patches: [

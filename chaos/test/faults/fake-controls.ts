@@ -93,6 +93,14 @@ export class FakeControls {
         cutOff: () => this.#set('way to the database', 'cut'),
         connect: () => this.#clear('way to the database'),
       },
+      plugins: {
+        command: 'accounts',
+        sha256: '',
+        settings: { url: '', username: 'admin', password: 'admin' },
+        accounts: () => [],
+        remove: (node) => this.#set(`plug-in of ${node}`, 'missing'),
+        install: (node) => this.#clear(`plug-in of ${node}`),
+      },
       agent: {
         pathOf: (name) => name,
         supply: done,

@@ -24,6 +24,7 @@ const written: Readonly<Record<string, object>> = {
   'roll-back-disk': { by: '5ms' },
   'hsm-slow': { by: '10ms' },
   'audit-sink': { is: 'hanging' },
+  'plugin-fault': { is: 'flood' },
   'membership-churn': { stays: '5ms' },
   'lease-storm': { tokens: 100 },
   'client-storm': { clients: 5 },

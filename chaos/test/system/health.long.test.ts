@@ -109,9 +109,15 @@ const shape: ClusterShape = {
 const missing = missingFor(shape, needs);
 requirement('every fault on real processes', missing === undefined, String(missing));
 
-test('every fault of the catalogue has a case, unless real processes cannot have it', () => {
+test('every fault of the catalogue has a case, unless real processes cannot have it or it needs Go', () => {
   const without = faults.filter(({ name }) => !cases.some(([fault]) => fault === name));
-  expect(without.map(({ name }) => name)).toEqual(['power-cut', 'duplicate', 'reorder']);
+  expect(without.map(({ name }) => name)).toEqual([
+    'power-cut',
+    'duplicate',
+    'reorder',
+    'plugin-fault',
+    'plugin-missing',
+  ]);
 });
 
 describe.skipIf(missing !== undefined)('all health checks agree with what a client sees', () => {

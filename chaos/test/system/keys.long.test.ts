@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { hasPostgres } from '../../../test/harness/servers/postgres.ts';
 import { softHsmInstalled } from '../../../test/harness/softhsm.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
+import { hasGo } from '../../../test/plugins/external/plugin-node.ts';
 import { findScenario } from '../../cli/library.ts';
 import { readRecord } from '../../runner/read-record.ts';
 
@@ -12,6 +13,7 @@ test.each([
   ['rotated-keys', 'whatever was encrypted opens, and whatever was signed verifies'],
   ['certificates', 'no serial number comes twice, and every node tells of each revocation'],
   ['database-logins', 'no application is refused, and no login is left without a lease'],
+  ['external-plugins', 'no plug-in answers from an old cache, and its accounts are revoked'],
   ['agent-files', 'no program reads half a file, and each has the newest secret in the end'],
   ['leaks-and-leavers', 'what leaked is refused within seconds, and so is whoever left'],
   ['signature-flood', 'nodes unseal under a flood of signatures, and lose no write'],
@@ -20,6 +22,7 @@ test.each([
   if (scenario.cluster.seal === 'pkcs11' && !softHsmInstalled) return;
   if (['database-logins', 'agent-files', 'leaks-and-leavers'].includes(name) && !hasPostgres)
     return;
+  if (name === 'external-plugins' && !hasGo) return;
   const folder = mkdtempSync(join(tmpdir(), `strongroom-${name}-`));
   // After a failure the folder stays, because its record shows the reason and allows a replay.
   onTestFinished(({ task }) => {

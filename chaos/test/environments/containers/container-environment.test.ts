@@ -16,7 +16,7 @@ import { HealPlan } from '../../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../../scenario/scenario.ts';
 import { vocabulary } from '../../../vocabulary.ts';
 
-test('containers support every fault except power cuts, and those of HSM keys, backup storage, databases and agents', () => {
+test('containers support every fault except power cuts, and those of HSM keys, backup storage, databases, plug-ins and agents', () => {
   const lacking = Object.keys(capabilities).filter(
     (one) => !containerCapabilities.has(one as keyof typeof capabilities),
   );
@@ -25,6 +25,7 @@ test('containers support every fault except power cuts, and those of HSM keys, b
     'hsm.keys',
     'backups.store',
     'database.server',
+    'plugin.program',
     'agent.files',
   ]);
 });

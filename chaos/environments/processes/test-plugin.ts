@@ -1,0 +1,28 @@
+import { execFile, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdir, readFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { chaosFile } from '../../heal/program-files.ts';
+
+/** The name of the plug-in's file. Its argument "auth" or "database" makes it something else than a secrets engine. */
+export const PLUGIN_FILE = 'accounts';
+
+export function missingForPlugin(): string | undefined {
+  return spawnSync('go', ['version']).status === 0 ? undefined : 'building a plug-in needs Go';
+}
+
+/** Builds the program in `plugin/` into a folder. The first build downloads the SDK. @returns its checksum. */
+export async function buildPlugin(folder: string): Promise<string> {
+  const file = join(folder, PLUGIN_FILE);
+  await mkdir(folder, { recursive: true });
+  await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', file, '.'], {
+    cwd: chaosFile('environments/processes/plugin'),
+    // Tests have a home folder of their own, but Go's caches are in the real one.
+    env: { ...process.env, HOME: userInfo().homedir, XDG_CACHE_HOME: '', CGO_ENABLED: '0' },
+  });
+  return createHash('sha256')
+    .update(await readFile(file))
+    .digest('hex');
+}

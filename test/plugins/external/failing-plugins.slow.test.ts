@@ -1,0 +1,139 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ChaosPlugins, pluginsOfNodes } from '../../../chaos/index.ts';
+import { insist, TestCluster } from '../../harness/cluster.ts';
+import { strongroom } from '../../harness/command.ts';
+import { processesIn } from '../../harness/processes-in.ts';
+import { BUILD_MS, hasGo } from './plugin-node.ts';
+
+/** A cluster with the same plug-in at the mounts "a" and "b". */
+async function start(voters: number, settings: object = {}) {
+  const plugins = { ...pluginsOfNodes, ...settings };
+  const cluster = await TestCluster.start({ voters, config: { plugins } });
+  const files = await ChaosPlugins.start(cluster);
+  onTestFinished(() => files[Symbol.asyncDispose]());
+  const client = await cluster.client();
+  const write = (mount: string, path: string, data: object) =>
+    client.call('plugin.write', { mount, path, data: JSON.stringify(data) });
+  const read = async (mount: string, path: string) =>
+    JSON.parse((await client.call('plugin.read', { mount, path })).data) as Record<string, unknown>;
+  await client.call('catalog.register', {
+    kind: 'secret',
+    name: files.command,
+    sha256: files.sha256,
+  });
+  for (const path of ['a', 'b']) {
+    await client.call('namespace.mount', { path, type: files.command });
+    await write(path, 'config', files.settings);
+  }
+  return {
+    cluster,
+    files,
+    client,
+    write,
+    read,
+    /** Names the process of a mount; undefined while there is none. */
+    started: (mount: string) =>
+      read(mount, 'self').then(
+        ({ started }) => started,
+        () => undefined,
+      ),
+    /** The processes of plug-ins, with their watchdogs and sandboxes. */
+    processes: () =>
+      processesIn(cluster.folder).filter(({ command }) =>
+        command.includes(`/plugins/${files.command}`),
+      ),
+    findings: async () => {
+      const { out } = await strongroom(cluster, ['doctor', '--format', 'json']);
+      const { checks } = JSON.parse(out) as {
+        checks: { id: string; troubles: { found: string }[] }[];
+      };
+      return checks.find(({ id }) => id === 'plugins')?.troubles.map(({ found }) => found);
+    },
+  };
+}
+
+describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BUILD_MS }, () => {
+  it('that crashes, hangs or floods stops only its mount, is restarted, and shows in doctor', async () => {
+    const { client, read, write, started, findings } = await start(1);
+    await write('a', 'notes/kept', { text: 'kept' });
+    const neighbour = await started('b');
+    const expectRestart = async (fault: () => Promise<unknown>) => {
+      const before = await started('a');
+      await fault();
+      await expect.poll(async () => (await started('a')) ?? before).not.toBe(before);
+      expect(await read('a', 'notes/kept')).toEqual({ text: 'kept' });
+    };
+    await expectRestart(() => expect(read('a', 'fault/crash')).rejects.toThrow('may have done'));
+    expect(await findings()).toContain('accounts failed for a/ on node n1: it ended with status 7');
+    await expectRestart(() => Promise.allSettled([1, 2, 3].map(() => read('a', 'fault/hang'))));
+    expect(await findings()).toContain('accounts failed for a/ on node n1: it did not respond');
+    await expectRestart(async () => {
+      await read('a', 'fault/flood');
+      for (let count = 0; count < 50; count++) await write('b', 'notes/count', { count });
+      await client.call('namespace.reloadPlugins', { mounts: ['a/'] });
+    });
+    expect(await started('b')).toBe(neighbour);
+  });
+
+  it.each(['auto', 'off'])(
+    'with the sandbox %s ends with its mount, and with a node that is killed',
+    async (sandbox) => {
+      const { cluster, client, processes, started } = await start(1, { sandbox });
+      const both = processes().length;
+      const sockets = processes().flatMap(({ command }) => /\S*sr-plugin-\w+/.exec(command) ?? []);
+      expect(sockets.filter((folder) => existsSync(folder))).not.toEqual([]);
+      await client.call('namespace.unmount', { path: 'b' });
+      await expect.poll(() => processes().length).toBe(both / 2);
+      // A process that is stopped answers no health check, so it is replaced without any request.
+      const stopped = processes().map(({ pid }) => pid);
+      for (const pid of stopped) process.kill(pid, 'SIGSTOP');
+      await expect.poll(() => processes().filter(({ pid }) => stopped.includes(pid))).toEqual([]);
+      await expect.poll(() => started('a')).toBeDefined();
+      process.kill(cluster.node(1).pid, 'SIGKILL');
+      await expect.poll(processes).toEqual([]);
+      expect(sockets.filter((folder) => existsSync(folder))).toEqual([]);
+    },
+  );
+
+  it('sees the data of a restored snapshot, and not its cache', async () => {
+    const { cluster, read, write } = await start(1);
+    const file = join(cluster.folder, 'snapshot');
+    await write('a', 'notes/n', { is: 'old' });
+    expect((await strongroom(cluster, ['operator', 'snapshot', 'save', file])).status).toBe(0);
+    await write('a', 'notes/n', { is: 'new' });
+    expect(await read('a', 'notes/n')).toEqual({ is: 'new' });
+    const restore = await strongroom(cluster, ['operator', 'snapshot', 'restore', file, '--yes']);
+    expect(restore).toMatchObject({ status: 0 });
+    expect(await insist(() => read('a', 'notes/n'), 'a read')).toEqual({ is: 'old' });
+  });
+
+  it('that is missing on the next leader has its leases revoked once it is there', async () => {
+    const { cluster, files, client, read, findings } = await start(3);
+    const { members } = await client.call('cluster.status', {});
+    const leader = cluster.nodes.find(({ name }) =>
+      members.some((one) => one.name === name && one.role === 'leader'),
+    );
+    const others = cluster.nodes.filter((node) => node !== leader).map(({ name }) => name);
+    const { leaseId, data } = await client.call('plugin.read', { mount: 'a', path: 'creds/1h' });
+    const { username } = JSON.parse(data) as { username: string };
+    for (const name of others) await files.remove(name);
+    expect(await findings()).toEqual(
+      expect.arrayContaining(
+        others.map(
+          (name) => `Node ${name} cannot run accounts: "accounts" is missing in plugins.folder`,
+        ),
+      ),
+    );
+    await leader?.stop('SIGKILL');
+    await expect
+      .poll(() => read('a', 'self').catch(String))
+      .toContain('is missing in plugins.folder');
+    await client.call('kv.put', { mount: 'secret', path: 'other', data: Buffer.from('{"a":"b"}') });
+    await client.call('lease.revoke', { leaseId }).catch(() => {});
+    expect(files.accounts()).toContain(username);
+    for (const name of others) await files.install(name);
+    await expect.poll(files.accounts).not.toContain(username);
+  });
+});
