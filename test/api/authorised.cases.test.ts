@@ -47,6 +47,12 @@ const NOT_TO_BE_DONE = new Set([
     .map((verb) => `acme.${verb}`),
   'audit.disable',
   'audit.enable',
+  // These need the file of an external plug-in, as in test/plugins/external/.
+  ...['register', 'get', 'deregister'].map((name) => `catalog.${name}`),
+  ...['read', 'list', 'write', 'patch', 'delete'].flatMap((verb) => [
+    `plugin.${verb}`,
+    `pluginauth.${verb}`,
+  ]),
   'cert.getCrl',
   'cert.putCrl',
   'cubbyhole.get',

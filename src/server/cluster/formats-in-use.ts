@@ -11,6 +11,7 @@ import {
   LINKED_FORMAT,
   NEW_KEYS_FORMAT,
   noteFormat,
+  PLUGINS_FORMAT,
   SEAL_WRAPPED_FORMAT,
   TRANSFER_FORMAT,
 } from '../data-directory/format.ts';
@@ -50,13 +51,18 @@ export const TRANSFERS: Feature = {
   record: 'format/transfers',
   name: 'cluster transfer',
 };
+export const PLUGINS: Feature = {
+  format: PLUGINS_FORMAT,
+  record: 'format/plugins',
+  name: 'external plug-in',
+};
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
-export const MARKED_FEATURES = [TRANSFERS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
+export const MARKED_FEATURES = [TRANSFERS, PLUGINS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
 const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */

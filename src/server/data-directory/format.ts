@@ -27,6 +27,8 @@ export const ACME_FORMAT = 4;
  * the tokens of one that has arrived. What arrives may use any other format, so this one must be the newest.
  */
 export const TRANSFER_FORMAT = 4;
+/** The format with external plug-ins. An older release could not revoke their leases, or remove their data. */
+export const PLUGINS_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

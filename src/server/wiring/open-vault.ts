@@ -1,6 +1,7 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type KvOptions, type PrepareUse } from '../../plugins/engines/index.ts';
+import { ExternalPlugins } from '../../plugins/external/index.ts';
 import { Deliveries, type ExportControls } from '../../plugins/features/index.ts';
 import {
   createVault,
@@ -31,6 +32,7 @@ export interface ProcessDeps
   readonly prepareUse?: PrepareUse;
   /** Only the main process has them, for the same reason. */
   readonly exports?: ExportControls;
+  readonly preparePlugins?: KvOptions['prepareLinks'];
 }
 
 /**
@@ -40,7 +42,7 @@ export interface ProcessDeps
 export async function openVault(
   node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
   gate: Gate,
-  { access, hsms, prepareLinks, prepareUse, exports, ...own }: ProcessDeps,
+  { access, hsms, prepareLinks, prepareUse, preparePlugins, exports, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -49,17 +51,18 @@ export async function openVault(
   const outlets = await openApprovalWebhooks(config.emergency.webhooks, metrics);
   const rotation = await secretRotation(config.rotation, metrics);
   const isCompatible = config.profile !== undefined;
-  const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, {
-    ...rotation,
-    prepareLinks,
-    prepareUse,
-  });
+  const external = new ExternalPlugins(config.plugins, preparePlugins);
+  const options = { ...rotation, prepareLinks, prepareUse };
+  const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, options, external);
   const vault: FullVault<Features> = createVault({
     ...own,
     backend,
     ...(tracing === undefined ? {} : { traceAudit: tracing.audit }),
     engines,
-    features: (core) => features(core, rotation.allowAddresses, exports),
+    features(core) {
+      external.attach(core);
+      return features(core, rotation.allowAddresses, exports);
+    },
     signedTokens: signedTokenVerifier(rotation.allowAddresses),
     approvalOutlet: outlets.approval,
     namespacesBelowMax: config.limits.namespacesBelowMax,
@@ -74,6 +77,7 @@ export async function openVault(
     if (barrier !== undefined) return;
     vault.forget();
     deliveries.forget();
+    external.reset();
   });
   // Adds the operations of plug-ins, which are not in the protocol files.
   await learnOperations(vault.operations.values());
@@ -83,5 +87,6 @@ export async function openVault(
     backend,
     engines,
     deliveries,
+    external,
   };
 }

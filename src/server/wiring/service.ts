@@ -19,7 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { ENGINE_FEATURES, type Feature, KEY_RECORDS, LINKS, prepareFormat } from '../cluster/formats-in-use.ts';
+import { ENGINE_FEATURES, type Feature, KEY_RECORDS, LINKS, PLUGINS, prepareFormat } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -191,6 +191,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     access,
     hsms,
     prepareLinks: (signal) => allowFormat(LINKS, signal),
+    preparePlugins: (signal) => allowFormat(PLUGINS, signal),
     prepareUse: (name, signal) => allowFormat(ENGINE_FEATURES[name], signal),
     seal: createSealControls({
       askPin: foundation.askPin,
@@ -258,6 +259,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const vault: RunningVault = opened.vault;
   const { backend, engines, deliveries } = opened;
   closers.add('vault', () => vault.stop());
+  closers.own('plug-ins', opened.external);
+  participation.onLeading(() => opened.external.reset());
   closers.own('randomness of HSMs', mixInHsm(foundation, { keyring, hsms, random: keyRandom }));
   const portIdentity = config.api.insecurePlaintext
     ? undefined
