@@ -42,6 +42,7 @@ export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { asDuty } from './plugin/duty-context.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
+export type { ImportContext, Importer } from './plugin/importer.ts';
 export type { InForce } from './plugin/in-force.ts';
 export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';
 export {

@@ -5,6 +5,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { Operation } from './define-operation.ts';
 import type { DutyContext, EndedContext } from './duty-context.ts';
+import type { Importer } from './importer.ts';
 import type { InForce } from './in-force.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
@@ -152,6 +153,8 @@ export interface Plugin {
   readonly duties?: readonly Duty[];
   /** The kinds of leases that the plug-in issues, by the name that is passed to `issueLease`. */
   readonly leases?: Readonly<Record<string, LeaseKind>>;
+  /** What the plug-in takes from the snapshot of another vault, by the kind of items. */
+  readonly importers?: Readonly<Record<string, Importer>>;
   /** The records that people can search by their names. */
   readonly searching?: Searching;
   /** How the engine's secrets appear in the inventory. */

@@ -1,0 +1,122 @@
+/** What converters are written with. A converter reads the old entries of one mount, and says what to store here. */
+import { errorMessage, type Payload, StrongroomError } from '../../../lib/index.ts';
+import type { OldEntry, OldStorage } from './reader/old-storage.ts';
+
+export interface Converter {
+  /**
+   * The entries of the mount that it converts, or that nobody needs, such as indexes: whole paths, and folders that end
+   * with "/". All other entries are reported as left out.
+   */
+  readonly knows: readonly string[] | ((mount: OldMount) => readonly string[]);
+  /** For built-in mounts: the same for the namespace's entries, such as "sys/policy/". */
+  readonly knowsInNamespace?: readonly string[];
+  /**
+   * Yields the mount's items, each after those that it needs. It must yield the same items for the same entries, because
+   * only items that have changed are imported again. Items that an earlier snapshot had and this one lacks are removed.
+   */
+  convert(mount: OldMount): Iterable<Item> | AsyncIterable<Item>;
+}
+
+/** An engine or auth method of the old vault. */
+export interface OldMount {
+  /** The mount's path as in requests, such as "secret", "auth/approle" or "identity". */
+  readonly at: string;
+  readonly type: string;
+  readonly accessor: string;
+  readonly options: Readonly<Record<string, string>>;
+  /** The folder in which some engines store their entries. */
+  readonly backendUuid: string;
+  readonly storage: OldStorage;
+  readonly namespace: OldNamespace;
+}
+
+export interface OldNamespace {
+  /** The path without slashes at its ends; "" for the root. */
+  readonly path: string;
+  /** The id in the old vault; "root" for the root. */
+  readonly id: string;
+  /** All entries of the namespace: "sys/…", "core/…" and those of its mounts. */
+  readonly storage: OldStorage;
+  /** All mounts, also the built-in ones and those that aren't imported. */
+  readonly mounts: readonly OldMount[];
+  /** Whose snapshot it is. Some numbers and paths differ. */
+  readonly product: 'openbao' | 'vault';
+  /** The accessor that an auth method has here, which is nearly always its old one; undefined if it isn't imported. */
+  accessorHere(accessor: string): string | undefined;
+}
+
+export type Item = WriteItem | RecordItem | LeftItem;
+
+/** A POST to Vault's HTTP API of this cluster. */
+export interface WriteItem {
+  readonly kind: 'write';
+  /** The kind of items in the report, in the plural: "roles". */
+  readonly what: string;
+  /** The path below the mount. */
+  readonly path: string;
+  readonly body: Payload;
+  /** No DELETE is sent to `path` if a newer snapshot lacks the item, because the path has none. */
+  readonly stays?: true;
+}
+
+/** Data that the API can't set. The server passes it to the `Importer` that a plug-in declares under this name. */
+export interface RecordItem {
+  readonly kind: 'record';
+  readonly what: string;
+  /** The plug-in's type, a dot, and the key in its `importers`: "userpass.user". */
+  readonly importer: string;
+  /** Identifies the item among those of its importer in the mount. It appears in reports, so it must not be secret. */
+  readonly name: string;
+  /** JSON of up to 2 MiB. */
+  readonly value: object;
+}
+
+/** Something that isn't imported. */
+export interface LeftItem {
+  readonly kind: 'left';
+  readonly what: string;
+  /** The path below the mount, for people. */
+  readonly path: string;
+  readonly why: string;
+  /** What the user can do about it. */
+  readonly next?: string;
+  /** It is never imported on purpose, like a root token, so it doesn't make the command fail. */
+  readonly isExpected?: true;
+  /** Logins would be less protected without it, so no auth method of the namespace is imported. */
+  readonly guardsLogins?: true;
+}
+
+/** Converts each entry of a folder. If `convert` throws, that entry alone is left out. */
+export function* eachEntry(
+  storage: OldStorage,
+  folder: string,
+  what: string,
+  convert: (entry: OldEntry) => Item | readonly Item[] | undefined,
+): Generator<Item> {
+  for (const entry of storage.entries(folder)) {
+    let items: readonly Item[];
+    try {
+      items = [convert(entry) ?? []].flat();
+    } catch (error) {
+      items = [{ kind: 'left', what, path: folder + entry.name, why: whyUnreadable(error) }];
+    }
+    yield* items;
+  }
+}
+
+/** The reason for a failed conversion. Only our own messages are shown, because others may quote a secret. */
+export function whyUnreadable(error: unknown): string {
+  return error instanceof StrongroomError
+    ? errorMessage(error).replace(/^Cannot read the snapshot: /, '')
+    : 'it has a format that this release does not know';
+}
+
+/** Converts a duration of Go, which is in nanoseconds. */
+export function msOfNs(ns: number | undefined): number {
+  return Math.round((ns ?? 0) / 1e6);
+}
+
+/** Converts a time of Go. Its zero time, in the year 1, becomes 0. */
+export function msOfTime(text: string | undefined): number {
+  return Math.max(0, Date.parse(text ?? '') || 0);
+}

@@ -1,0 +1,157 @@
+/** The archive that `operator raft snapshot save` writes: a gzipped tar with the state, its description and checksums. */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { errorMessage, jsonObjectIn, StrongroomError } from '../../../../lib/index.ts';
+import { badSnapshot } from './bad-snapshot.ts';
+import { StateFile } from './state-file.ts';
+
+const BLOCK_BYTES = 512;
+const CHUNK_BYTES = 1024 * 1024;
+/** The limit for each file other than the state. */
+const SMALL_BYTES_MAX = 1024 * 1024;
+const [META, STATE, SUMS, SEALED_SUMS] = [
+  'meta.json',
+  'state.bin',
+  'SHA256SUMS',
+  'SHA256SUMS.sealed',
+] as const;
+const UNKNOWN = 'it is not a Raft snapshot of Vault or OpenBao';
+
+/** A snapshot whose checksums match. */
+export interface Archive extends Disposable {
+  readonly state: StateFile;
+  readonly entries: number;
+  /** The Raft index of the snapshot. A newer snapshot has a higher one. */
+  readonly index: number;
+  readonly sums: Buffer;
+  /** The checksums, encrypted by the seal. Only they prove that nobody has changed the snapshot and its checksums. */
+  readonly sealedSums: Buffer;
+}
+
+/**
+ * Reads a whole snapshot, and checks it.
+ * @param onBytes called with the number of bytes that are unpacked so far.
+ * @throws StrongroomError `cli.invalid-file`, `cli.file-unreadable`, `cli.file-unwritable`
+ */
+export async function openArchive(
+  file: string,
+  { signal, onBytes }: { readonly signal?: AbortSignal; onBytes?(bytes: number): void } = {},
+): Promise<Archive> {
+  const state = new StateFile();
+  const unpacked = createGunzip({ chunkSize: CHUNK_BYTES });
+  // A failure of either stream ends the reading of `unpacked`.
+  pipeline(createReadStream(file, { highWaterMark: CHUNK_BYTES, signal }), unpacked, () => {});
+  try {
+    const [hash, small] = [createHash('sha256'), new Map<string, Buffer>()];
+    let size = 0;
+    const input = new Input(unpacked[Symbol.asyncIterator]());
+    for await (const { name, length } of tarFiles(input)) {
+      if (small.has(name) || !([META, STATE, SUMS, SEALED_SUMS] as string[]).includes(name))
+        throw badSnapshot(UNKNOWN);
+      small.set(name, name === STATE ? Buffer.alloc(0) : await input.small(length));
+      if (name !== STATE) continue;
+      for await (const chunk of input.chunks(length)) {
+        hash.update(chunk);
+        state.append(chunk);
+        size += chunk.length;
+        onBytes?.(size);
+      }
+    }
+    const checked = checkFiles(small, hash.digest('hex'));
+    const entries = await state.index(signal);
+    return { ...checked, state, entries, [Symbol.dispose]: () => state[Symbol.dispose]() };
+  } catch (error) {
+    state[Symbol.dispose]();
+    signal?.throwIfAborted();
+    throw failureOf(error, file);
+  } finally {
+    unpacked.destroy();
+  }
+}
+
+function checkFiles(files: ReadonlyMap<string, Buffer>, stateHash: string) {
+  const [meta, sums, sealedSums] = [files.get(META), files.get(SUMS), files.get(SEALED_SUMS)];
+  if (meta === undefined || sums === undefined || !files.has(STATE)) throw badSnapshot(UNKNOWN);
+  const lines = sums.toString().split('\n');
+  const metaHash = createHash('sha256').update(meta).digest('hex');
+  if (!lines.includes(`${metaHash}  ${META}`) || !lines.includes(`${stateHash}  ${STATE}`))
+    throw badSnapshot('its checksums do not match, so it was damaged or changed');
+  if (sealedSums === undefined)
+    throw badSnapshot('it has no sealed checksums, so nothing proves that it is unchanged');
+  const { Version: version, Index: index } = jsonObjectIn(meta.toString()) ?? {};
+  if (version !== 1 || typeof index !== 'number')
+    throw badSnapshot('its format has a version that this release does not know');
+  return { index, sums, sealedSums };
+}
+
+/** Yields the files of a tar archive (POSIX.1-2001). The caller reads exactly `length` bytes after each. */
+async function* tarFiles(input: Input) {
+  let largeSize: string | undefined;
+  for (;;) {
+    const header = await input.small(BLOCK_BYTES);
+    if (header.every((byte) => byte === 0)) return await input.drain();
+    const text = (from: number, to: number) =>
+      header.toString('latin1', from, to).split('\0')[0] ?? '';
+    const length = largeSize === undefined ? Number.parseInt(text(124, 136), 8) : Number(largeSize);
+    if (!text(257, 263).startsWith('ustar') || !(length >= 0)) throw badSnapshot(UNKNOWN);
+    largeSize = undefined;
+    // An extended header has the size of the next file, if that is 8 GiB or more.
+    if (text(156, 157) === 'x')
+      largeSize = /^\d+ size=(\d+)$/m.exec((await input.small(length)).toString())?.[1];
+    else yield { name: text(0, 100), length };
+    await input.small((BLOCK_BYTES - (length % BLOCK_BYTES)) % BLOCK_BYTES);
+  }
+}
+
+/** Reads exact numbers of bytes from a stream. */
+class Input {
+  readonly #source: AsyncIterator<Buffer>;
+  #rest: Buffer = Buffer.alloc(0);
+
+  constructor(source: AsyncIterator<Buffer>) {
+    this.#source = source;
+  }
+
+  async *chunks(length: number): AsyncGenerator<Buffer> {
+    for (let left = length; left > 0; ) {
+      if (this.#rest.length === 0) {
+        const next = await this.#source.next();
+        if (next.done === true) throw cutOff();
+        this.#rest = next.value;
+      }
+      const chunk = this.#rest.subarray(0, left);
+      this.#rest = this.#rest.subarray(chunk.length);
+      left -= chunk.length;
+      yield chunk;
+    }
+  }
+
+  async small(length: number): Promise<Buffer> {
+    if (length > SMALL_BYTES_MAX) throw badSnapshot(UNKNOWN);
+    const chunks: Buffer[] = [];
+    for await (const chunk of this.chunks(length)) chunks.push(chunk);
+    return Buffer.concat(chunks);
+  }
+
+  /** Reads to the end, where gzip has its own checksum. */
+  async drain(): Promise<void> {
+    while ((await this.#source.next()).done !== true);
+  }
+}
+
+function cutOff(cause?: unknown): StrongroomError {
+  return badSnapshot('it is incomplete. Copy it again, or take a new one', cause);
+}
+
+function failureOf(cause: unknown, file: string): unknown {
+  if (cause instanceof StrongroomError || !(cause instanceof Error) || !('code' in cause))
+    return cause;
+  if (cause.code === 'Z_BUF_ERROR') return cutOff(cause);
+  if (cause.code === 'Z_DATA_ERROR')
+    return badSnapshot(/header/.test(cause.message) ? UNKNOWN : 'it was damaged or changed', cause);
+  return new StrongroomError('cli.file-unreadable', `Cannot read ${file}: ${errorMessage(cause)}`, {
+    cause,
+  });
+}

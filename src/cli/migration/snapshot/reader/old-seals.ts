@@ -1,0 +1,26 @@
+import { combine } from 'shamir-secret-sharing';
+import { type OldSeal, openGcm } from './old-barrier.ts';
+
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+
+/** Parses an unseal share in base64 or hex. @returns undefined if the text isn't one. */
+export function shareOf(text: string): Uint8Array | undefined {
+  if (/^(?:[\da-f]{2}){32,33}$/i.test(text)) return Uint8Array.from(Buffer.from(text, 'hex'));
+  if (/^[A-Za-z\d+/]{43}[A-Za-z\d+/=]$/.test(text))
+    return Uint8Array.from(Buffer.from(text, 'base64'));
+  return undefined;
+}
+
+/** The seal of unseal shares. With a threshold of one, the share is the key itself. The shares are overwritten. */
+export async function shamirSeal(shares: readonly Uint8Array[]): Promise<OldSeal & Disposable> {
+  const [only] = shares;
+  const key =
+    only?.length === KEY_BYTES
+      ? Uint8Array.from(only)
+      : await combine([...shares]).catch(() => new Uint8Array(0));
+  for (const share of shares) share.fill(0);
+  const seal: OldSeal = async ({ ciphertext }) =>
+    openGcm(key, ciphertext.subarray(0, NONCE_BYTES), ciphertext.subarray(NONCE_BYTES));
+  return Object.assign(seal, { [Symbol.dispose]: () => void key.fill(0) });
+}
