@@ -79,6 +79,8 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly engines: readonly Plugin[];
   /** Builds everything above the core. For the core alone, pass `noFeatures`. */
   readonly features: (core: VaultCore) => Features;
+  /** Checks that all nodes can read what the import of a snapshot stores. Default: there are no other nodes. */
+  readonly prepareImport?: (signal: Cancellation) => Promise<void>;
   /** Verifies signed tokens of OAuth issuers. Without it, they aren't accepted. */
   readonly signedTokens?: SignedTokenVerifier;
   /** Receives notifications about requests that need approval. */
@@ -277,6 +279,7 @@ export function createVault<Features extends VaultFeatures>(
       judge: (request, nowMs) => authoriseOnBehalf(deps, request, nowMs),
       run: async (request, by) => (await requests.handle(requestOnBehalf(request, by))).payload,
     } satisfies ApprovalDeps,
+    imports: { plugins: () => plugins, prepare: options.prepareImport, wake: () => worker.wake() },
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
     deletion,
@@ -295,7 +298,7 @@ export function createVault<Features extends VaultFeatures>(
     const { lifeTimes } = options.cluster.nodeItself;
     if (lifeTimes !== undefined) await storeLifeTimes(lifeTimes, storage, runner);
   };
-  const plugins = [
+  const plugins: readonly Plugin[] = [
     ...ownPlugins(own, engines),
     ...features.plugins,
     configured(ensureLifetimes),

@@ -5,9 +5,11 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { readLines, readSecretText } from '../input/secret-text.ts';
-import type { ImportOptions, ImportOutcome, Proof, Remark, Tally } from '../migration/index.ts';
+import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/index.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';
+import { remarksOf } from './import-remarks.ts';
+import { importFromSnapshot } from './import-snapshot.ts';
 
 const AT_ONCE = '32';
 /** Maximum number of connections to the source vault. Each secret in progress reads several versions at once. */
@@ -15,6 +17,7 @@ const SOCKETS_MAX = 128;
 /** Retries of a request to the source vault, which may pause while its leader changes. */
 const RETRIES = 5;
 const PROGRESS_MS = 10_000;
+const NEEDS_ROOT = 'it needs a root token, because a snapshot can contain tokens with any policy';
 
 export const importCommands: CommandTable = {
   import: { about: 'import the data of another vault' },
@@ -38,6 +41,32 @@ export const importCommands: CommandTable = {
       '--yes': "don't ask for confirmation",
     },
     run: importFromVault,
+  },
+  'import snapshot': {
+    about:
+      'import a Raft snapshot of OpenBao or Vault, with its keys, passwords, tokens and leases',
+    noPolicy: NEEDS_ROOT,
+    args: { '<file>': 'the file of "operator raft snapshot save"' },
+    flags: {
+      '--check': 'change nothing, and list what would be imported and what would not',
+      '--shares <source>':
+        '"-" or @FILE with its unseal shares, one on each line (otherwise prompted for)',
+      '--overwrite': 'also replace what was created or changed here',
+      '--report <file>': 'write everything that is left out to this file, as lines of JSON',
+    },
+    run: importFromSnapshot,
+  },
+  'import status': {
+    about: 'show how far the move from a snapshot is',
+    operation: 'import.status',
+  },
+  'import cut-over': {
+    about: 'end the move from a snapshot: rotate and revoke at other servers from now on',
+    noPolicy: NEEDS_ROOT,
+    operation: 'import.cutOver',
+    refusal: () =>
+      'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault first',
+    done: () => 'This cluster now rotates and revokes. Do not start the old vault again.',
   },
 };
 
@@ -202,15 +231,6 @@ function tableOf(outcome: ImportOutcome, brought: string): string {
 function broughtOf({ found, brought, same, left }: Tally): string {
   const most = found - same - left;
   return most > brought ? `${brought} to ${most}` : `${brought}`;
-}
-
-function remarksOf({ remarks, untold }: ImportOutcome): string {
-  if (remarks.length === 0) return '';
-  const lines = remarks.map(
-    ({ path, why, next }: Remark) =>
-      `${safeForTerminal(path)}: ${safeForTerminal(why)}\n${next === undefined ? '' : `    ${safeForTerminal(next)}\n`}`,
-  );
-  return `\n${lines.join('')}${untold === 0 ? '' : `... and ${untold} more\n`}`;
 }
 
 /** Prints the progress from time to time, only on a terminal. */

@@ -31,7 +31,12 @@ export class TargetVault {
     return dataOf(response) ?? {};
   }
 
-  #send(method: 'GET' | 'POST', path: string, body?: Payload) {
+  async delete(path: string): Promise<void> {
+    const response = await this.#send('DELETE', path);
+    if (response.status !== 404) requireResponse(response, `Cannot delete ${path}`);
+  }
+
+  #send(method: 'GET' | 'POST' | 'DELETE', path: string, body?: Payload) {
     return this.#http.send({
       method,
       path,

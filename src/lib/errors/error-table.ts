@@ -190,6 +190,8 @@ export const errorTable = {
   'build.incomplete': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
   'config.unreadable': { grpc: 'NOT_FOUND', http: 500, retry: 'never' },
   'config.invalid': { grpc: 'INVALID_ARGUMENT', http: 500, retry: 'never' },
+  'import.refused': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
+  'import.on-hold': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'cli.usage': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'cli.file-exists': { grpc: 'ALREADY_EXISTS', http: 409, retry: 'never' },
   'cli.file-unreadable': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -1,5 +1,5 @@
 import { backoffMs, type Clock, KeyedMutex, StrongroomError } from '../../lib/index.ts';
-import type { StorageTransaction } from '../../vault/index.ts';
+import { requireNotHeld, type StorageTransaction } from '../../vault/index.ts';
 import { isRefusal, serverRefused, serverUnreachable } from './account-server.ts';
 import { type IssuedKey, waitForKey } from './new-key.ts';
 import type { RotationContext } from './password-rotator.ts';
@@ -70,6 +70,7 @@ export class KeyRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: the previous key is still valid.
    */
   async rotate(c: RotationContext, account: KeyRotation): Promise<RotatingKey | undefined> {
+    await c.transact((storage) => requireNotHeld(storage, c.mount));
     return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 

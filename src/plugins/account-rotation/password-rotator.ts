@@ -1,6 +1,12 @@
 import { backoffMs, hasCode, KeyedMutex, type Random, StrongroomError } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import { isSameSecret, newPassword, type StorageTransaction } from '../../vault/index.ts';
+import {
+  isSameSecret,
+  type MountRef,
+  newPassword,
+  requireNotHeld,
+  type StorageTransaction,
+} from '../../vault/index.ts';
 import { isUnchangedAfter, type Login, type PasswordServer } from './account-server.ts';
 import { changePassword } from './change-password.ts';
 import { begun, failed, published, type RotatingAccount, wakeAtMs } from './rotating-account.ts';
@@ -15,6 +21,7 @@ const WAIT_MS = 10_000;
 
 /** The parts of a context that a rotation needs, which both requests and background jobs provide. */
 export interface RotationContext {
+  readonly mount: Pick<MountRef, 'area'>;
   readonly nowMs: number;
   readonly log: Logger;
   transact<T>(run: (storage: StorageTransaction) => T | Promise<T>): Promise<T>;
@@ -63,6 +70,7 @@ export class PasswordRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: readers still get the previous password.
    */
   async rotate(c: RotationContext, account: RotationOf): Promise<RotatingAccount | undefined> {
+    await c.transact((storage) => requireNotHeld(storage, c.mount));
     return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 

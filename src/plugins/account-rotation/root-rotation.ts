@@ -53,7 +53,7 @@ interface RootRotationOptions {
  */
 export function rootRotation(options: RootRotationOptions): {
   readonly operation: Operation;
-  readonly job: Pick<RecordKind, 'ended'>;
+  readonly job: Pick<RecordKind, 'ended' | 'changesOutside'>;
 } {
   const { engine, summary, pathTemplate, request, roots, rotator, random } = options;
 
@@ -100,6 +100,7 @@ export function rootRotation(options: RootRotationOptions): {
       },
     }),
     job: {
+      changesOutside: () => true,
       async ended(c, [key = '']) {
         const { mount, namespace } = c;
         const root = await c.transact((storage) => options.due({ storage, mount, namespace }, key));

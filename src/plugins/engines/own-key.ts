@@ -82,6 +82,7 @@ export function ownKey<Known>(options: OwnKeyOptions<Known>): {
   };
   return {
     records: {
+      changesOutside: () => true,
       // The background job rotates the key when it is due, and completes rotations that were interrupted.
       async ended(c) {
         const { mount } = c;

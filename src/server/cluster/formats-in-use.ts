@@ -5,7 +5,12 @@
 import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import { LINKED_FORMAT, noteFormat, SEAL_WRAPPED_FORMAT } from '../data-directory/format.ts';
+import {
+  IMPORTED_FORMAT,
+  LINKED_FORMAT,
+  noteFormat,
+  SEAL_WRAPPED_FORMAT,
+} from '../data-directory/format.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { readIdentity, writeIdentity } from './identity.ts';
 import type { NodeReport } from './peer-request.ts';
@@ -14,7 +19,7 @@ import type { SystemRecords } from './system-records.ts';
 
 type Records = Pick<SystemRecords, 'get'>;
 
-interface Feature {
+export interface Feature {
   readonly format: number;
   /** The record that exists once the feature was used. */
   readonly record: string;
@@ -32,9 +37,14 @@ export const SEAL_WRAPPED: Feature = {
   name: 'seal-wrapped mount',
 };
 export const LINKS_RECORD = 'format/links';
-const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'link' };
+export const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'link' };
+export const IMPORTED: Feature = {
+  format: IMPORTED_FORMAT,
+  record: 'format/imported',
+  name: 'imported snapshot',
+};
 /** The newest format first. */
-const FEATURES = [LINKS, SEAL_WRAPPED];
+const FEATURES = [IMPORTED, LINKS, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */
 export async function requireAllNodesKnow(
@@ -56,20 +66,22 @@ export async function requireAllNodesKnow(
   );
 }
 
-/** On the leader, before a link or a permission for one is stored. @throws StrongroomError `cluster.change-refused` */
-export async function prepareLinks(
+/** On the leader, before a feature's first use: writes its record. @throws StrongroomError `cluster.change-refused` */
+export async function prepareFormat(
   deps: FormatDeps & { readonly records: Pick<SystemRecords, 'write'> },
+  feature: Feature,
   signal: Cancellation,
 ): Promise<void> {
   const { records } = deps;
-  while (records.get(LINKS.record) === undefined) {
+  while (records.get(feature.record) === undefined) {
     // A node that joins meanwhile changes the counter, so the nodes are then checked again.
     const expected = new Map([
       revisionOf(records, NEXT_NODE_RECORD),
-      revisionOf(records, LINKS.record),
+      revisionOf(records, feature.record),
     ]);
-    await requireAllNodesKnow(deps, LINKS, signal);
-    if (await records.write(new Map([[LINKS.record, Uint8Array.of(1)]]), expected, signal)) return;
+    await requireAllNodesKnow(deps, feature, signal);
+    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal))
+      return;
   }
 }
 

@@ -9,13 +9,15 @@ import { writeAtomically } from '../certificates/index.ts';
  * the lowest number that fits its content, so people who use nothing new can go back to an older release. The first
  * releases with version 1 recorded no version.
  */
-export const DATA_FORMAT = 3;
+export const DATA_FORMAT = 4;
 /** The format without later additions. */
 const FIRST_FORMAT = 1;
 /** The format with seal-wrapped values. An older release would report damage, and write new ones without an HSM. */
 export const SEAL_WRAPPED_FORMAT = 2;
 /** The format with links between secrets. An older release could not read them, and would lose their permissions. */
 export const LINKED_FORMAT = 3;
+/** The format with data from another vault's snapshot. An older release would ignore its hold, and refuse its credentials. */
+export const IMPORTED_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

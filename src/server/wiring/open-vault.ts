@@ -22,7 +22,15 @@ export type ClusterAccess = Omit<VaultBackend, 'store' | 'barrier' | 'deliveries
 export interface ProcessDeps
   extends Pick<
     VaultOptions,
-    'seal' | 'cluster' | 'audit' | 'recovery' | 'backups' | 'sinks' | 'firstRootToken' | 'random'
+    | 'seal'
+    | 'cluster'
+    | 'audit'
+    | 'recovery'
+    | 'backups'
+    | 'sinks'
+    | 'firstRootToken'
+    | 'random'
+    | 'prepareImport'
   > {
   readonly access: ClusterAccess;
   readonly hsms: HsmKeys;

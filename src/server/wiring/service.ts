@@ -19,7 +19,7 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { prepareLinks } from '../cluster/formats-in-use.ts';
+import { IMPORTED, LINKS, prepareFormat } from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -180,11 +180,12 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     newAgreement: () => Agreement.ofCluster(identity.clusterId, sealRecords, clock),
     isOpenToAll: config.profile !== undefined,
   };
-  const allowLinks = (signal: Cancellation) => prepareLinks({ records, reports }, signal);
+  const allowLinks = (signal: Cancellation) => prepareFormat({ records, reports }, LINKS, signal);
   const opened = await openVault(foundation, gate, {
     access,
     hsms,
     prepareLinks: allowLinks,
+    prepareImport: (signal) => prepareFormat({ records, reports }, IMPORTED, signal),
     seal: createSealControls({
       askPin: foundation.askPin,
       seal,

@@ -11,6 +11,7 @@ import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { EndedContext } from '../plugin/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { isHeld, postpone } from '../records/hold.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { RecordArea } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -63,6 +64,14 @@ export async function runDuty(
       // Throws if the record still exists and can't be read. A record that replaced it has its own deadline.
       stored(storage, area, path);
       return 'done';
+    }
+    if (kind.changesOutside?.(value) === true) {
+      const isOver = await settle((tx) => {
+        if (!isHeld(tx, mount)) return true;
+        postpone(tx, mount, { kind: kind.number, path }, value);
+        return false;
+      });
+      if (isOver !== true) return 'done';
     }
     await orAborted(kind.ended?.(context, path, value), signal);
     if (!isStored(storage, area, path)) return 'done';

@@ -1,6 +1,7 @@
 import { backoffMs, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
@@ -79,13 +80,15 @@ export class LeaseEnder {
   }
 
   async #end(c: LeaseContext, at: LeaseLocation, how: How): Promise<Ended> {
-    const { record, outcome } = await c.transact((storage) => this.#inspect(storage, c, at, how));
+    const { record, outcome, isOfOldVault } = await c.transact((storage) =>
+      this.#inspect(storage, c, at, how),
+    );
     if (outcome !== undefined) return outcome;
     if (record === DAMAGED) return await this.#setAside(c, at, how);
     const lease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
     const kind = this.kindOf(c.mount.type, record.kind);
     try {
-      await kind.revoke(c, lease);
+      if (isOfOldVault !== true) await kind.revoke(c, lease);
     } catch (error) {
       if (how !== 'by-force') return await this.#again(c, at, record, error);
       c.log.warn(
@@ -106,6 +109,11 @@ export class LeaseEnder {
   #inspect(storage: StorageTransaction, c: LeaseContext, at: LeaseLocation, how: How): Inspection {
     const record = readSoundLease(storage, at);
     if (record === undefined) return { outcome: 'ended' };
+    if (record !== DAMAGED && record.isImported === true && isHeld(storage, at.mount)) {
+      // The old vault still has the lease, so it can be dropped here, but not revoked.
+      if (how === 'by-force' || how === 'with-engine') return { record, isOfOldVault: true };
+      requireNotHeld(storage, at.mount);
+    }
     if (record === DAMAGED || how !== 'when-due') return { record };
     if (record.state === 'live' && record.endsAtMs > c.nowMs) return { outcome: 'not-due' };
     const server = this.#find(c.mount.type, record.kind)?.server?.(record.data);
@@ -197,9 +205,10 @@ export class LeaseEnder {
   }
 }
 
-type Inspection =
+type Inspection = { readonly isOfOldVault?: true } & (
   | { readonly record: LeaseRecord | typeof DAMAGED; readonly outcome?: undefined }
-  | { readonly record?: undefined; readonly outcome: Ended };
+  | { readonly record?: undefined; readonly outcome: Ended }
+);
 
 /**
  * The reason for a failed revocation. It includes only messages that an engine wrote on purpose, because the errors of

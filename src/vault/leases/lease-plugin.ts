@@ -4,7 +4,7 @@ import type { LeftTokens } from '../mounts/unmount.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { DutyContext } from '../plugin/duty-context.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
-import { mountedKind } from '../records/lease-record.ts';
+import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { isOverdueKind } from '../records/stored-folders.ts';
 import { markAll, notEnded } from './end-many.ts';
@@ -38,6 +38,7 @@ export function leasePlugin(deps: LeaseDeps): Plugin {
     records: {
       lease: {
         number: mountedKind.lease,
+        changesOutside: (value) => decodeRecord<LeaseRecord>(value).isImported === true,
         ended: async (c, path) => void (await deps.ender.end(c, path)),
         endedDamaged: async (c, path) => void (await deps.ender.end(c, path)),
       },

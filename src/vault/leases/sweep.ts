@@ -3,6 +3,7 @@ import { revision } from '../plugin/common-fields.ts';
 import type { ProcedureContext } from '../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import { message } from '../plugin/message.ts';
+import { requireNotHeld } from '../records/hold.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { leaseWithin, markEnding, readSoundLease } from './lease-store.ts';
@@ -72,6 +73,7 @@ export function sweepOperation(
     run: {
       kind: 'procedure',
       async handle(c, { name, remove }) {
+        if (remove) await c.transact((storage) => requireNotHeld(storage, c.mount));
         const servers = [];
         for (const server of await serversOf(c, name)) servers.push(await sweep(c, server, remove));
         const isAny =

@@ -25,6 +25,8 @@ export async function addMount(
     /** Prepares the seal-wrap key. It changes the cluster, so it is called only if the mount can be created. */
     readonly prepareSealWrap?: () => Promise<void>;
     readonly tuning?: TuningRequest;
+    /** The first hex digits of the mount's id, which are the end of its accessor; by default random. */
+    readonly idStart?: string | undefined;
     readonly plugins: readonly Plugin[];
     readonly namespace: Uuid;
     readonly nowMs: number;
@@ -36,8 +38,10 @@ export async function addMount(
   const tuning = tuned({}, request.tuning ?? {}, request.kind, plugin);
   const path = await requireFreePath(storage, request.namespace, request.kind, request.path);
   if (request.sealWrap === true) await request.prepareSealWrap?.();
+  const { idStart = '' } = request;
   const record: MountRecord = {
-    uuid: hex(newMountId(request.random, request.sealWrap === true)),
+    uuid:
+      idStart + hex(newMountId(request.random, request.sealWrap === true)).slice(idStart.length),
     type: plugin.type,
     description: request.description,
     options: request.options,

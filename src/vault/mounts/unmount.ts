@@ -103,7 +103,8 @@ async function remove(
   const needs = isLeft ? leases.needsOf(record.type) : [];
   for (const { number } of Object.values(plugin?.records ?? {}))
     if (!needs.includes(number)) storage.deleteBelow(mount.area(number), []);
-  storage.deleteBelow(mount.area(mountedKind.leakedValue), []);
+  for (const own of [mountedKind.leakedValue, mountedKind.hold, mountedKind.importNote])
+    storage.deleteBelow(mount.area(own), []);
   storage.delete(systemArea(namespace, systemKind.mount), pathSegments(path, 'path'));
   const left = { ...record, path, removedAtMs: nowMs, seenAtMs: 0 };
   if (isLeft) putLeftMount(storage, namespace, left, 1);

@@ -1,10 +1,7 @@
 import type { WriteContext } from './contexts.ts';
 
 /** The context of an importer. `mount` throws for the vault's own plug-ins. */
-export type ImportContext = Pick<
-  WriteContext,
-  'storage' | 'namespace' | 'mount' | 'nowMs' | 'random' | 'log' | 'signal' | 'afterCommit'
->;
+export type ImportContext = WriteContext;
 
 /**
  * Stores one kind of items from the snapshot of another vault, which no ordinary request can set: hashes, ids, keys.
@@ -16,8 +13,13 @@ export interface Importer<Value = never> {
    * overwritten. It can be omitted in a mount, because only mounts that the import has created receive items.
    */
   exists?(c: ImportContext, name: string, value: Value): boolean;
-  /** Stores the item, or replaces its earlier version. Only a holder of a root token can send one. */
-  put(c: ImportContext, name: string, value: Value): void | Promise<void>;
+  /** The item is stored again in each run, even if it hasn't changed in the old vault. */
+  readonly isAlwaysStored?: true;
+  /**
+   * Stores the item, or replaces its earlier version. Only a holder of a root token can send one.
+   * @param overwrite whether the caller wants to replace what was changed here.
+   */
+  put(c: ImportContext, name: string, value: Value, overwrite: boolean): void | Promise<void>;
   /** Removes an item that a newer snapshot no longer has. It may be gone already. */
   remove(c: ImportContext, name: string): void | Promise<void>;
 }

@@ -17,6 +17,10 @@ export const mountedKind = {
   awayServer: 250,
   /** Digests of leaked values, by the path below the mount and the version. */
   leakedValue: 249,
+  /** The hold of an imported mount until the cut-over, and the records that wait for it. */
+  hold: 240,
+  /** What an import has stored in the mount, by the hash of each item's name. */
+  importNote: 241,
 } as const;
 
 /** A lease that an engine issued. */
@@ -46,6 +50,8 @@ export interface LeaseRecord {
   readonly entityId?: string;
   /** The agent that received the lease for that entity. */
   readonly actorId?: string;
+  /** Another vault has issued the lease, and revokes it until the cut-over. */
+  readonly isImported?: true;
   /** The number of failed attempts to revoke the lease. */
   readonly failures?: number;
   /** Reason of the last failure. */

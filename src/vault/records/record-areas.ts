@@ -65,6 +65,10 @@ export const systemKind = {
   brokeredService: 28,
   /** The versions of a policy, by its name. */
   policyHistory: 29,
+  /** What an import has stored in the built-in mounts. */
+  importNote: 40,
+  /** Maps another vault's id of a namespace to its uuid here, for imported tokens. In the root namespace only. */
+  foreignNamespace: 41,
 } as const;
 
 /** An area of the vault's own records. */

@@ -28,6 +28,7 @@ import { clusterPlugin } from './cluster/cluster-operations.ts';
 import { cubbyholePlugin } from './cubbyhole/cubbyhole-operations.ts';
 import { type FactorDeps, factorPlugin } from './identity/factor-plugin.ts';
 import { identityPlugin } from './identity/identity-plugin.ts';
+import { type ImportDeps, importPlugin } from './import/import-plugin.ts';
 import { oauthPlugin } from './oauth/oauth-plugin.ts';
 import { type RecoveryControls, recoveryPlugin } from './recovery/recovery-operations.ts';
 import type { SealControls } from './seal/seal-controls.ts';
@@ -41,6 +42,7 @@ export interface OwnParts {
   readonly wrapping: WrappingDeps;
   readonly approvals: ApprovalDeps;
   readonly factors: FactorDeps;
+  readonly imports: ImportDeps;
   readonly backend: VaultBackend;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax: number;
@@ -98,6 +100,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     aiAgentPlugin(),
     oauthPlugin(parts.signedTokens),
     factorPlugin(parts.factors),
+    importPlugin(parts.imports),
   ];
 }
 
@@ -115,6 +118,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     wrapping: idle,
     approvals: { outlet: nobodyListens } as never,
     factors: idle,
+    imports: idle,
     backend: idle,
     deletion: idle,
     namespacesBelowMax: idle,

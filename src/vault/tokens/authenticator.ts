@@ -12,6 +12,7 @@ import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { isBatchToken, openBatchToken, sealBatchToken } from './batch-token.ts';
 import { isWithin } from './bound-addresses.ts';
+import { foreignToken } from './foreign-token.ts';
 import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
 import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
@@ -228,9 +229,14 @@ export class Authenticator {
       return { namespace, hash: hashToken(key, token), batch: record, seen: undefined };
     }
     const namespace = namespaceOfToken(token);
-    return namespace === undefined
-      ? undefined
-      : { namespace, hash: hashToken(key, token), seen: undefined };
+    if (namespace !== undefined) return { namespace, hash: hashToken(key, token), seen: undefined };
+    const old = foreignToken(this.#records, token);
+    return old && { namespace: old.namespace, hash: hashToken(key, old.text), seen: undefined };
+  }
+
+  /** Where the record of a token is stored if it exists; undefined if the text can't be a token. */
+  locate(token: string): Pick<KnownToken, 'namespace' | 'hash'> | undefined {
+    return this.#identify(this.#tokenKey(), token);
   }
 
   /** The caller of an earlier request, if their token is still valid. `batch` is the content of a batch token. */

@@ -10,6 +10,7 @@ import { renewOperations } from './operations/renew.ts';
 import { revokeOperations } from './operations/revoke.ts';
 import { roleOperations } from './operations/roles.ts';
 import { tidyOperation } from './operations/tidy.ts';
+import { tokenImporter } from './token-importer.ts';
 
 export type { TokenDeps } from './find-token.ts';
 
@@ -28,6 +29,7 @@ export function tokenPlugin(deps: TokenDeps & { readonly endHeld: HeldEnd }): Pl
       ...roleOperations(),
       tidyOperation(deps),
     ],
+    importers: { token: tokenImporter(deps.authenticator) },
     records: {
       token: {
         number: systemKind.token,

@@ -10,6 +10,10 @@ export interface Converter {
   readonly knows: readonly string[] | ((mount: OldMount) => readonly string[]);
   /** For built-in mounts: the same for the namespace's entries, such as "sys/policy/". */
   readonly knowsInNamespace?: readonly string[];
+  /** The mount may have existed here before, so a write first reads what it would replace. */
+  readonly isShared?: true;
+  /** It converts the engine's leases (`leaseItems`). Otherwise they are reported as left out. */
+  readonly hasLeases?: true;
   /**
    * Yields the mount's items, each after those that it needs. It must yield the same items for the same entries, because
    * only items that have changed are imported again. Items that an earlier snapshot had and this one lacks are removed.
@@ -39,6 +43,9 @@ export interface OldNamespace {
   readonly storage: OldStorage;
   /** All mounts, also the built-in ones and those that aren't imported. */
   readonly mounts: readonly OldMount[];
+  readonly parent: OldNamespace | undefined;
+  /** The paths of the mounts that exist here by now, or would in a check. */
+  readonly arrived: Set<string>;
   /** Whose snapshot it is. Some numbers and paths differ. */
   readonly product: 'openbao' | 'vault';
   /** The accessor that an auth method has here, which is nearly always its old one; undefined if it isn't imported. */
@@ -47,22 +54,28 @@ export interface OldNamespace {
 
 export type Item = WriteItem | RecordItem | LeftItem;
 
-/** A POST to Vault's HTTP API of this cluster. */
-export interface WriteItem {
-  readonly kind: 'write';
-  /** The kind of items in the report, in the plural: "roles". */
+interface AnyItem {
+  /** The kind of items in the report, in the plural: "roles". With "", the item isn't counted. */
   readonly what: string;
+  /** In the mount "identity": if the item doesn't arrive, logins would be less protected, so no auth method is imported. */
+  readonly guardsLogins?: true;
+}
+
+/** A POST to Vault's HTTP API of this cluster. */
+export interface WriteItem extends AnyItem {
+  readonly kind: 'write';
   /** The path below the mount. */
   readonly path: string;
   readonly body: Payload;
   /** No DELETE is sent to `path` if a newer snapshot lacks the item, because the path has none. */
   readonly stays?: true;
+  /** For something that every cluster has: whether it is still as the cluster has made it, so that it can be replaced. */
+  readonly isUntouched?: (here: Payload) => boolean;
 }
 
 /** Data that the API can't set. The server passes it to the `Importer` that a plug-in declares under this name. */
-export interface RecordItem {
+export interface RecordItem extends AnyItem {
   readonly kind: 'record';
-  readonly what: string;
   /** The plug-in's type, a dot, and the key in its `importers`: "userpass.user". */
   readonly importer: string;
   /** Identifies the item among those of its importer in the mount. It appears in reports, so it must not be secret. */
@@ -72,9 +85,8 @@ export interface RecordItem {
 }
 
 /** Something that isn't imported. */
-export interface LeftItem {
+export interface LeftItem extends AnyItem {
   readonly kind: 'left';
-  readonly what: string;
   /** The path below the mount, for people. */
   readonly path: string;
   readonly why: string;
@@ -82,8 +94,8 @@ export interface LeftItem {
   readonly next?: string;
   /** It is never imported on purpose, like a root token, so it doesn't make the command fail. */
   readonly isExpected?: true;
-  /** Logins would be less protected without it, so no auth method of the namespace is imported. */
-  readonly guardsLogins?: true;
+  /** The number of things that this item stands for; default 1. */
+  readonly count?: number;
 }
 
 /** Converts each entry of a folder. If `convert` throws, that entry alone is left out. */

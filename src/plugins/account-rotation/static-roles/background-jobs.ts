@@ -34,5 +34,8 @@ export function backgroundJobs<Settings extends StaticRoleSettings, Role extends
     const gate = healthGate(trial.settings, managed?.canary?.canaryCa ?? '', allowAddresses);
     await watchTrial(c, trial, rotator, gate);
   };
-  return { account: { atOnce, ended: rotate }, trial: { atOnce, ended: watch } };
+  return {
+    account: { atOnce, changesOutside: () => true, ended: rotate },
+    trial: { atOnce, ended: watch },
+  };
 }

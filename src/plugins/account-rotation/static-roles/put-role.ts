@@ -7,6 +7,7 @@ import {
   type MessageSpec,
   type MountRef,
   type Operation,
+  requireNotHeld,
   revision,
   type WritesMount,
 } from '../../../vault/index.ts';
@@ -79,6 +80,7 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
 
         const { result: rotation } = await c.transact(async (storage) => {
           const at = { storage, mount, namespace: c.namespace.uuid };
+          if (rotatesNow) requireNotHeld(storage, mount);
           engine.claim(at, name, role, change.before);
           roles.write(at, name, role);
           await putAfter(order, requesterIn(c, storage), { mount, name }, after);

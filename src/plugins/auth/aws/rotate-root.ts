@@ -94,6 +94,7 @@ export class OwnKey {
   records(): RecordKind {
     return {
       number: kinds.key,
+      changesOutside: () => true,
       ended: async (c) => {
         const { mount } = c;
         const config = await c.transact((storage) => clientConfigOf(storage, mount));

@@ -49,6 +49,7 @@ export function staticRotation(
 export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind {
   return {
     number: kinds.staticKey,
+    changesOutside: () => true,
     // Several users are rotated at the same time, so that a slow one doesn't hold up the others.
     atOnce: { all: 8, inFolder: 8 },
     async ended(c, [username = '']) {

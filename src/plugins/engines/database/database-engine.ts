@@ -8,6 +8,7 @@ import { connections, describeConnection, retireConnection } from './connections
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
 import { watchedLogins } from './delivered-logins.ts';
+import { databaseImporters } from './importers.ts';
 import { loginLease } from './login-lease.ts';
 import { issueLogin } from './logins.ts';
 import { legacyMysql, mysql } from './mysql/mysql.ts';
@@ -54,6 +55,7 @@ export function databaseEngine({
     watching: watchedLogins,
     inventory,
     inForce,
+    importers: databaseImporters(databases),
     leases: { login: loginLease(databases) },
     operations: [
       putConnection(databases),

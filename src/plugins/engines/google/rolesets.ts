@@ -11,6 +11,7 @@ import {
   NamedRecords,
   type Operation,
   type ProcedureContext,
+  requireNotHeld,
   revision,
   storeOf,
 } from '../../../vault/index.ts';
@@ -225,6 +226,7 @@ function rotation(
         const { result: roleset } = await c.transact((storage) =>
           rolesets.require({ storage, mount }, name),
         );
+        await c.transact((storage) => requireNotHeld(storage, mount));
         return { warnings: await run(c, name, roleset) };
       },
     },

@@ -8,6 +8,7 @@ import { previewPromotion } from './environments/preview-promotion.ts';
 import { promote } from './environments/promote.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
+import { kvImporters } from './import/snapshot-importers.ts';
 import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
 import { linkOperations } from './links/link-operations.ts';
 import { linkingPaths } from './links/permissions.ts';
@@ -81,6 +82,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     kind: 'secrets',
     type: 'kv',
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
+    importers: kvImporters,
     operations: [
       put(prepareLinks),
       namingFolders(names, patch(prepareLinks)),

@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto';
-import { defineOperation, pathSegments, revision } from '../../../vault/index.ts';
+import { utf8Bytes } from '../../../lib/index.ts';
+import {
+  defineOperation,
+  type Importer,
+  pathSegments,
+  revision,
+  type WriteContext,
+} from '../../../vault/index.ts';
 import { Origins } from '../kv/import/origins.ts';
 import { pathRequest, putRequest } from '../kv/messages.ts';
 import { checkData } from '../kv/secret.ts';
@@ -27,25 +34,42 @@ export const importPlain = defineOperation({
   response: { revision },
   run: {
     kind: 'write',
-    handle(context, { path, data: value, overwrite }) {
-      const { storage, mount } = context;
-      requireOpen(storage, mount);
-      if (value !== undefined) checkData(value);
-      const segments = pathSegments(path, 'path');
-      const here = storage.get(mount.area(SECRET), segments);
-      if (!overwrite) origins.requireSame(context, path, here && digestOf(here));
-      here?.fill(0);
-      if (value === undefined) {
-        storage.delete(mount.area(SECRET), segments);
-        origins.forget(context, path);
-      } else {
-        storage.put(mount.area(SECRET), segments, value);
-        origins.note(context, path, digestOf(value));
-      }
+    handle(context, { path, data, overwrite }) {
+      store(context, path, data, overwrite);
       return {};
     },
   },
 });
+
+/** A secret from another vault's snapshot, as JSON text. */
+export const plainImporter: Importer<{ readonly data: string }> = {
+  exists: (c, path) =>
+    c.storage.has(c.mount.area(SECRET), pathSegments(path, 'path')) && !origins.isImported(c, path),
+  put: (c, path, { data }, overwrite) => store(c, path, utf8Bytes(data), overwrite),
+  remove: (c, path) => store(c, path, undefined, false),
+};
+
+function store(
+  context: WriteContext,
+  path: string,
+  value: Uint8Array | undefined,
+  overwrite: boolean,
+): void {
+  const { storage, mount } = context;
+  requireOpen(storage, mount);
+  if (value !== undefined) checkData(value);
+  const segments = pathSegments(path, 'path');
+  const here = storage.get(mount.area(SECRET), segments);
+  if (!overwrite) origins.requireSame(context, path, here && digestOf(here));
+  here?.fill(0);
+  if (value === undefined) {
+    storage.delete(mount.area(SECRET), segments);
+    origins.forget(context, path);
+  } else {
+    storage.put(mount.area(SECRET), segments, value);
+    origins.note(context, path, digestOf(value));
+  }
+}
 
 /** Hashes an imported value, to detect later changes. The hash is stored with the secret, and never returned. */
 function digestOf(value: Uint8Array): string {

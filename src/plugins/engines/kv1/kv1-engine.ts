@@ -28,7 +28,7 @@ import { valuesIn } from '../kv/recognised-values.ts';
 import { fieldsIn } from '../kv/searched-fields.ts';
 import { checkData, secretNotFound } from '../kv/secret.ts';
 import { writeFirstVersion } from '../kv/write-version.ts';
-import { importPlain, origins } from './import-plain.ts';
+import { importPlain, origins, plainImporter } from './import-plain.ts';
 import { CLOSING, requireOpen, SECRET } from './plain-secret.ts';
 
 const PATH = '{mount}/{path}';
@@ -50,6 +50,7 @@ export function kv1Engine(): Plugin {
       ...plainCarryOperations,
       importPlain,
     ],
+    importers: { secret: plainImporter },
     records: { secret: { number: SECRET }, closing: { number: CLOSING }, origin: origins.record },
     successor: {
       type: 'kv',

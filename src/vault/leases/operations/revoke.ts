@@ -1,6 +1,7 @@
 import type { ProcedureContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { asDuty } from '../../plugin/duty-context.ts';
+import { requireNotHeld } from '../../records/hold.ts';
 import { DAMAGED } from '../../storage/damaged.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import { readSoundToken, replaceDamaged } from '../../tokens/damaged-token.ts';
@@ -69,6 +70,8 @@ async function revoke(
 ) {
   const { result: found } = await c.transact(async (storage) => {
     const lease = await findLease(storage, c.namespace.uuid, request.leaseId);
+    if (lease.kind === 'lease' && lease.record.isImported === true)
+      requireNotHeld(storage, lease.at.mount);
     if (lease.kind === 'token') revokeToken(storage, lease.location);
     else if (lease.kind === 'lease') markEnding(storage, lease.at, lease.record);
     return lease;

@@ -1,4 +1,4 @@
-import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { invalidRequest, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import { CUBBYHOLE } from '../../leases/lease-store.ts';
 import {
   anyOrder,
@@ -8,6 +8,7 @@ import {
   sensitivePageFields,
 } from '../../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import type { ImportContext, Importer } from '../../plugin/importer.ts';
 import { message } from '../../plugin/message.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { renewDefaultPolicies } from '../../policy-store/default-policy.ts';
@@ -16,6 +17,7 @@ import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { folderSegments, pathSegments } from '../../storage/paths.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
+import { importedToken } from '../../tokens/token-importer.ts';
 
 const DATA_BYTES_MAX = 512 * 1024;
 const PATH = 'cubbyhole/{path}';
@@ -49,6 +51,7 @@ export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
     type: 'cubbyhole',
     about: 'Private storage of a token, which is deleted with it.',
     operations: [put(), get(), list(), remove()],
+    importers: { secret: importer },
     duties: [
       {
         name: 'default-policies',
@@ -71,6 +74,28 @@ function ownLocation({ record, hash, namespace }: Caller, segments: readonly str
     area: systemArea(namespace.uuid, systemKind.ofToken),
     path: [hash, CUBBYHOLE, ...segments],
   };
+}
+
+/** Private data of an imported token. Its name is the token's accessor, "/" and the path. */
+const importer: Importer<{ readonly data: string }> = {
+  // The data is deleted when its token expires here, which the old vault may have renewed.
+  isAlwaysStored: true,
+  put(c, name, value) {
+    const location = importedLocation(c, name);
+    if (location === undefined) throw invalidRequest('its token is not here');
+    c.storage.put(location.area, location.path, utf8Bytes(value.data));
+  },
+  remove(c, name) {
+    const location = importedLocation(c, name);
+    if (location !== undefined) c.storage.delete(location.area, location.path);
+  },
+};
+
+function importedLocation({ storage, namespace }: ImportContext, name: string) {
+  const [accessor = '', ...segments] = pathSegments(name, 'path');
+  const token = importedToken(storage, { namespace: namespace.path, accessor });
+  const area = systemArea(namespace.uuid, systemKind.ofToken);
+  return token && { area, path: [token.hash, CUBBYHOLE, ...segments] };
 }
 
 function put(): Operation {

@@ -9,7 +9,11 @@ import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
-import { type FormatDeps, prepareLinks } from '../../../../src/server/cluster/formats-in-use.ts';
+import {
+  type FormatDeps,
+  LINKS,
+  prepareFormat,
+} from '../../../../src/server/cluster/formats-in-use.ts';
 import { ReplicatedSealRecords } from '../../../../src/server/cluster/seal-records.ts';
 import { SystemRecords } from '../../../../src/server/cluster/system-records.ts';
 import { KeyringKeeper } from '../../../../src/server/keys/keyring-keeper.ts';

@@ -13,7 +13,9 @@ export function shareOf(text: string): Uint8Array | undefined {
 }
 
 /** The seal of unseal shares. With a threshold of one, the share is the key itself. The shares are overwritten. */
-export async function shamirSeal(shares: readonly Uint8Array[]): Promise<OldSeal & Disposable> {
+export async function shamirSeal(
+  shares: readonly Uint8Array[],
+): Promise<OldSeal & AsyncDisposable> {
   const [only] = shares;
   const key =
     only?.length === KEY_BYTES
@@ -22,5 +24,5 @@ export async function shamirSeal(shares: readonly Uint8Array[]): Promise<OldSeal
   for (const share of shares) share.fill(0);
   const seal: OldSeal = async ({ ciphertext }) =>
     openGcm(key, ciphertext.subarray(0, NONCE_BYTES), ciphertext.subarray(NONCE_BYTES));
-  return Object.assign(seal, { [Symbol.dispose]: () => void key.fill(0) });
+  return Object.assign(seal, { [Symbol.asyncDispose]: async () => void key.fill(0) });
 }

@@ -6,6 +6,7 @@ import {
   leaseResponse,
   type Operation,
   type ProcedureContext,
+  requireNotHeld,
   revision,
   type StorageTransaction,
 } from '../../../../vault/index.ts';
@@ -119,6 +120,7 @@ export function checkOut(): Operation {
         for (;;) {
           const { result: chosen } = await c.transact((storage) => {
             const at = { storage, mount };
+            requireNotHeld(storage, mount);
             const set = requireSet(at, name);
             for (const username of set.serviceAccountNames)
               if (freeAccount(at, username) !== undefined) return { set, username };

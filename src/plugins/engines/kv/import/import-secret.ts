@@ -27,7 +27,7 @@ interface ImportedVersion extends VersionRecord {
   readonly data: Uint8Array | undefined;
 }
 
-interface ImportedSecret {
+export interface ImportedSecret {
   readonly path: string;
   readonly overwrite: boolean;
   readonly createdAtMs: number;

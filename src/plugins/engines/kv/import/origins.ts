@@ -44,6 +44,10 @@ export class Origins {
     if (origin?.mark !== mark) throw changedHere(mark === undefined);
   }
 
+  isImported(c: MountContext, path: string): boolean {
+    return this.#records.read(c, ...pathSegments(path, 'path')) !== undefined;
+  }
+
   note(c: MountContext & Pick<WriteContext, 'nowMs'>, path: string, mark: string): void {
     this.#records.write(c, pathSegments(path, 'path'), { mark }, c.nowMs + RETENTION_MS);
   }

@@ -1,0 +1,53 @@
+import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
+import { readSecretText } from '../input/secret-text.ts';
+import type * as Migration from '../migration/index.ts';
+
+/** Opens the seals of a snapshot with shares that people type or pipe in. */
+export function sealSource(cli: Cli, migration: typeof Migration): Migration.SealSource {
+  const from = cli.options.text('shares');
+  let lines: Promise<readonly string[]> | undefined;
+  const listed = async (namespace: string) => {
+    lines ??= readSecretText(cli.io, from, 'unseal shares', '--shares').then((text) =>
+      text.split(/\s*\n\s*/),
+    );
+    // The share of a namespace follows its path.
+    return (await lines).flatMap((line) => {
+      const [share = '', path = ''] = line.split(/\s+/).reverse();
+      return path.replace(/\/$/, '') === namespace ? [share] : [];
+    });
+  };
+  return async (facts) => {
+    const { namespace, type, threshold } = facts;
+    if (type !== 'shamir') return undefined;
+    const isTyped = from === undefined || (from === '-' && cli.io.isTerminal);
+    const texts = (isTyped ? await typed(cli, facts) : undefined) ?? (await listed(namespace));
+    if (texts.length === 0 && namespace !== '') return undefined;
+    const shares = new Map<string, Uint8Array>();
+    for (const [at, text] of texts.entries()) {
+      const share = migration.shareOf(text);
+      if (share === undefined)
+        throw usageError(`Share ${at + 1} is not an unseal share in base64 or hex`);
+      // The last byte tells shares apart.
+      shares.set(`${share.at(-1)}`, share);
+    }
+    if (shares.size < threshold)
+      throw usageError(
+        `Too few shares: ${namespace === '' ? 'the snapshot' : `the namespace ${namespace}`} needs ${threshold} different ones, and got ${shares.size}`,
+      );
+    return await migration.shamirSeal([...shares.values()]);
+  };
+}
+
+/** Asks for shares at the terminal. @returns undefined without a terminal. */
+async function typed({ io }: Cli, { namespace, threshold }: Migration.SealFacts) {
+  const texts: string[] = [];
+  const of = namespace === '' ? '' : ` for the namespace ${namespace} (none leaves it out)`;
+  while (texts.length < threshold) {
+    const text = await io.askHidden(`Unseal share ${texts.length + 1} of ${threshold}${of}: `);
+    if (text === undefined) return undefined;
+    if (text.trim() === '') break;
+    texts.push(text.trim());
+  }
+  return texts;
+}

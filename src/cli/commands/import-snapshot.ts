@@ -1,0 +1,115 @@
+import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { homePath, StrongroomError } from '../../lib/index.ts';
+import type { Cli } from '../cli.ts';
+import { exitStatus } from '../errors/exit-status.ts';
+import { usageError } from '../errors/usage.ts';
+import type { Remark, SnapshotOutcome } from '../migration/index.ts';
+import { renderTable, safeForTerminal } from '../output/table.ts';
+import { httpAddresses, resolveTarget } from '../requests/target.ts';
+import { remarksOf } from './import-remarks.ts';
+import { sealSource } from './import-seals.ts';
+
+/** Retries of a request to the cluster, which may pause while its leader changes. */
+const RETRIES = 5;
+const PROGRESS_MS = 5000;
+
+/** Runs `import snapshot`. Nothing is written before the whole file has been checked, and its seal has confirmed it. */
+export async function importFromSnapshot(cli: Cli, file: string): Promise<number> {
+  const { io, options } = cli;
+  const { signal } = io;
+  const isCheck = options.flag('check');
+  const target = resolveTarget(io, options);
+  if (target.namespace !== '')
+    throw usageError('A snapshot is imported with all its namespaces, into the root namespace');
+  const [migration, { VaultHttp }] = await Promise.all([
+    import('../migration/index.ts'),
+    import('../../client/vault-http/index.ts'),
+  ]);
+  await using client = await io.connect(target);
+  // The cluster and the token are tried first, so that nobody enters a share in vain.
+  await client.call('import.status', {}, { signal });
+  using remarks = remarkFile(options.text('report'));
+  using progress = new Progress(cli);
+  let unpackedBytes = 0;
+  progress.show(() => `Checking the snapshot: ${Math.round(unpackedBytes / 2 ** 20)} MiB so far`);
+  using archive = await migration.openArchive(homePath(file), {
+    signal,
+    onBytes: (bytes) => {
+      unpackedBytes = bytes;
+    },
+  });
+  progress.show(() => '');
+  using old = await migration.openOldVault(archive, sealSource(cli, migration));
+  using http = new VaultHttp({
+    addresses: httpAddresses(target),
+    ca: target.caPem,
+    token: target.token,
+    timeoutMs: target.deadlineMs,
+    retriesMax: RETRIES,
+  });
+  const report = new migration.SnapshotReport(remarks?.write);
+  progress.show(() => report.progress);
+  const overwrites = options.flag('overwrite');
+  await migration.importSnapshot(old, {
+    call: client.call,
+    http,
+    report,
+    isCheck,
+    overwrites,
+    signal,
+  });
+  const { outcome } = report;
+  cli.print({ document: outcome, table: () => textOf(outcome, isCheck) });
+  return outcome.faults === 0 ? exitStatus.ok : exitStatus.failedCheck;
+}
+
+function textOf(outcome: SnapshotOutcome, isCheck: boolean): string {
+  const rows = outcome.counts.map((count) => [
+    count.what,
+    ...[count.new, count.changed, count.same, count.removed, count.left].map(String),
+  ]);
+  const table = renderTable(['What', 'New', 'Changed', 'Same', 'Removed', 'Left out'], rows);
+  const end = isCheck
+    ? 'Nothing was changed.'
+    : 'Nothing is rotated or revoked at other servers until "strongroom import cut-over".';
+  const more = outcome.untold === 0 ? '' : '--report FILE writes all of them\n';
+  return `${table}${remarksOf(outcome)}${more}\n${end}\n`;
+}
+
+/** Opens the file that receives every remark as a line of JSON. */
+function remarkFile(path: string | undefined) {
+  if (path === undefined) return undefined;
+  const attempt = <T>(work: () => T): T => {
+    try {
+      return work();
+    } catch (cause) {
+      throw new StrongroomError('cli.file-unwritable', `Cannot write ${path}: ${cause}`, { cause });
+    }
+  };
+  const file = attempt(() => openSync(homePath(path), 'w', 0o600));
+  return {
+    write: (remark: Remark) => attempt(() => writeFileSync(file, `${JSON.stringify(remark)}\n`)),
+    [Symbol.dispose]: () => closeSync(file),
+  };
+}
+
+/** Prints a line from time to time, also into a log, because a large import takes minutes. */
+class Progress implements Disposable {
+  #line = () => '';
+  readonly #timer: NodeJS.Timeout;
+
+  constructor({ io }: Cli) {
+    this.#timer = setInterval(() => {
+      const line = this.#line();
+      if (line !== '') io.err(`${safeForTerminal(line)}\n`);
+    }, PROGRESS_MS);
+  }
+
+  show(line: () => string): void {
+    this.#line = line;
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+}

@@ -1,0 +1,84 @@
+import { type Converter, type Item, msOfNs, type OldMount } from '../../converter.ts';
+import type { FoundMount, FoundNamespace, MountEntry } from '../../reader/old-vault.ts';
+import { engineConverters, methodConverters } from '../all-converters.ts';
+import { databaseConverter } from './database.ts';
+import { plainConverter, versionedConverter } from './kv.ts';
+
+const BUILT_IN: readonly string[] = ['system', 'identity', 'cubbyhole', 'token'];
+const KV = /^(?:kv|kv-v1|kv-v2|generic)$/;
+/** The types of tokens, by the number that is stored for them. */
+export const TOKEN_TYPES = ['', 'service', 'batch', 'default-service', 'default-batch'] as const;
+
+export function isBuiltIn({ type }: OldMount): boolean {
+  return BUILT_IN.includes(type);
+}
+
+export function converterOf(mount: OldMount): Converter | undefined {
+  const { at, type } = mount;
+  const table = at.startsWith('auth/') ? methodConverters : engineConverters;
+  if (table === engineConverters && KV.test(type))
+    return isVersioned(mount) ? versionedConverter : plainConverter;
+  if (table === engineConverters && type === 'database') return databaseConverter;
+  return Object.hasOwn(table, type) ? table[type] : undefined;
+}
+
+/** The engines and auth methods of a namespace, and the lifetimes of its token store. */
+export function* mountItems({ mounts }: FoundNamespace): Generator<Item> {
+  for (const mount of mounts) {
+    const { at, type, entry } = mount;
+    const what = at.startsWith('auth/') ? 'auth methods' : 'engines';
+    const path = `mounts/${at}`;
+    const isTuned = Boolean(entry.config.default_lease_ttl || entry.config.max_lease_ttl);
+    if (isBuiltIn(mount)) {
+      if (type === 'token' && isTuned) yield mountItem(mount, what);
+    } else if (converterOf(mount) === undefined) {
+      const why = `the type "${type}" cannot be imported`;
+      yield { kind: 'left', what, path, why, next: 'keep the old vault for it, or replace it' };
+    } else {
+      yield mountItem(mount, what);
+      const why = 'it is imported without seal wrap, which had no effect in the old vault';
+      if (entry.seal_wrap === true) yield { kind: 'left', what: '', path, why, isExpected: true };
+    }
+  }
+}
+
+function mountItem(mount: FoundMount, what: string): Item {
+  const { at, type, accessor, entry } = mount;
+  const kv = isVersioned(mount)
+    ? { type: 'kv', options: { version: '2' } }
+    : { type: 'kv1', options: { version: '1' } };
+  const value = {
+    id: entry.uuid,
+    accessor,
+    ...(KV.test(type) ? kv : { type, options: {} }),
+    description: entry.description,
+    tuning: tuningOf(entry),
+  };
+  return { kind: 'record', what, importer: 'import.mount', name: at, value };
+}
+
+function isVersioned({ type, options }: OldMount): boolean {
+  return type === 'kv-v2' || options['version'] === '2';
+}
+
+function tuningOf({ config, table }: MountEntry) {
+  const { token_type: type = 0, user_lockout_config: lockout } = config;
+  const tokenType = typeof type === 'number' ? TOKEN_TYPES[type] : type;
+  const list = (items: readonly string[] | undefined) => items && { items };
+  return {
+    defaultTtlMs: msOfNs(config.default_lease_ttl),
+    maxTtlMs: msOfNs(config.max_lease_ttl),
+    listingVisibility: config.listing_visibility,
+    tokenType: table === 'auth' && !/^default(?:-service)?$/.test(`${tokenType}`) ? tokenType : '',
+    auditNonHmacRequestKeys: list(config.audit_non_hmac_request_keys),
+    auditNonHmacResponseKeys: list(config.audit_non_hmac_response_keys),
+    passthroughRequestHeaders: list(config.passthrough_request_headers),
+    allowedResponseHeaders: list(config.allowed_response_headers),
+    ...(lockout && {
+      lockoutFailures: lockout.lockout_threshold,
+      lockoutMs: msOfNs(lockout.lockout_duration),
+      lockoutForgottenMs: msOfNs(lockout.lockout_counter_reset),
+      lockoutOff: lockout.disable_lockout === true,
+    }),
+  };
+}

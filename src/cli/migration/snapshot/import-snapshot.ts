@@ -1,0 +1,144 @@
+/**
+ * Imports an opened snapshot, namespace by namespace. A run can be repeated and interrupted at any time, because the
+ * cluster notes what it has received. Until the cut-over, what has changed in the old vault replaces what is here.
+ */
+import { setMaxListeners } from 'node:events';
+import { isItemFailure } from '../item-failure.ts';
+import { TargetVault } from '../target-vault.ts';
+import type { Converter, Item } from './converter.ts';
+import { identityConverter } from './converters/all-converters.ts';
+import { leftLeases } from './converters/core/leases.ts';
+import { converterOf, isBuiltIn, mountItems } from './converters/core/mounts.ts';
+import { policyItems, systemConverter } from './converters/core/system.ts';
+import { cubbyholeConverter, tokenConverter } from './converters/core/tokens.ts';
+import { MountImport, type SnapshotRun } from './mount-import.ts';
+import type { ChildNamespace, FoundMount, FoundNamespace, OldVault } from './reader/old-vault.ts';
+import { unknownEntries } from './unknown-entries.ts';
+
+export interface SnapshotImport extends Omit<SnapshotRun, 'number'> {
+  /** Writes nothing. */
+  readonly isCheck: boolean;
+}
+
+/** @throws StrongroomError if the cluster is unreachable or refuses the snapshot. Run it again to continue. */
+export async function importSnapshot(old: OldVault, options: SnapshotImport): Promise<void> {
+  const { call, isCheck, signal } = options;
+  setMaxListeners(0, signal);
+  const snapshot = { source: old.clusterId, index: old.index, isCheck };
+  const { run: number } = await call('import.begin', snapshot, { signal });
+  await importNamespace({ ...options, number }, old.root, false);
+  if (!isCheck) await call('import.finish', { run: number }, { signal });
+}
+
+/** @param isAbsent in a check: the namespace doesn't exist here yet. */
+async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: boolean) {
+  const into = (at: string, isShared: boolean, isNew = false) =>
+    new MountImport(run, { namespace: old.path, at, isShared, isAbsent: isAbsent || isNew });
+  const system = into('sys', true);
+  const target = new TargetVault(run.http, old.path, run.signal);
+  await system.send(
+    () => mountItems(old),
+    (item, outcome) => {
+      if (item.kind === 'record' && !outcome.startsWith('!')) old.arrived.add(item.name);
+    },
+  );
+  const convert = async (mount: FoundMount | undefined, converter: Converter | undefined) => {
+    if (mount === undefined || converter === undefined) return false;
+    const isShared = isBuiltIn(mount) || converter.isShared === true;
+    const isNew = run.number === 0 && !isAbsent && !(await isMounted(target, mount));
+    const one = into(mount.at, isShared, isNew);
+    await one.send(() => converter.convert(mount));
+    await one.send(() => leftovers(mount, converter));
+    await one.removeMissed();
+    return one.lacksGuard;
+  };
+  const builtIn = (type: string) => old.mounts.find((mount) => mount.type === type);
+  for (const mount of old.mounts.filter(isBuiltIn)) old.arrived.add(mount.at);
+  const others = old.mounts.filter((mount) => !isBuiltIn(mount) && old.arrived.has(mount.at));
+  const methods = others.filter(({ at }) => at.startsWith('auth/'));
+
+  const lacksPolicy = !(await importPolicies(system, isAbsent ? undefined : target, old));
+  const lacksFactor = await convert(builtIn('identity'), identityConverter);
+  if (lacksPolicy || lacksFactor) {
+    for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
+    await system.send(() => [NO_LOGINS]);
+  } else {
+    for (const mount of methods) await convert(mount, converterOf(mount));
+    await convert(builtIn('token'), tokenConverter);
+    await convert(builtIn('cubbyhole'), cubbyholeConverter);
+  }
+  for (const mount of others)
+    if (!methods.includes(mount)) await convert(mount, converterOf(mount));
+  for (const child of old.children) await importChild({ run, system, target, isAbsent }, child);
+  // Quotas come last, because they name mounts and namespaces, and would slow the import down.
+  await system.send(() => systemConverter(old, identityConverter?.knowsInNamespace ?? []));
+  await system.removeMissed();
+}
+
+const NO_LOGINS: Item = {
+  kind: 'left',
+  what: '',
+  path: 'auth',
+  why: 'no auth method and no token of this namespace was imported, because they would be less restricted than in the old vault',
+  next: 'correct the policy or the rule for second factors above, and import again',
+};
+
+/** @returns whether every policy exists here. A missing one may have denied something that another one allows. */
+async function importPolicies(
+  system: MountImport,
+  target: TargetVault | undefined,
+  old: FoundNamespace,
+): Promise<boolean> {
+  const refused: string[] = [];
+  await system.send(
+    () => policyItems(old),
+    (item, outcome) => {
+      if (item.kind === 'write' && item.path.startsWith('policies/acl/') && outcome.startsWith('!'))
+        refused.push(`sys/${item.path}`);
+    },
+  );
+  for (const path of refused) if (!(await exists(target, path))) return false;
+  return !system.lacksGuard;
+}
+
+async function importChild(
+  at: { run: SnapshotRun; system: MountImport; target: TargetVault; isAbsent: boolean },
+  { name, entry, found }: ChildNamespace,
+): Promise<void> {
+  const { run, system, target } = at;
+  const [what, path] = ['namespaces', `namespaces/${name}`];
+  const leave = (why: string, next?: string) =>
+    system.send(() => [{ kind: 'left', what, path, why, ...(next && { next }) }]);
+  if (found === undefined)
+    return await leave('it has a seal of its own', 'import again, and enter its shares');
+  if (entry.unlock_key) return await leave('it is locked', 'unlock it, and take a new snapshot');
+  const isAbsent = at.isAbsent || !(await exists(target, `sys/${path}`));
+  try {
+    if (isAbsent && run.number !== 0)
+      await target.write(`sys/${path}`, { custom_metadata: entry.custom_metadata ?? {} });
+  } catch (error) {
+    if (!isItemFailure(error)) throw error;
+    return await leave(error.message);
+  }
+  const value = { id: entry.id };
+  await system.send(() => [{ kind: 'record', what, importer: 'import.namespace', name, value }]);
+  await importNamespace(run, found, isAbsent && run.number === 0);
+}
+
+function* leftovers(mount: FoundMount, { knows, hasLeases }: Converter): Generator<Item> {
+  yield* unknownEntries(mount.storage, typeof knows === 'function' ? knows(mount) : knows);
+  if (hasLeases !== true && !mount.at.startsWith('auth/')) yield* leftLeases(mount);
+}
+
+async function isMounted(target: TargetVault, mount: FoundMount): Promise<boolean> {
+  return isBuiltIn(mount) || (await exists(target, `sys/mounts/${mount.at}/tune`));
+}
+
+async function exists(target: TargetVault | undefined, path: string): Promise<boolean> {
+  try {
+    return (await target?.read(path)) !== undefined;
+  } catch (error) {
+    if (isItemFailure(error)) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,67 @@
+import { hex } from '../../lib/index.ts';
+import { lifeTimes } from '../mounts/tuning.ts';
+import type { ImportContext, Importer } from '../plugin/importer.ts';
+import type { IssuedLease, LeaseKind } from '../plugin/lease-kind.ts';
+import type { LeaseRecord } from '../records/lease-record.ts';
+import { pathSegments } from '../storage/paths.ts';
+import { importedToken, type TokenName } from '../tokens/token-importer.ts';
+import { dropLease, enterUnderToken, idOf, putLease, readLease } from './lease-store.ts';
+
+/** A lease of another vault. Its name is its id without the mount's path. */
+interface ImportedLease<Old>
+  extends Pick<LeaseRecord, 'issuedAtMs' | 'endsAtMs' | 'ttlMs' | 'renewable' | 'renewedAtMs'> {
+  /** The limit of the lease's role; 0: that of the mount. */
+  readonly maxTtlMs: number;
+  readonly token?: TokenName;
+  /** What the engine's converter has found out about the credentials. */
+  readonly data: Old;
+}
+
+/**
+ * Builds the importer for one kind of an engine's leases. Removing a lease revokes nothing, because the old vault has
+ * done that.
+ */
+export function leaseImporter<Old>(options: {
+  readonly kind: string;
+  readonly forgotten?: LeaseKind['forgotten'];
+  /** Returns the data for `revoke` and `renew`, and writes what the engine notes about a lease. */
+  dataOf(c: ImportContext, old: Old, id: string): object;
+}): Importer<ImportedLease<Old>> {
+  const locationOf = ({ mount }: ImportContext, name: string) => ({
+    mount,
+    path: pathSegments(name, 'lease'),
+  });
+  return {
+    // The lease may have been marked as ending here, together with a token that the old vault has renewed.
+    isAlwaysStored: true,
+    put(c, name, { token: tokenName, data, maxTtlMs, ...times }) {
+      const { storage, mount } = c;
+      const at = locationOf(c, name);
+      const holder = tokenName && importedToken(storage, tokenName);
+      const token = holder && { namespace: hex(holder.namespace), hash: holder.hash };
+      const { maxMs } = lifeTimes(mount.tuning ?? {});
+      const record: LeaseRecord = {
+        ...times,
+        kind: options.kind,
+        data: options.dataOf(c, data, idOf(at)),
+        state: 'live',
+        // A renewal never ends a lease earlier than the old vault has promised.
+        maxTtlMs: Math.max(Math.min(maxTtlMs || maxMs, maxMs), times.endsAtMs - times.issuedAtMs),
+        isImported: true,
+        ...(token && { token }),
+      };
+      const before = readLease(storage, at);
+      if (before !== undefined) dropLease(storage, at, before);
+      putLease(storage, at, record, record.endsAtMs);
+      if (token !== undefined) enterUnderToken(storage, at, token);
+    },
+    async remove(c, name) {
+      const at = locationOf(c, name);
+      const record = readLease(c.storage, at);
+      if (record === undefined) return;
+      dropLease(c.storage, at, record);
+      const lease: IssuedLease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
+      await options.forgotten?.(c.storage, c.mount, lease);
+    },
+  };
+}

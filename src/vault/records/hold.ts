@@ -1,0 +1,81 @@
+/**
+ * A mount that came from another vault's snapshot is on hold until the cut-over. That vault still rotates and revokes
+ * the same accounts, so this one must not. The hold is a replicated record that is read in the transaction before each
+ * such step, so it holds after a failover, and doesn't depend on a clock.
+ */
+import { hex, StrongroomError, sha256 } from '../../lib/index.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { mountedKind } from './lease-record.ts';
+import type { MountRef } from './mount-record.ts';
+import { decodeRecord, encodeRecord } from './record-areas.ts';
+
+type Mount = Pick<MountRef, 'area'>;
+
+const HOLD = ['hold'];
+const POSTPONED = 'postponed';
+
+export function isHeld(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
+  return heldFor(storage, mount) !== undefined;
+}
+
+/** The old vault's id of a mount that is on hold. */
+export function heldFor(storage: Pick<StorageView, 'get'>, mount: Mount): string | undefined {
+  const bytes = storage.get(mount.area(mountedKind.hold), HOLD);
+  return bytes && decodeRecord<{ readonly oldId: string }>(bytes).oldId;
+}
+
+/** @throws StrongroomError `import.on-hold` */
+export function requireNotHeld(storage: Pick<StorageView, 'get'>, mount: Mount): void {
+  if (!isHeld(storage, mount)) return;
+  throw new StrongroomError(
+    'import.on-hold',
+    'Cannot change or revoke credentials at another server: the old vault manages them until "strongroom import cut-over"',
+  );
+}
+
+export function beginHold(storage: StorageTransaction, mount: Mount, oldId: string): void {
+  storage.put(mount.area(mountedKind.hold), HOLD, encodeRecord({ oldId }));
+}
+
+export function endHold(storage: StorageTransaction, mount: Mount): void {
+  storage.delete(mount.area(mountedKind.hold), HOLD);
+}
+
+interface Postponed {
+  readonly kind: number;
+  readonly path: readonly string[];
+  readonly digest: string;
+}
+
+/** Removes the deadline of a record that is due, and notes it for the cut-over. */
+export function postpone(
+  storage: StorageTransaction,
+  mount: Mount,
+  { kind, path }: Omit<Postponed, 'digest'>,
+  value: Uint8Array,
+): void {
+  const name = hex(sha256(encodeRecord([kind, path])));
+  const note: Postponed = { kind, path, digest: hex(sha256(value)) };
+  storage.put(mount.area(kind), path, value);
+  storage.put(mount.area(mountedKind.hold), [POSTPONED, name], encodeRecord(note));
+}
+
+/** Makes up to `limit` postponed records due again. @returns whether there may be more. */
+export async function resumePostponed(
+  storage: StorageTransaction,
+  mount: Mount,
+  limit: number,
+): Promise<boolean> {
+  const area = mount.area(mountedKind.hold);
+  let count = 0;
+  for await (const note of storage.walk(area, [POSTPONED])) {
+    const { kind, path, digest } = decodeRecord<Postponed>(note.value);
+    const value = storage.get(mount.area(kind), path);
+    // A record that was changed since has its own deadline.
+    if (value !== undefined && hex(sha256(value)) === digest)
+      storage.put(mount.area(kind), path, value, { expiresAtMs: 1 });
+    storage.delete(area, note.path);
+    if (++count === limit) return true;
+  }
+  return false;
+}

@@ -1,0 +1,121 @@
+import { equalBytes, fromHex, hex, invalidRequest } from '../../lib/index.ts';
+import { mountAt } from '../mounts/mount-at.ts';
+import { ownMountOf } from '../mounts/own-mounts.ts';
+import { lifeTimes } from '../mounts/tuning.ts';
+import { read as readNamespace } from '../namespaces/stored-namespaces.ts';
+import type { ImportContext, Importer } from '../plugin/importer.ts';
+import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
+import { checkPolicyName } from '../policy/policy-name.ts';
+import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { TOKEN_DEPTH_MAX, type TokenRecord } from '../records/token-record.ts';
+import { pathSegments } from '../storage/paths.ts';
+import type { StorageView } from '../storage/storage.ts';
+import type { Authenticator } from './authenticator.ts';
+import { checkNetworks } from './bound-addresses.ts';
+import { checkMeta } from './new-token.ts';
+import {
+  addToken,
+  dropToken,
+  locationOfAccessor,
+  readToken,
+  type TokenLocation,
+} from './token-store.ts';
+import { putToken } from './token-uses.ts';
+
+/** A token of another vault. Its name is its accessor. */
+interface ImportedToken {
+  readonly token: string;
+  readonly parent?: string;
+  /** The path of the auth method that issued it, such as "auth/approle"; absent for the token store. */
+  readonly method?: string;
+  readonly record: Omit<TokenRecord, 'accessor' | 'parent' | 'issuer'>;
+}
+
+/** Names an imported token without revealing it. */
+export interface TokenName {
+  /** The path of its namespace from the root. */
+  readonly namespace: string;
+  readonly accessor: string;
+}
+
+export function tokenImporter(authenticator: Authenticator): Importer<ImportedToken> {
+  const locate = (token: string): TokenLocation => {
+    const location = authenticator.locate(token);
+    if (location === undefined) throw refused('it has a form that is not accepted here');
+    return location;
+  };
+  return {
+    // A token that expires here may have been renewed there, and its children and leases end with it.
+    isAlwaysStored: true,
+    exists: (c, accessor, { token }) =>
+      importedToken(c.storage, { namespace: c.namespace.path, accessor }) !== undefined ||
+      readToken(c.storage, locate(token)) !== undefined,
+    put(c, accessor, { token, parent, method, record }) {
+      const location = locate(token);
+      if (!equalBytes(location.namespace, c.namespace.uuid))
+        throw refused('its text names another namespace');
+      const before = readToken(c.storage, location);
+      check(record, before);
+      const above = parent === undefined ? undefined : locate(parent);
+      const stored: TokenRecord = {
+        ...record,
+        ...issuedBy(c, method, record),
+        accessor,
+        ...(above && { parent: { namespace: hex(above.namespace), hash: above.hash } }),
+      };
+      if (before !== undefined) dropToken(c.storage, location, before);
+      addToken(c.storage, location, stored);
+    },
+    remove({ storage, namespace }, accessor) {
+      const location = importedToken(storage, { namespace: namespace.path, accessor });
+      const record = location && readToken(storage, location);
+      if (location === undefined || record === undefined) return;
+      putToken(storage, location.namespace, location.hash, { ...record, revoked: 'with-children' });
+    },
+  };
+}
+
+/** Finds a token that an import has stored; undefined if it isn't here. */
+export function importedToken(
+  storage: StorageView,
+  { namespace: path, accessor }: TokenName,
+): TokenLocation | undefined {
+  const id = path === '' ? hex(ROOT_NAMESPACE) : readNamespace(storage, path.split('/'))?.uuid;
+  const uuid = id === undefined ? undefined : fromHex(id);
+  if (uuid === undefined || !storage.has(systemArea(uuid, systemKind.accessor), [accessor]))
+    return undefined;
+  return locationOfAccessor(storage, { uuid, path }, accessor);
+}
+
+function check(record: ImportedToken['record'], before: TokenRecord | undefined): void {
+  const policies = [...record.policies, ...(before?.policies ?? [])];
+  if (policies.some((name) => checkPolicyName(name, 'policies').toLowerCase() === ROOT_POLICY_NAME))
+    throw refused('root tokens are never imported or replaced');
+  if (record.depth > TOKEN_DEPTH_MAX)
+    throw refused(`it has more than ${TOKEN_DEPTH_MAX} ancestors`);
+  pathSegments(record.path, 'path');
+  checkMeta(record.meta);
+  checkNetworks(record.boundCidrs ?? []);
+}
+
+/** Ties a token to its auth method, whose maximum TTL limits its renewals. */
+function issuedBy(
+  { storage, namespace }: ImportContext,
+  method: string | undefined,
+  record: ImportedToken['record'],
+): Pick<TokenRecord, 'issuer' | 'maxTtlMs'> {
+  const mount = method === undefined ? undefined : mountAt(storage, namespace.uuid, method)?.mount;
+  if (method !== undefined && mount === undefined) throw refused('its auth method is not here');
+  const { tuning = {} } = mount ?? ownMountOf(storage, namespace.uuid, 'auth/token') ?? {};
+  const { maxMs } = lifeTimes(tuning);
+  // Without a limit of its own, the mount had that of the old server's configuration, which the token has already used.
+  const mountMs = tuning.maxTtlMs ?? Math.max(maxMs, record.expiresAtMs - record.createdAtMs);
+  const maxTtlMs = Math.min(record.maxTtlMs || mountMs, mountMs);
+  if (mount === undefined) return { maxTtlMs };
+  const issuer = { namespace: hex(namespace.uuid), path: mount.path, mount: hex(mount.uuid) };
+  return { maxTtlMs, issuer };
+}
+
+function refused(why: string) {
+  return invalidRequest(`Cannot import the token: ${why}`);
+}
