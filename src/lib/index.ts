@@ -74,7 +74,13 @@ export { nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
 export { NumberMap } from './number-map.ts';
 export { oldestKeys } from './oldest-keys.ts';
-export { type CodeForm, codeOfStep, otpKeyText, stepOfCode } from './one-time-password.ts';
+export {
+  type CodeForm,
+  codeOfStep,
+  otpKeyOfText,
+  otpKeyText,
+  stepOfCode,
+} from './one-time-password.ts';
 export { partitionPoint } from './partition-point.ts';
 export { isPayload, jsonObjectIn, type Payload } from './payload.ts';
 export { faultOfName } from './plain-name.ts';

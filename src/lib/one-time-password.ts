@@ -1,6 +1,8 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { base32 } from './base32.ts';
 
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
+
 /** How codes are computed from a key and the time (RFC 6238). */
 export interface CodeForm {
   readonly algorithm: 'SHA1' | 'SHA256' | 'SHA512';
@@ -44,5 +46,15 @@ export function stepOfCode(
 
 /** The key as authenticator apps expect it (RFC 4648 6), without padding. */
 export function otpKeyText(key: Uint8Array): string {
-  return base32(key, 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567');
+  return base32(key, ALPHABET);
+}
+
+/** Decodes a base32 key (RFC 4648 6), also in groups and in lowercase; undefined if it is invalid. */
+export function otpKeyOfText(text: string): Uint8Array | undefined {
+  const letters = text.replace(/[\s-]/g, '').replace(/=+$/, '').toUpperCase();
+  if (!/^[A-Z2-7]{2,}$/.test(letters)) return undefined;
+  const bits = Array.from(letters)
+    .map((letter) => ALPHABET.indexOf(letter).toString(2).padStart(5, '0'))
+    .join('');
+  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => Number.parseInt(byte, 2));
 }

@@ -138,6 +138,8 @@ export interface EntityRecord {
   readonly agent?: AiAgentRecord;
   /** When the entity was last unregistered as an agent. Its older tokens are refused: their ceiling is gone. */
   readonly agentUntilMs?: number;
+  /** Whether it came from the snapshot of another vault. */
+  readonly isImported?: boolean;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }
@@ -184,6 +186,8 @@ export interface GroupRecord {
   readonly alias?: GroupAlias;
   /** How often the group has been changed. */
   readonly changes: number;
+  /** Whether it came from the snapshot of another vault. */
+  readonly isImported?: boolean;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }

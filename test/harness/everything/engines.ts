@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { codeOfStep } from '../../../src/lib/index.ts';
-import { keyOfText } from '../../../src/plugins/engines/totp/key-text.ts';
+import { codeOfStep, otpKeyOfText } from '../../../src/lib/index.ts';
 import { base64, LONG, mount, type Thing } from './thing.ts';
 import type { Json, VaultApi } from './vault-api.ts';
 
@@ -13,7 +12,7 @@ const SSH_USER =
 
 /** The present one-time code of a key in base32. */
 export function presentCode(seed: string, algorithm: 'SHA1' | 'SHA256' = 'SHA1'): string {
-  const key = keyOfText(seed) ?? new Uint8Array();
+  const key = otpKeyOfText(seed) ?? new Uint8Array();
   const form = { algorithm, digits: 6, periodMs: 30_000 } as const;
   return codeOfStep(key, Math.floor(Date.now() / form.periodMs), form);
 }
@@ -132,7 +131,10 @@ export const engines: Readonly<Record<string, Thing>> = {
       const { certificate } = await vault.write('pki/issue/web', { common_name: 'n.example.com' });
       assert.ok(new X509Certificate(certificate).verify(new X509Certificate(root).publicKey));
       assert.equal((await vault.read('pki/issuer/root-1')).issuer_id, id);
-      assert.equal((await vault.send('POST pki/issue/web', { common_name: 'localhost' })).status, 400);
+      assert.equal(
+        (await vault.send('POST pki/issue/web', { common_name: 'localhost' })).status,
+        400,
+      );
     },
   },
   'certificates and their revocation list': {

@@ -35,6 +35,7 @@ export interface OldNamespace {
   readonly path: string;
   /** The id in the old vault; "root" for the root. */
   readonly id: string;
+  readonly parent?: OldNamespace | undefined;
   /** All entries of the namespace: "sys/…", "core/…" and those of its mounts. */
   readonly storage: OldStorage;
   /** All mounts, also the built-in ones and those that aren't imported. */
@@ -69,6 +70,8 @@ export interface RecordItem {
   readonly name: string;
   /** JSON of up to 2 MiB. */
   readonly value: object;
+  /** Logins would be less protected without it, so no auth method of the namespace is imported if it is refused. */
+  readonly guardsLogins?: true;
 }
 
 /** Something that isn't imported. */

@@ -10,6 +10,7 @@ import {
 } from '../../../vault/index.ts';
 import { isWithin } from '../bound-addresses.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
+import { secretIdImporter } from './importers.ts';
 import * as messages from './messages.ts';
 import {
   dropSecretId,
@@ -52,10 +53,12 @@ export function approle(): Plugin {
     about: 'Logs programs in with a role id and a secret id.',
     operations: [login(), ...roleOperations(), ...roleFieldOperations(), ...secretIdOperations()],
     endings: endingSecretIds,
+    importers: { secretId: secretIdImporter },
     errors: { 'approle.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
       role: { number: kinds.role, policiesOf },
       roleId: { number: kinds.roleId },
+      importedKey: { number: kinds.importedKey },
       secretId: {
         number: kinds.secretId,
         endsWithMaker: true,
@@ -111,7 +114,7 @@ function login(): Operation {
         let boundCidrs = role.tokenBoundCidrs ?? [];
         let madeBy: string | undefined;
         if (role.bindSecretId) {
-          const at = [name, hashOf(request.secretId.trim())] as const;
+          const at = [name, hashOf(storage, mount, name, request.secretId.trim())] as const;
           const stored = readSecretId(storage, mount, ...at);
           // Expired secret ids are rejected even if they have not been deleted yet.
           if (stored === undefined)

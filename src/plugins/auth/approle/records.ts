@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import {
   decodeRecord,
   eachAlone,
@@ -23,6 +23,8 @@ export const kinds = {
   secretId: 3,
   /** Maps a role and an accessor to the hash of the secret id. */
   accessor: 4,
+  /** The key with which another vault has hashed the secret ids that were imported, by role. */
+  importedKey: 5,
 } as const;
 
 export type Role = TokenSettings &
@@ -49,9 +51,30 @@ export interface SecretId {
   readonly madeBy?: string;
 }
 
-/** A plain hash is enough for generated secret ids, because they are random. */
-export function hashOf(secretId: string): string {
-  return createHash('sha256').update(secretId).digest('base64url');
+/**
+ * The hash under which a role stores a secret id. A plain hash is enough for generated ones, because they are random.
+ * Imported ones are only known by their HMAC.
+ */
+export function hashOf(
+  storage: StorageView,
+  mount: Pick<MountRef, 'area'>,
+  role: string,
+  secretId: string,
+): string {
+  const hash = createHash('sha256').update(secretId).digest('base64url');
+  if (storage.get(mount.area(kinds.secretId), [role, hash]) !== undefined) return hash;
+  const key = importedKeyOf(storage, mount, role);
+  const hmac = key && createHmac('sha256', key).update(secretId).digest('hex');
+  return hmac && storage.has(mount.area(kinds.secretId), [role, hmac]) ? hmac : hash;
+}
+
+export function importedKeyOf(
+  storage: StorageView,
+  mount: Pick<MountRef, 'area'>,
+  role: string,
+): string | undefined {
+  const bytes = storage.get(mount.area(kinds.importedKey), [role]);
+  return bytes && decodeRecord<{ readonly key: string }>(bytes).key;
 }
 
 export const ROLE = 'auth/{mount}/role/{role}';

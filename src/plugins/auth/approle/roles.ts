@@ -33,6 +33,7 @@ export function roleOperations(): readonly Operation[] {
       },
       dropped({ storage, mount }, name, { roleId }) {
         storage.delete(mount.area(kinds.roleId), [roleId]);
+        storage.delete(mount.area(kinds.importedKey), [name]);
         storage.deleteBelow(mount.area(kinds.secretId), [name]);
         storage.deleteBelow(mount.area(kinds.accessor), [name]);
       },

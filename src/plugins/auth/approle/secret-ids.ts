@@ -106,7 +106,7 @@ function make(c: WriteContext, request: SecretIdRequest, secretId: string) {
     tokenBoundCidrs: checkNetworks(request.tokenBoundCidrs),
   };
   requireWithinRole(role, { ttlMs, usesLeft, ...networks });
-  const hash = hashOf(secretId);
+  const hash = hashOf(storage, mount, name, secretId);
   if (readSecretId(storage, mount, name, hash) !== undefined)
     throw invalidRequest('SecretID is already registered');
   const accessor = newUuid(random);
@@ -260,7 +260,8 @@ function bySecretId(
   mount: MountRef,
   request: { readonly role: string; readonly secretId: string },
 ): readonly [string, string] {
-  return [existing(storage, mount, request.role), hashOf(request.secretId.trim())];
+  const name = existing(storage, mount, request.role);
+  return [name, hashOf(storage, mount, name, request.secretId.trim())];
 }
 
 function byAccessor(

@@ -22,7 +22,7 @@ import {
 import { lookUp } from './iam.ts';
 import { aliasOf, identityConfigOf, identityOperations } from './identity-config.ts';
 import { type Caller, isBound, needsPath } from './principal.ts';
-import { type AwsRole, boundOf, roleOperations, roles } from './roles.ts';
+import { type AwsRole, boundOf, roleIdsImporter, roleOperations, roles } from './roles.ts';
 import { OwnKey } from './rotate-root.ts';
 import { sentHeaders } from './sent-headers.ts';
 import { testOperation } from './test-operation.ts';
@@ -47,6 +47,7 @@ export function aws(clock: Clock = systemClock): Plugin {
       'aws.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'aws.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
+    importers: { roleIds: roleIdsImporter },
     records: {
       client: { number: kinds.client },
       role: { number: kinds.role, policiesOf },

@@ -5,6 +5,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  type Importer,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -99,6 +100,16 @@ export function roleOperations(): readonly Operation[] {
   });
   return [putRole(), ...roles.others({ describe })];
 }
+
+/** Gives an imported role the ids that it had in another vault, because its callers' aliases may be the role's id. */
+export const roleIdsImporter: Importer<
+  Pick<AwsRole, 'roleId' | 'uniqueIds' | 'resolveAwsUniqueIds'>
+> = {
+  put(c, name, { roleId, uniqueIds, resolveAwsUniqueIds }) {
+    roles.write(c, name, { ...roles.require(c, name), roleId, uniqueIds, resolveAwsUniqueIds });
+  },
+  remove() {},
+};
 
 export function boundOf({ boundIamPrincipalArn: patterns, uniqueIds: ids }: AwsRole): Bound {
   return { patterns, ids };

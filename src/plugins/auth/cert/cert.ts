@@ -18,7 +18,7 @@ import { BundleCache } from './bundle-cache.ts';
 import type { Certificate, CertificateReader } from './certificate.ts';
 import { chainTo } from './chain.ts';
 import { matchesRole, metadataOf } from './match-role.ts';
-import { RevokedCertificates } from './revocations.ts';
+import { listImporter, RevokedCertificates } from './revocations.ts';
 import { type CertRole, kinds, roleOperations, roles } from './roles.ts';
 import { OcspQueries, type ResponderRules } from './status.ts';
 
@@ -52,6 +52,7 @@ export function cert(
       ...config.operations,
     ],
     errors: { 'cert.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: { list: listImporter },
     records: {
       role: { number: kinds.role, policiesOf },
       crl: {

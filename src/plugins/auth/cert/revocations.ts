@@ -4,6 +4,7 @@ import {
   defineOperation,
   eachAlone,
   encodeRecord,
+  type Importer,
   type MountRef,
   NamedRecords,
   type Operation,
@@ -31,7 +32,10 @@ const ROLES_MAX = 1000;
 type Ending = Parameters<NonNullable<RecordKind['ended']>>;
 
 interface StoredList {
+  /** The list in PEM; "" if only `serials` are known. */
   readonly crl: string;
+  /** The revoked serial numbers, in decimal. Other vaults store nothing else, so they hold for every CA. */
+  readonly serials?: readonly string[];
   /** Address from which newer lists are downloaded. */
   readonly url?: string;
   readonly fetchedAtMs?: number;
@@ -64,6 +68,17 @@ const lists = new NamedRecords<StoredList>({
   store: eachAlone(({ mount }) => mount.area(kinds.crl)),
   readableFields: { crl, url },
 });
+
+/** The lists of another vault. One with an address is downloaded at once, and then replaces the serial numbers. */
+export const listImporter: Importer<Pick<StoredList, 'serials' | 'url'>> = {
+  put({ storage, mount, namespace, nowMs }, name, sent) {
+    const stored: StoredList = { ...sent, crl: '', isOutsideOnly: namespace.path !== '' };
+    const due = sent.url === undefined ? {} : { expiresAtMs: nowMs };
+    storage.put(mount.area(kinds.crl), [lists.spelled(name)], encodeRecord(stored), due);
+  },
+  remove: ({ storage, mount }, name) =>
+    storage.delete(mount.area(kinds.crl), [lists.spelled(name)]),
+};
 
 /** Certificate revocation lists. Every login checks all of them. */
 export class RevokedCertificates {
@@ -107,7 +122,10 @@ export class RevokedCertificates {
           },
         },
       }),
-      ...lists.others({ delete: 'Deletes a revocation list' }),
+      ...lists.others({
+        delete: 'Deletes a revocation list',
+        describe: ({ serials: _, ...stored }) => stored,
+      }),
     ];
   }
 
@@ -149,6 +167,7 @@ export class RevokedCertificates {
     const isOlder =
       before?.url === stored.url &&
       before !== undefined &&
+      before.serials === undefined &&
       (await this.#open(before.crl)).thisUpdateMs > revoked.thisUpdateMs;
     if (isOlder) throw refused('it is older than the stored one');
     const expiresAtMs = nextFetchMs(fetchedAtMs, revoked.nextUpdateMs);
@@ -182,6 +201,11 @@ export class RevokedCertificates {
     for (const name of names) {
       const stored = lists.read({ storage, mount }, name);
       if (stored === undefined) continue;
+      if (stored.serials !== undefined) {
+        const serials = chain.map(({ node }) => BigInt(`0x${node.serialNumber.replace('-', '')}`));
+        if (serials.some((serial) => stored.serials?.includes(String(serial)))) return false;
+        continue;
+      }
       const revoked = await this.#open(stored.crl);
       for (const [at, certificate] of chain.entries()) {
         const authority = chain[at + 1];

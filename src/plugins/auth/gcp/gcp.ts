@@ -12,7 +12,7 @@ import { grantOf, policiesOf } from '../token-settings.ts';
 import type { Admitted } from './admission.ts';
 import type { Caller } from './caller.ts';
 import { configOf, configOperations, type GcpConfig, kinds } from './config.ts';
-import { type GcpRole, roleOperations, roles } from './roles.ts';
+import { type GcpRole, roleIdsImporter, roleOperations, roles } from './roles.ts';
 
 /** Logs in service accounts and instances of Google Cloud, with tokens that Google or they themselves have signed. */
 export function gcp(): Plugin {
@@ -25,6 +25,7 @@ export function gcp(): Plugin {
       'gcp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'gcp.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
+    importers: { roleIds: roleIdsImporter },
     records: { config: { number: kinds.config }, role: { number: kinds.role, policiesOf } },
   };
 }

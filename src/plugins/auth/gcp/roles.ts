@@ -5,6 +5,7 @@ import {
   defaultHttpName,
   defineOperation,
   eachAlone,
+  type Importer,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -252,3 +253,9 @@ function labelsIn(entries: readonly (readonly [key: string, value: unknown])[]) 
     throw invalidRequest('bound_labels must contain labels such as "team:shop"');
   return { entries: Object.fromEntries(entries) as Record<string, string> };
 }
+
+/** Gives an imported role the id that it had in another vault, because its callers' aliases may be this id. */
+export const roleIdsImporter: Importer<Pick<GcpRole, 'roleId'>> = {
+  put: (c, name, { roleId }) => roles.write(c, name, { ...roles.require(c, name), roleId }),
+  remove() {},
+};

@@ -4,6 +4,7 @@ import { certificateLease } from './certificate-lease.ts';
 import { CrlFiles } from './crl/crl-files.ts';
 import { continueCrl, makeDueCrl } from './crl/crl-job.ts';
 import { errors } from './errors.ts';
+import { importers } from './importers.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
 import {
   getCrl,
@@ -140,6 +141,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       ...scepRecords,
     },
     ...(managedKeys === undefined ? {} : { managedKeys }),
+    importers,
     duties: acme.duties,
     leases: { certificate: certificateLease },
     endings: endingCertificates,

@@ -18,16 +18,19 @@ export function revocationOf(at: ReadIn, serial: string): RevocationRecord | und
  */
 export function revoke(
   at: WriteIn & { readonly nowMs: number },
-  revoked: Pick<RevocationRecord, 'crlId' | 'notAfterMs' | 'reason'> & { readonly serial: string },
+  revoked: Pick<RevocationRecord, 'crlId' | 'notAfterMs' | 'reason'> & {
+    readonly serial: string;
+    readonly revokedAtMs?: number;
+  },
 ): RevocationRecord {
-  const { serial, crlId, notAfterMs } = revoked;
+  const { serial, crlId, notAfterMs, revokedAtMs = at.nowMs } = revoked;
   // Revocation lists omit the reason "unspecified" (RFC 5280 5.3.1).
   const reason = revoked.reason ? { reason: revoked.reason } : {};
   const before = revocationOf(at, serial);
   if (before !== undefined) return before;
-  const record: RevocationRecord = { revokedAtMs: at.nowMs, crlId, notAfterMs, ...reason };
+  const record: RevocationRecord = { revokedAtMs, crlId, notAfterMs, ...reason };
   writeRecord(at, 'revocation', pathOfSerial(serial), record);
-  writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });
+  writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs, ...reason });
   // A revocation only triggers a new list without `autoRebuild`. With it, lists are built on a schedule.
   if (!crlConfig(at).autoRebuild) scheduleCrl(at, crlId, at.nowMs, serial);
   return record;

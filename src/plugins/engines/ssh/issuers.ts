@@ -127,6 +127,15 @@ export function addIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean): I
   return issuer;
 }
 
+/** Stores an issuer under its own id. It takes its name from any other issuer. */
+export function replaceIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean): void {
+  const holder = issuerIdOf(c, issuer.name);
+  if (holder !== undefined) writeIssuer(c, { ...requireIssuer(c, holder), name: '' });
+  deleteIssuer(c, issuer.id);
+  writeIssuer(c, issuer);
+  if (isDefault) setDefault(c, issuer.id);
+}
+
 /** Returns the type and key of a public key's line, without its comment. */
 const keyOf = (line: string): string => line.trim().split(/\s+/, 2).join(' ');
 

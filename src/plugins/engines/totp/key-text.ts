@@ -1,17 +1,5 @@
 import { type CodeForm, otpKeyText } from '../../../lib/index.ts';
 
-const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
-
-/** Decodes a base32 key (RFC 4648 6), also in groups and in lowercase; undefined if it is invalid. */
-export function keyOfText(text: string): Uint8Array | undefined {
-  const letters = text.replace(/[\s-]/g, '').replace(/=+$/, '').toUpperCase();
-  if (!/^[A-Z2-7]{2,}$/.test(letters)) return undefined;
-  const bits = Array.from(letters)
-    .map((letter) => ALPHABET.indexOf(letter).toString(2).padStart(5, '0'))
-    .join('');
-  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => Number.parseInt(byte, 2));
-}
-
 export interface DescribedKey {
   readonly issuer: string;
   readonly accountName: string;

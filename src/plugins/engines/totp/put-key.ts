@@ -1,6 +1,6 @@
 import { pngOf } from '../../../formats/png/index.ts';
 import { QR_BYTES_MAX, qrCodeOf } from '../../../formats/qr-code/index.ts';
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, otpKeyOfText } from '../../../lib/index.ts';
 import {
   defineOperation,
   type MessageOf,
@@ -9,7 +9,7 @@ import {
   revision,
   type WriteContext,
 } from '../../../vault/index.ts';
-import { keyOfText, partsOfUrl, urlOfKey } from './key-text.ts';
+import { partsOfUrl, urlOfKey } from './key-text.ts';
 import { described, form, keys, mount, name, type StoredKey } from './records.ts';
 
 const KEY_BYTES = 20;
@@ -121,7 +121,7 @@ function importedKey(request: KeyRequest): StoredKey {
     throw invalidRequest('Cannot read url: it must start with "otpauth://totp/"');
   const { secret = request.key, period, digits, algorithm, issuer, accountName } = parts ?? {};
   if (secret === '') throw invalidRequest('Set key or url, or use generate to create a key');
-  const key = keyOfText(secret);
+  const key = otpKeyOfText(secret);
   if (key === undefined) throw invalidRequest('Cannot read key: it must be base32 (A-Z and 2-7)');
   return storedKey(key, {
     ...request,

@@ -1,5 +1,6 @@
 import { SystemRandom } from '../../../lib/index.ts';
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
+import { keyImporter } from './importers.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
 import { rotated } from './keys/new-version.ts';
@@ -59,6 +60,7 @@ export function transitEngine(managed: ManagedKeys): Plugin {
       'transit.exists': { grpc: 'ALREADY_EXISTS', http: 500, retry: 'never' },
       'transit.no-backup': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
     },
+    importers: { key: keyImporter },
     records: {
       key: {
         number: KEY,

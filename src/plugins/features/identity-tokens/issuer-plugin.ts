@@ -2,6 +2,7 @@ import type { Random } from '../../../lib/index.ts';
 import { identityKind } from '../../../vault/identity/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { type DiscoveryDeps, discoveryOperations } from './discovery-operations.ts';
+import { issuerImporters } from './issuer-importers.ts';
 import { keyKind, keyOperations } from './key-operations.ts';
 import { roleOperations } from './role-operations.ts';
 import { tokenOperations } from './token-operations.ts';
@@ -22,6 +23,7 @@ export function issuerPlugin(deps: IssuerDeps): Plugin {
       ...tokenOperations(deps.address),
       ...discoveryOperations(deps),
     ],
+    importers: issuerImporters,
     records: { signingKey: { number: identityKind.signingKey, ...keyKind(deps.random) } },
     errors: { 'issuer.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   };

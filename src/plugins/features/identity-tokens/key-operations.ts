@@ -181,7 +181,7 @@ export async function requireKey(
   return made;
 }
 
-function algorithmOf(input: string): Algorithm {
+export function algorithmOf(input: string): Algorithm {
   const found = ALGORITHMS.find((algorithm) => algorithm === input);
   if (found !== undefined) return found;
   throw invalidRequest(
@@ -212,7 +212,7 @@ async function checkTimes(
       );
 }
 
-async function requireCapacity(storage: StorageTransaction, namespace: Uuid): Promise<void> {
+export async function requireCapacity(storage: StorageTransaction, namespace: Uuid): Promise<void> {
   const { names } = await storage.list(keyArea(namespace), [], { limit: KEYS_MAX });
   if (names.length < KEYS_MAX) return;
   throw new StrongroomError(

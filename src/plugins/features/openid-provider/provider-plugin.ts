@@ -2,6 +2,7 @@ import { identityKind } from '../../../vault/identity/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { authorizeOperation } from './authorize-operation.ts';
 import { loginOperation } from './login-operation.ts';
+import { providerImporters } from './provider-importers.ts';
 import { dropCode } from './provider-records.ts';
 import { publicOperations } from './public-operations.ts';
 import { type ProviderDeps, redeemOperation } from './redeem-operation.ts';
@@ -20,6 +21,7 @@ export function providerPlugin(deps: ProviderDeps): Plugin {
       ...publicOperations(deps),
       loginOperation(deps),
     ],
+    importers: providerImporters,
     records: {
       loginCode: {
         number: identityKind.loginCode,

@@ -3,6 +3,7 @@ import { isRedirectAddress } from '../../../vault/identity/index.ts';
 import {
   changedFields,
   changeOf,
+  type ImportContext,
   type MessageOf,
   type Operation,
   type WriteContext,
@@ -126,6 +127,14 @@ async function changedApplication(
       before?.accessTokenTtlMs ??
       Math.min(DAY_MS, key.verificationTtlMs),
   };
+  await checkApplication(c, application);
+  putClientId(storage, namespace.uuid, application.clientId, name);
+  return application;
+}
+
+/** @throws StrongroomError `request.invalid` */
+export async function checkApplication(c: ImportContext, application: Application): Promise<void> {
+  const key = await requireKey(c, application.key);
   for (const assignment of application.assignments)
     if (assignments.read(c, assignment) === undefined)
       throw invalidRequest(`assignment "${assignment}" does not exist`);
@@ -138,8 +147,6 @@ async function changedApplication(
     throw invalidRequest(
       "a client's id_token_ttl cannot be greater than the verification_ttl of the key it references",
     );
-  putClientId(storage, namespace.uuid, application.clientId, name);
-  return application;
 }
 
 function typeOf(input: string): Application['clientType'] {

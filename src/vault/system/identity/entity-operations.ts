@@ -88,7 +88,7 @@ function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEnt
 }
 
 export function describeEntity({ storage, namespace }: ReadContext, record: EntityRecord) {
-  const { aliases, groups: _, agent: __, agentUntilMs: ___, ...fields } = record;
+  const { aliases, groups: _, agent: __, agentUntilMs: ___, isImported: ____, ...fields } = record;
   const groupOf = (id: string) => readGroup(storage, namespace.uuid, id);
   const found = directGroups(record, groupOf);
   const direct = found.map(({ id }) => id);

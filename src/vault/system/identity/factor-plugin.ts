@@ -6,6 +6,7 @@ import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import { type FinishDeps, finishLogin } from '../../tokens/finish-login.ts';
+import { factorImporters } from './factor-importers.ts';
 import * as messages from './factor-messages.ts';
 import { factorOperations } from './factor-operations.ts';
 import { factorRuleOperations } from './factor-rule-operations.ts';
@@ -27,6 +28,7 @@ export function factorPlugin(deps: FactorDeps): Plugin {
       ...factorRuleOperations(),
       validate(deps),
     ],
+    importers: factorImporters,
     records: {
       waitingLogin: droppedWhenEnded(identityKind.waitingLogin),
       offeredFactor: droppedWhenEnded(identityKind.offeredFactor),

@@ -82,7 +82,7 @@ function hasAny(...lists: readonly ({ readonly items: readonly string[] } | unde
 }
 
 export async function describeGroup({ storage, namespace }: ReadContext, record: GroupRecord) {
-  const { alias, memberGroups, parents, ...fields } = record;
+  const { alias, memberGroups, parents, isImported: _, ...fields } = record;
   return {
     ...fields,
     namespaceId: namespaceId(namespace),

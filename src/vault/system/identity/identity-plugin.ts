@@ -4,6 +4,7 @@ import { aliasOperations } from './alias-operations.ts';
 import { entityOperations } from './entity-operations.ts';
 import { groupAliasOperations } from './group-alias-operations.ts';
 import { groupOperations } from './group-operations.ts';
+import { identityImporters } from './identity-importers.ts';
 import { lookupOperations } from './lookup-operations.ts';
 import { mergeOperation } from './merge-operation.ts';
 
@@ -21,6 +22,7 @@ export function identityPlugin(): Plugin {
       ...lookupOperations(),
       mergeOperation(),
     ],
+    importers: identityImporters,
     errors: { 'identity.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   };
 }

@@ -31,7 +31,7 @@ export function settingsOf(request: SettingsChange, before: Settings | undefined
 }
 
 /** Validates the policies of an identity. Names are normalised first, so that no spelling of "root" passes. */
-function policiesOf(input: readonly string[] | undefined): readonly string[] | undefined {
+export function policiesOf(input: readonly string[] | undefined): readonly string[] | undefined {
   if (input === undefined) return undefined;
   const names = input.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
   if (names.includes(ROOT_POLICY_NAME)) throw invalid('policies cannot contain root');

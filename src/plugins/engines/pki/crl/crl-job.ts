@@ -4,6 +4,7 @@ import {
   type ProcedureContext,
   type RecordKind,
 } from '../../../../vault/index.ts';
+import type { WriteIn } from '../mount-records.ts';
 import { someNames } from '../mount-records.ts';
 import { kinds } from '../records.ts';
 import { buildCrl } from './build-crl.ts';
@@ -29,7 +30,17 @@ export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '
 export const continueCrl: NonNullable<RecordKind['restored']> = (c, [crlId = ''], replaced) => {
   const state = readCrlState(c, crlId);
   const usedNumber = replaced === undefined ? c.nowMs : decodeRecord<CrlState>(replaced).lastNumber;
-  if (usedNumber <= state.lastNumber && replaced !== undefined) return;
+  if (usedNumber > state.lastNumber || replaced === undefined)
+    continueCrlAfter(c, crlId, usedNumber);
+};
+
+/** Has a complete revocation list built, with a number above one that clients may have seen. */
+export function continueCrlAfter(
+  c: WriteIn & { readonly nowMs: number },
+  crlId: string,
+  usedNumber: number,
+): void {
+  const state = readCrlState(c, crlId);
   writeCrlState(c, crlId, {
     ...state,
     lastNumber: Math.max(state.lastNumber, usedNumber),
@@ -37,7 +48,7 @@ export const continueCrl: NonNullable<RecordKind['restored']> = (c, [crlId = '']
     ...(state.complete && { complete: { ...state.complete, thisUpdateMs: 0, nextUpdateMs: 0 } }),
   });
   scheduleCrl(c, crlId, c.nowMs, `restore ${c.nowMs}`);
-};
+}
 
 /** The size of the longest revocation list that is rebuilt during a request, which takes a few milliseconds. */
 const SHORT_BYTES = 16 * 1024;

@@ -23,6 +23,8 @@ const AT_ONCE = 1000;
 const ACCOUNTS_AT_ONCE = 100;
 const RUN = 'run';
 const AUTO = 'auto';
+/** The setting that marks a mount with imported certificates, whose serial numbers don't say when they end. */
+export const FOREIGN_SERIALS = ['foreign-serials'] as const;
 
 type TidyContext = CrlContext & { readonly earliestMs: number };
 
@@ -115,7 +117,12 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
   async certificates(c, status) {
     const endedMs = c.earliestMs - status.options.safetyBufferMs;
     const { names, more } = await nextSerials(c, 'certificate', status.after);
-    const due = names.filter((serial) => endOfFolder(pathOfSerial(serial)[0]) <= endedMs);
+    const readsAll = await c.transact(
+      (storage) => readRecord({ storage, mount: c.mount }, 'config', FOREIGN_SERIALS) !== undefined,
+    );
+    const due = names.filter(
+      (serial) => readsAll || endOfFolder(pathOfSerial(serial)[0]) <= endedMs,
+    );
     const certificates = await c.transact((storage) => {
       const at = { storage, mount: c.mount };
       const gone = due.filter((serial) => {
