@@ -2,6 +2,7 @@
  * Fills a vault with one of everything, and uses each credential as its clients would. Both work with any server that
  * has Vault's HTTP API, so they show what survives a move from one vault to another.
  */
+import { details } from './details.ts';
 import { engines } from './engines.ts';
 import { logins } from './logins.ts';
 import type { Database } from './thing.ts';
@@ -13,7 +14,7 @@ export { VaultApi } from './vault-api.ts';
 /** What clients hold, by the name of the check. It can be stored as JSON. */
 export type Credentials = Readonly<Record<string, Json>>;
 
-const things = { ...engines, ...logins };
+const things = { ...engines, ...logins, ...details };
 
 /** Fills an empty vault. @param vault with a root token. @param database without it, there is no database engine. */
 export async function fillEverything(vault: VaultApi, database?: Database): Promise<Credentials> {

@@ -156,7 +156,10 @@ export const logins: Readonly<Record<string, Thing>> = {
       await vault.write('sys/policies/acl/home', { policy: own });
       await vault.write('apps/data/home/ana', { data: { mine: true } });
       await vault.write(`identity/entity/id/${entity}`, { name: 'ana', metadata: { desk: '7' } });
-      const team = await vault.write('identity/group', { name: 'team', member_entity_ids: [entity] });
+      const team = await vault.write('identity/group', {
+        name: 'team',
+        member_entity_ids: [entity],
+      });
       const all = { name: 'all', member_group_ids: [team.id], policies: ['home'] };
       return { entity, accessor, group: (await vault.write('identity/group', all)).id };
     },
@@ -214,7 +217,9 @@ export const logins: Readonly<Record<string, Thing>> = {
         const found = await vault.write('auth/token/lookup-accessor', { accessor });
         assert.deepEqual(found.policies, ['default', 'reader']);
       }
-      assert.deepEqual(await vault.as(held.child.token).read('cubbyhole/notes/a'), { only: 'mine' });
+      assert.deepEqual(await vault.as(held.child.token).read('cubbyhole/notes/a'), {
+        only: 'mine',
+      });
     },
   },
   'an identity token': {

@@ -9,6 +9,8 @@ import { sshConverter } from './ssh.ts';
 import { settingsConverter } from './stored-setting.ts';
 import { transitConverter } from './transit.ts';
 
+const directory = settingsConverter(engines.ldap, ['checkout/', 'password/']);
+
 /** The converters of secrets engines, by the old vault's name of the type. Other engines are left out. */
 export const engineConverters: Readonly<Record<string, Converter>> = {
   transit: transitConverter,
@@ -16,10 +18,10 @@ export const engineConverters: Readonly<Record<string, Converter>> = {
   ssh: sshConverter,
   totp: settingsConverter(engines.totp),
   rabbitmq: settingsConverter(engines.rabbitmq),
-  ldap: settingsConverter(engines.ldap),
-  openldap: settingsConverter(engines.ldap),
+  ldap: directory,
+  openldap: directory,
   kubernetes: settingsConverter(engines.kubernetes),
-  aws: settingsConverter(engines.aws),
+  aws: settingsConverter(engines.aws, ['static-creds/']),
   azure: settingsConverter(engines.azure),
   gcp: settingsConverter(engines.gcp),
 };

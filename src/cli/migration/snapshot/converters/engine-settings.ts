@@ -1,12 +1,15 @@
 import { invalidRequest, type Payload } from '../../../../lib/index.ts';
+import { msOfTime } from '../converter.ts';
 import {
   AZURE_SECRET_STATE,
   type Fields,
   isEmpty,
   ROTATION_STATE,
   type StoredSetting,
+  unsupported,
 } from './stored-setting.ts';
 
+const AGAIN = 'create it again after the cut-over';
 const LATER = 'two vaults must not rotate one credential; set it again after the cut-over';
 const ROTATION = { rotation_period: LATER, rotation_schedule: LATER };
 
@@ -36,6 +39,7 @@ const pki: readonly StoredSetting[] = [
     what: 'ACME settings',
     renamed: 'allowed_issuers=:allowed_issuers eab_policy_name:eab_policy',
   },
+  unsupported('cel/role/', 'roles in CEL are not supported'),
 ];
 
 const directory: readonly StoredSetting[] = [
@@ -52,6 +56,25 @@ const directory: readonly StoredSetting[] = [
     absent: { username_template: '', default_ttl: 0, max_ttl: 0 },
     durations: 'default_ttl max_ttl',
     dropped: 'name',
+  },
+  {
+    stored: 'static-role/',
+    inner: 'static_account',
+    durations: 'rotation_period',
+    dropped: 'last_password next_vault_rotation',
+    adjust: ({ password: _, last_vault_rotation: __, ...role }) => ({
+      ...role,
+      skip_import_rotation: true,
+    }),
+    completed(name, { password, last_vault_rotation: rotatedAt }) {
+      const value = { password, rotatedAtMs: msOfTime(String(rotatedAt)) };
+      const importer = 'directory.password';
+      return password ? { kind: 'record', what: 'passwords', importer, name, value } : undefined;
+    },
+  },
+  {
+    ...unsupported('library/', `creating a library changes its passwords: ${AGAIN}`),
+    what: 'libraries',
   },
 ];
 
@@ -113,6 +136,7 @@ export const engineSettings = {
         return { ...role, credential_type: types[0] };
       },
     },
+    unsupported('static-roles/', `creating a static role replaces its access key: ${AGAIN}`),
   ],
   azure: [
     {
@@ -151,6 +175,7 @@ export const engineSettings = {
         token_scopes: (tokens as Payload | null)?.['Scopes'] ?? null,
       }),
     },
+    unsupported('roleset/', `creating a roleset changes the project's policies: ${AGAIN}`),
   ],
 } satisfies Record<string, readonly StoredSetting[]>;
 

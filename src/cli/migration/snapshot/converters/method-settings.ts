@@ -7,6 +7,7 @@ import {
   issuingTokens,
   ROTATION_STATE,
   type StoredSetting,
+  unsupported,
 } from './stored-setting.ts';
 
 const NO_SCHEDULE = 'the credential of an auth method is not rotated on a schedule';
@@ -31,6 +32,7 @@ const jwt: readonly StoredSetting[] = [
     left: { verbose_oidc_logging: 'tokens are never logged' },
     adjust: (role) => ({ ...role, role_type: role['role_type'] || 'jwt' }),
   }),
+  unsupported('cel/role/', 'roles in CEL are not supported'),
 ];
 
 /** The roles and configurations of auth methods, by their type, in the order in which they are written. */

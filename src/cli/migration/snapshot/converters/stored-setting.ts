@@ -3,7 +3,7 @@
  * passes the checks of our own API. Fields that are not mentioned here are passed on, because the API refuses the
  * restrictions that it cannot obey.
  */
-import type { Payload } from '../../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import { type Converter, eachEntry, type Item } from '../converter.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
 
@@ -32,7 +32,7 @@ export interface StoredSetting {
   /** @throws StrongroomError if the object cannot come. */
   adjust?(fields: Fields): Fields;
   /** Returns the item that completes a written object, with what the API cannot set. */
-  completed?(name: string, fields: Fields): Item;
+  completed?(name: string, fields: Fields): Item | undefined;
 }
 
 /** The converter of a mount that only stores settings. @param unneeded its other entries, such as indexes. */
@@ -54,7 +54,8 @@ export function* settingItems(
     const { stored, path: base = stored } = setting;
     const isFolder = stored.endsWith('/');
     const folder = base.split('/').at(-2) ?? '';
-    const what = setting.what ?? (isFolder ? folder.replace(/s?$/, 's') : 'settings');
+    const what =
+      setting.what ?? (isFolder ? folder.replace('-', ' ').replace(/s?$/, 's') : 'settings');
     yield* eachEntry(storage, stored, what, ({ name, json }) => {
       if (!isFolder && name !== '') return undefined;
       const path = base + name;
@@ -95,6 +96,16 @@ function fieldsOf(setting: StoredSetting, { [setting.inner ?? '']: inner, ...out
   return {
     fields,
     left: left.map(([name, why]) => `its ${name} is left out, because ${why}`),
+  };
+}
+
+/** A folder of objects that cannot come. */
+export function unsupported(stored: string, why: string): StoredSetting {
+  return {
+    stored,
+    adjust() {
+      throw invalidRequest(why);
+    },
   };
 }
 
