@@ -147,6 +147,7 @@ export const engineSettings = {
     },
     {
       stored: 'roles/',
+      refused: 'persist_app',
       durations: 'ttl max_ttl explicit_max_ttl',
       dropped:
         'credential_type application_id role_assignment_ids group_membership_ids sp_object_id managed_application_object_id',
@@ -169,6 +170,7 @@ export const engineSettings = {
     {
       stored: 'static-account/',
       renamed: 'email_or_id:service_account_email raw_bindings:bindings',
+      refused: 'bindings',
       dropped: 'name project',
       adjust: ({ token_gen: tokens, ...account }) => ({
         ...account,

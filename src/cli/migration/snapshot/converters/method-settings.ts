@@ -24,11 +24,14 @@ const jwt: readonly StoredSetting[] = [
   {
     stored: 'config',
     dropped: 'namespace_in_state',
+    refused: 'provider_config override_allowed_server_names jwks_pairs',
   },
   issuingTokens({
     stored: 'role/',
     durations: 'expiration_leeway not_before_leeway clock_skew_leeway max_age',
     dropped: 'poll_interval',
+    refused:
+      'callback_mode=client oidc_disable_confirmation oauth2_metadata token_policies_template_claims',
     left: { verbose_oidc_logging: 'tokens are never logged' },
     adjust: (role) => ({ ...role, role_type: role['role_type'] || 'jwt' }),
   }),
@@ -76,12 +79,14 @@ export const methodSettings = {
       stored: 'config',
       absent: { token_reviewer_jwt: '' },
       renamed: 'host:kubernetes_host ca_cert:kubernetes_ca_cert',
+      left: { use_annotations_as_alias_metadata: 'annotations are not read' },
     },
     issuingTokens({ stored: 'role/' }),
   ],
   ldap: [
     issuingTokens({
       stored: 'config',
+      refused: 'use_pre111_group_cn_behavior dereference_aliases=never enable_samaccountname_login',
       dropped: `max_page_size password_policy schema ${ROTATION_STATE}`,
       left: ROTATION,
       // A configuration that is older than this setting distinguishes case.
@@ -121,6 +126,7 @@ export const methodSettings = {
         .map((name) => `bound_${name}_list:bound_${name}`)
         .join(' '),
       dropped: 'hmac_key version',
+      refused: 'auth_type=iam inferred_entity_type',
       // IAM is not asked for the unique ids, because a principal of the same name may be another one by now.
       adjust(fields) {
         uniqueIdsOf(fields);

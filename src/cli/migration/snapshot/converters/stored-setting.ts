@@ -27,6 +27,11 @@ export interface StoredSetting {
   readonly durations?: string;
   /** Internal state, and settings that change nothing for clients. */
   readonly dropped?: string;
+  /**
+   * Fields that keep the object out if they have a value, other than one that follows "=". The API refuses them, too,
+   * but a check writes nothing, and so wouldn't learn of it.
+   */
+  readonly refused?: string;
   /** Settings that restrict nothing and cannot come, with the reason. They are reported if they have a value. */
   readonly left?: Readonly<Record<string, string>>;
   /** @throws StrongroomError if the object cannot come. */
@@ -90,6 +95,9 @@ function fieldsOf(setting: StoredSetting, { [setting.inner ?? '']: inner, ...out
   }
   for (const name of words(setting.durations))
     if (typeof fields[name] === 'number') fields[name] = Math.round(fields[name] / 1e9);
+  for (const [name = '', usual] of words(setting.refused).map((entry) => entry.split('=')))
+    if (!isEmpty(fields[name]) && fields[name] !== usual)
+      throw invalidRequest(`its setting ${name} is not supported`);
   const left = Object.entries(setting.left ?? {}).filter(([name]) => !isEmpty(fields[name]));
   for (const name of [...words(setting.dropped), ...Object.keys(setting.left ?? {})])
     delete fields[name];
@@ -117,6 +125,7 @@ export function issuingTokens(setting: StoredSetting): StoredSetting {
   return {
     ...setting,
     renamed: `${setting.renamed ?? ''} ${older.map((name) => `${name}:token_${name}`).join(' ')}`,
+    refused: `${setting.refused ?? ''} token_strictly_bind_ip alias_metadata`,
     durations: `${setting.durations ?? ''} token_ttl token_max_ttl token_explicit_max_ttl token_period`,
     adjust(fields) {
       const type = fields['token_type'] ?? 0;
