@@ -48,3 +48,10 @@ export async function useEverything(
   }
   return failures;
 }
+
+/** The credentials that can be used without a database server. */
+export function withoutDatabase(credentials: Credentials): Credentials {
+  return Object.fromEntries(
+    Object.entries(credentials).filter(([name]) => !things[name]?.needsDatabase),
+  );
+}
