@@ -76,6 +76,7 @@ export {
   type MountAccess,
   storedAccount,
 } from './static-roles/managed-account.ts';
+export { passwordImporter } from './static-roles/password-importer.ts';
 export { changeTimeFields } from './static-roles/read-login.ts';
 export { staticRoleSupport } from './static-roles/static-role-support.ts';
 export { StaticRoles } from './static-roles/static-roles.ts';

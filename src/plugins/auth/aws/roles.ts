@@ -103,11 +103,11 @@ export function roleOperations(): readonly Operation[] {
 
 /** Gives an imported role the ids that it had in another vault, because its callers' aliases may be the role's id. */
 export const roleIdsImporter: Importer<
-  Pick<AwsRole, 'roleId' | 'uniqueIds' | 'resolveAwsUniqueIds'>
+  Partial<Pick<AwsRole, 'roleId' | 'uniqueIds' | 'resolveAwsUniqueIds'>>
 > = {
-  put(c, name, { roleId, uniqueIds, resolveAwsUniqueIds }) {
-    roles.write(c, name, { ...roles.require(c, name), roleId, uniqueIds, resolveAwsUniqueIds });
-  },
+  // The role may have been written again.
+  isAlwaysStored: true,
+  put: (c, name, ids) => roles.write(c, name, { ...roles.require(c, name), ...ids }),
   remove() {},
 };
 

@@ -255,7 +255,9 @@ function labelsIn(entries: readonly (readonly [key: string, value: unknown])[]) 
 }
 
 /** Gives an imported role the id that it had in another vault, because its callers' aliases may be this id. */
-export const roleIdsImporter: Importer<Pick<GcpRole, 'roleId'>> = {
-  put: (c, name, { roleId }) => roles.write(c, name, { ...roles.require(c, name), roleId }),
+export const roleIdsImporter: Importer<Partial<Pick<GcpRole, 'roleId'>>> = {
+  // The role may have been written again.
+  isAlwaysStored: true,
+  put: (c, name, ids) => roles.write(c, name, { ...roles.require(c, name), ...ids }),
   remove() {},
 };

@@ -1,5 +1,5 @@
-import { type Importer, leaseImporter } from '../../../vault/index.ts';
-import { nextRotationMs, planOf } from '../../account-rotation/index.ts';
+import { leaseImporter } from '../../../vault/index.ts';
+import { passwordImporter } from '../../account-rotation/index.ts';
 import { requireConnection } from './connections.ts';
 import type { Databases } from './databases.ts';
 import { type LoginLease, loginLease, loginLeases } from './login-lease.ts';
@@ -12,20 +12,6 @@ interface OldLogin {
   readonly revocationStatements: readonly string[];
   readonly renewStatements: readonly string[];
 }
-
-/** The current password of a static role, by the role's name. Its schedule goes on from the last rotation. */
-const password: Importer<{ readonly password: string; readonly rotatedAtMs: number }> = {
-  // Writing the role plans its next rotation, and the role may have been deleted and written again.
-  isAlwaysStored: true,
-  async put(c, name, { password: current, rotatedAtMs }) {
-    const role = staticRoles.require(c, name);
-    const dueAtMs = await nextRotationMs(planOf(role), rotatedAtMs || c.nowMs, c.nowMs);
-    const account = { login: { username: role.username, password: current }, rotatedAtMs, dueAtMs };
-    staticRoles.writeAccount(c, name, account, dueAtMs);
-  },
-  // The password is deleted with its role.
-  remove() {},
-};
 
 /** What the engine takes from another vault's snapshot, apart from ordinary writes. */
 export function databaseImporters(databases: Databases) {
@@ -45,5 +31,5 @@ export function databaseImporters(databases: Databases) {
       };
     },
   });
-  return { password, lease };
+  return { password: passwordImporter(staticRoles), lease };
 }

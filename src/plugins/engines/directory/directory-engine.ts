@@ -1,7 +1,7 @@
 import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
-import { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
+import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { deleteConfig, getConfig } from './config/other-operations.ts';
@@ -53,6 +53,7 @@ export function directoryEngine({
       'directory.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'directory.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
     },
+    importers: { password: passwordImporter(staticRoles) },
     inventory,
     inForce,
     leases: { account: accountLease(parts), lent: checkOutLease(parts) },

@@ -64,6 +64,8 @@ export function transitEngine(managed: ManagedKeys): Plugin {
     records: {
       key: {
         number: KEY,
+        // Until the cut-over, the old vault creates the versions of an imported key. They would replace those from here.
+        changesOutside: () => true,
         /** Rotates a key automatically when its latest version has reached its maximum age. */
         async ended({ mount, nowMs, settle }, [name = '']) {
           await settle(async (storage) => {

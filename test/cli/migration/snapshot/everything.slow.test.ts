@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,7 +17,6 @@ import {
 } from '../../../harness/everything/everything.ts';
 import { base64 } from '../../../harness/everything/thing.ts';
 import { Strongroom } from '../../../harness/strongroom-process.ts';
-import { removeFolder } from '../../../harness/temporary-folder.ts';
 
 const pathOf = (path: string) => fileURLToPath(new URL(`../../../../${path}`, import.meta.url));
 const fixture = (name: string) => pathOf(`test/fixtures/openbao-snapshot/${name}`);
@@ -48,7 +47,7 @@ async function importSnapshot(name: string, ...flags: string[]) {
   const shares = ['--shares', `@${fixture('shares.txt')}`];
   const { status, out, err } = await Strongroom.runWith(
     variables,
-    ...['import', 'snapshot', fixture(name), ...shares, '--json', ...flags],
+    ...['import', 'snapshot', fixture(name), ...shares, '--format=json', ...flags],
   );
   if (out === '') throw new Error(err);
   const outcome: SnapshotOutcome = JSON.parse(out);
@@ -70,7 +69,7 @@ beforeAll(async () => {
 afterAll(async () => {
   http[Symbol.dispose]();
   await node[Symbol.asyncDispose]();
-  await removeFolder(home);
+  rmSync(home, { recursive: true, force: true });
 });
 
 describe('a snapshot of OpenBao with one of everything', () => {

@@ -1,4 +1,4 @@
-import { hex, invalidRequest, type Payload, sha256 } from '../../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import type { Item } from '../converter.ts';
 import {
   AZURE_SECRET_STATE,
@@ -179,10 +179,9 @@ export const methodSettings = {
   ],
 } satisfies Record<string, readonly StoredSetting[]>;
 
-/** Writing a role may reset its ids, so this item has the role's hash and changes with it. */
 function roleIds(type: string, name: string, role: Fields, more: object = {}): Item {
-  const hash = hex(sha256(JSON.stringify(role)));
-  const value = { roleId: role['role_id'] || hash, ...more, hash };
+  // Roles of early releases have no id, so the one that they got here stays.
+  const value = { roleId: role['role_id'] || undefined, ...more };
   return { kind: 'record', what: 'ids of roles', importer: `${type}.roleIds`, name, value };
 }
 
