@@ -272,6 +272,7 @@ export const engines: Readonly<Record<string, Thing>> = {
       await mount(vault, 'cluster', 'kubernetes');
       await vault.write('cluster/config', {
         kubernetes_host: 'https://kubernetes.example',
+        kubernetes_ca_cert: (await vault.read('pki/cert/ca')).certificate,
         service_account_jwt: 'a.b.c',
         disable_local_ca_jwt: true,
       });
