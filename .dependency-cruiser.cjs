@@ -160,7 +160,7 @@ const mayImport = {
     'lib',
     'lib/telemetry',
   ],
-  'cli/migration': ['client', 'formats/hcl', 'client/vault-http', 'lib', 'lib/wire'],
+  'cli/migration': ['client', 'formats/hcl', 'client/vault-http', 'vault', 'lib', 'lib/wire'],
   // Nodes of this machine: for `strongroom up`, and for the clusters of chaos/, test/ and bench/.
   'cli/local-cluster': ['client', 'hsm', 'server/config', 'client/vault-http', 'lib'],
   cli: [
@@ -239,6 +239,8 @@ const exceptions = [
   { from: '^src/cli/policy-tests/check-expectations\\.ts$', to: '^src/server/index\\.ts$' },
   // A ceremony reaches the HSM as a node does, by the node's own configuration.
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
+  // The HSM or key service of another vault is reached by the code of a node.
+  { from: '^src/cli/commands/import-seals\\.ts$', to: '^src/server/index\\.ts$' },
   // A rehearsal makes a token that goes with it.
   { from: '^src/cli/commands/ceremony/rehearsal-environment\\.ts$', to: '^src/hsm/index\\.ts$' },
 ];

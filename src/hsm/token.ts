@@ -32,6 +32,8 @@ export interface KekInfo {
    * never return the same ciphertext twice, so the key is identified by decrypting this one.
    */
   readonly canary?: Uint8Array;
+  /** The key of another vault, which wraps without a context, and with an initialisation vector of 12 bytes. */
+  readonly isForeign?: true;
 }
 
 /** A key pair for signatures or decryption by users. A KEK, in contrast, only wraps the root key. */

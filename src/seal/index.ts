@@ -1,5 +1,6 @@
 export { type Agreed, Agreement } from './agreement.ts';
 export { type DescribedSlot, describeSeal } from './described-seal.ts';
+export { openKms } from './kms/index.ts';
 export { allowedOfMember, isLeadersOwn, proofOfRoot } from './member-writes.ts';
 export { createSeal } from './node-seal.ts';
 export { loginsInCopy } from './pin-record.ts';

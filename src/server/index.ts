@@ -13,6 +13,7 @@ export {
   readNodeConfig,
 } from './config/index.ts';
 export { removeAbandoned } from './data-directory/remove-abandoned.ts';
+export { openForeignKey } from './keys/foreign-key.ts';
 export { holdRoot } from './keys/root-holder.ts';
 export { engineHsmOf, slotConfigOf } from './keys/slots.ts';
 export { type LocalNode, localNode } from './lost-majority/local-node.ts';

@@ -109,7 +109,7 @@ function aws(
       ? versions.at(-1)
       : versions.find((one) => arnOf(one) === fields['KeyId']);
   if (key === undefined) return refused('NotFound');
-  const context = Buffer.from(JSON.stringify(fields['EncryptionContext']));
+  const context = Buffer.from(JSON.stringify(fields['EncryptionContext'] ?? {}));
   const blob = bytesOf(fields['CiphertextBlob']);
   // The reference does not say which error comes first. This order is the more dangerous one for the seal.
   if (key.isDisabled || versions.find(({ number }) => number === blob[0])?.isDisabled)

@@ -1,9 +1,10 @@
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
-import { readSecretText } from '../input/secret-text.ts';
+import { readFileBytes, readLines, readSecretText } from '../input/secret-text.ts';
 import type * as Migration from '../migration/index.ts';
+import { safeForTerminal } from '../output/table.ts';
 
-/** Opens the seals of a snapshot with shares that people type or pipe in. */
+/** Opens the seals of a snapshot with shares that people type or pipe in, or with the key that `--seal` describes. */
 export function sealSource(cli: Cli, migration: typeof Migration): Migration.SealSource {
   const from = cli.options.text('shares');
   let lines: Promise<readonly string[]> | undefined;
@@ -19,7 +20,8 @@ export function sealSource(cli: Cli, migration: typeof Migration): Migration.Sea
   };
   return async (facts) => {
     const { namespace, type, threshold } = facts;
-    if (type !== 'shamir') return undefined;
+    if (type !== 'shamir')
+      return namespace === '' ? await autoSeal(cli, migration, type) : undefined;
     const isTyped = from === undefined || (from === '-' && cli.io.isTerminal);
     const texts = (isTyped ? await typed(cli, facts) : undefined) ?? (await listed(namespace));
     if (texts.length === 0 && namespace !== '') return undefined;
@@ -37,6 +39,31 @@ export function sealSource(cli: Cli, migration: typeof Migration): Migration.Sea
       );
     return await migration.shamirSeal([...shares.values()]);
   };
+}
+
+const SEAL_TYPES: readonly string[] = ['awskms', 'gcpckms', 'azurekeyvault', 'pkcs11', 'static'];
+
+async function autoSeal({ io, options }: Cli, migration: typeof Migration, type: string) {
+  const [file, named] = [options.text('seal'), safeForTerminal(type)];
+  if (!SEAL_TYPES.includes(type))
+    throw usageError(
+      `Cannot open a snapshot with the seal "${named}": migrate the old vault, or a copy of it, to unseal shares, and take a new snapshot`,
+    );
+  if (file === undefined)
+    throw usageError(
+      `The snapshot has the seal "${named}", which recovery shares cannot open: describe its key in a file, and add --seal FILE`,
+    );
+  const { parseForeignSeal } = await import('../../server/config/index.ts');
+  const config = parseForeignSeal(readLines(file), file);
+  if (config.kind !== type)
+    throw usageError(
+      `The snapshot has the seal "${named}", and ${file} describes "${config.kind}"`,
+    );
+  if (config.kind === 'static') return migration.staticSeal(readFileBytes(config.keyFile));
+  // The server's code is loaded on demand, because it is large.
+  const { openForeignKey } = await import('../../server/index.ts');
+  const key = await openForeignKey(config, io.env, (question) => io.askHidden(question));
+  return migration.keySeal(type, key);
 }
 
 /** Asks for shares at the terminal. @returns undefined without a terminal. */

@@ -70,7 +70,7 @@ function textOf(outcome: SnapshotOutcome, isCheck: boolean): string {
   ]);
   const table = renderTable(['What', 'New', 'Changed', 'Same', 'Removed', 'Left out'], rows);
   const end = isCheck
-    ? 'Nothing was changed.'
+    ? 'Nothing was changed. The cluster validates roles and settings only in the import, which lists those that it refuses.'
     : 'Nothing is rotated or revoked at other servers until "strongroom import cut-over".';
   const more = outcome.untold === 0 ? '' : '--report FILE writes all of them\n';
   return `${table}${remarksOf(outcome)}${more}\n${end}\n`;

@@ -51,6 +51,7 @@ export const importCommands: CommandTable = {
       '--check': 'change nothing, and list what would be imported and what would not',
       '--shares <source>':
         '"-" or @FILE with its unseal shares, one on each line (otherwise prompted for)',
+      '--seal <file>': 'with auto-unseal: a file that describes its HSM or key service',
       '--overwrite': 'also replace what was created or changed here',
       '--report <file>': 'write everything that is left out to this file, as lines of JSON',
     },

@@ -3,6 +3,6 @@ export { type ImportOptions, type ImportOutcome, importVault } from './import-va
 export type { Proof } from './proof.ts';
 export { importSnapshot } from './snapshot/import-snapshot.ts';
 export { openArchive } from './snapshot/reader/archive.ts';
-export { shamirSeal, shareOf } from './snapshot/reader/old-seals.ts';
+export { keySeal, shamirSeal, shareOf, staticSeal } from './snapshot/reader/old-seals.ts';
 export { openOldVault, type SealFacts, type SealSource } from './snapshot/reader/old-vault.ts';
 export { type SnapshotOutcome, SnapshotReport } from './snapshot/snapshot-report.ts';

@@ -149,6 +149,8 @@ export function unwrapAes(
   wrapped: Uint8Array,
   context: Uint8Array,
 ): Uint8Array {
+  if (kek.isForeign === true)
+    return decryptGcm(cryptoki, session, key, split(wrapped, 0, GCM_IV_BYTES), new Uint8Array(0));
   const sealed = kek.canary === undefined ? split(wrapped, 0, GCM_IV_BYTES) : unpacked(wrapped);
   // The zero vector is reserved for the fingerprint.
   if (sealed.ciphertext.length === 0 || isZero(sealed.iv)) {

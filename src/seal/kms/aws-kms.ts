@@ -48,7 +48,9 @@ export function awsKmsKey(
         ? noCredentials(SERVICE, 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', cause)
         : kmsFailure('hsm.unavailable', SERVICE, 'no credentials', cause);
     });
-    const requested = { ...fields, EncryptionContext: { [CONTEXT]: hex(sha256(context)) } };
+    // Only the seal of another vault has no context.
+    const bound = context.length > 0 && { EncryptionContext: { [CONTEXT]: hex(sha256(context)) } };
+    const requested = { ...fields, ...bound };
     try {
       return await callJsonService('kms', action, requested, {
         endpoint,

@@ -1,3 +1,4 @@
+export { type ForeignSealConfig, parseForeignSeal } from './foreign-seal-schema.ts';
 export type { HsmConfig } from './hsm-schema.ts';
 export { LiveConfig } from './live-config.ts';
 export { makeNamedFolder, readNamedFile } from './named-files.ts';

@@ -163,6 +163,7 @@ export class MountImport {
       });
     const news = outcomes.map((outcome) => outcome === 'new');
     await each(items.keys(), async (item, at) => {
+      if (this.#run.number === 0) item.check?.();
       const why = news[at] ? await this.#whyTaken(item) : undefined;
       if (why !== undefined) outcomes[at] = `!${why}`;
       else if (outcomes[at] !== 'same' || this.#run.overwrites) due.add(at);

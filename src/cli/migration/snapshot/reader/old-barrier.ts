@@ -13,7 +13,6 @@ const MULTIWRAP = 'multiwrapvalue:1';
 export interface SealedBlob {
   readonly ciphertext: Buffer;
   readonly iv: Buffer;
-  readonly mechanism: number;
   readonly keyId: string;
   /** The key of `ciphertext`, encrypted by a key service. */
   readonly wrappedKey: Buffer;
@@ -63,17 +62,18 @@ export async function unseal(value: Buffer, seal: OldSeal): Promise<Buffer | und
     value.toString('latin1', 0, MULTIWRAP.length) === MULTIWRAP
       ? new ProtoFields(value.subarray(MULTIWRAP.length + 4)).messages(2)
       : [new ProtoFields(value)];
+  const failures: unknown[] = [];
   for (const blob of blobs) {
     const key = blob.message(5);
     const opened = await seal({
       ciphertext: blob.bytes(1),
       iv: blob.bytes(2),
-      mechanism: key.number(1),
       keyId: key.text(3),
       wrappedKey: key.bytes(5),
-    });
+    }).catch((error: unknown) => void failures.push(error));
     if (opened !== undefined) return opened;
   }
+  if (failures.length > 0) throw failures[0];
   return undefined;
 }
 

@@ -1,4 +1,5 @@
 /** Converts what a namespace stores below "sys/", apart from tokens and leases. */
+import { parsePolicy } from '../../../../../vault/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldNamespace } from '../../converter.ts';
 import { unknownEntries } from '../../unknown-entries.ts';
 
@@ -66,7 +67,7 @@ function policyItem(name: string, policy: OldPolicy): readonly Item[] {
     }),
     ...(policy.AllowSlashesInIdentityTemplates && { allow_slashes_in_identity_templates: true }),
   };
-  const item: Item = { kind: 'write', what, path, body };
+  const item: Item = { kind: 'write', what, path, body, check: () => parsePolicy(policy.Raw) };
   if (name === 'default')
     return [{ ...item, stays: true, isUntouched: ({ version }) => version === 1 }];
   if (policy.CASRequired !== true) return [item];

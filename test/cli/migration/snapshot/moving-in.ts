@@ -1,0 +1,86 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import type { SnapshotOutcome } from '../../../../src/cli/migration/index.ts';
+import { VaultHttp } from '../../../../src/client/vault-http/index.ts';
+import { rootToken, startDevelopmentNode } from '../../../harness/development-node.ts';
+import { VaultApi } from '../../../harness/everything/everything.ts';
+import { removeFolder } from '../../../harness/temporary-folder.ts';
+import {
+  type Entries,
+  ONLY_SHARE,
+  packed,
+  snapshotFiles,
+} from '../../../harness/written-snapshot.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../../../dist/cli/main.js', import.meta.url));
+
+export type MovingIn = Awaited<ReturnType<typeof startMovingIn>>;
+
+/** An empty vault, and the command line that imports snapshots into it. */
+export async function startMovingIn() {
+  const home = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
+  const node = await startDevelopmentNode([PROGRAM], home);
+  const address = `http://${node.address}`;
+  const http = new VaultHttp({ addresses: [address], token: rootToken });
+  let files = 0;
+  const file = (content: Buffer | string) => {
+    const path = join(home, `file-${++files}`);
+    writeFileSync(path, content);
+    return path;
+  };
+  const start = (args: readonly string[], input = ONLY_SHARE, variables = {}) => {
+    const own = { HOME: home, TMPDIR: home, STRONGROOM_ADDR: address, STRONGROOM_TOKEN: rootToken };
+    const env = { PATH: process.env['PATH'], ...own, ...variables };
+    const child = spawn(process.execPath, [PROGRAM, ...args], { env });
+    child.stdin.on('error', () => {}).end(input);
+    const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]).then(
+      ([out, err]) => ({ status: child.exitCode, out, err }),
+    );
+    return { child, ended };
+  };
+  const run = (...parts: Parameters<typeof start>) => start(...parts).ended;
+  const snapshot = async (entries: Entries, index?: number) =>
+    file(packed(await snapshotFiles(entries, index)));
+  return {
+    home,
+    vault: new VaultApi(http),
+    file,
+    snapshot,
+    start,
+    run,
+    /** Imports these entries. @returns what was left out, and the counts that aren't all "same". */
+    async bring(entries: Entries, ...flags: readonly string[]) {
+      const path = await snapshot(entries);
+      const ran = await run(['import', 'snapshot', path, '--shares', '-', '--json', ...flags]);
+      if (ran.out === '') throw new Error(ran.err);
+      const { counts, remarks }: SnapshotOutcome = JSON.parse(ran.out);
+      return {
+        status: ran.status,
+        faults: remarks.filter(({ isFault }) => isFault).map(({ path, why }) => `${path}: ${why}`),
+        count: (what: string) => counts.find((count) => count.what === what),
+      };
+    },
+    async [Symbol.asyncDispose]() {
+      http[Symbol.dispose]();
+      await node[Symbol.asyncDispose]();
+      await removeFolder(home);
+    },
+  };
+}
+
+/** Changes each JSON entry whose path matches. */
+// biome-ignore lint/suspicious/noExplicitAny: the entries have the old vault's many forms.
+export function change(entries: Entries, paths: RegExp, edit: (entry: any) => void): void {
+  const found = [...entries].filter(([path]) => paths.test(path));
+  if (found.length === 0) throw new Error(`No entry matches ${paths}`);
+  for (const [path, value] of found) {
+    const entry = JSON.parse(value.toString());
+    edit(entry);
+    entries.set(path, JSON.stringify(entry));
+  }
+}
