@@ -70,7 +70,8 @@ export class KeyRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: the previous key is still valid.
    */
   async rotate(c: RotationContext, account: KeyRotation): Promise<RotatingKey | undefined> {
-    await c.transact((storage) => requireNotHeld(storage, c.mount));
+    const { mount } = c;
+    if (mount !== undefined) await c.transact((storage) => requireNotHeld(storage, mount));
     return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 

@@ -21,7 +21,8 @@ const WAIT_MS = 10_000;
 
 /** The parts of a context that a rotation needs, which both requests and background jobs provide. */
 export interface RotationContext {
-  readonly mount: Pick<MountRef, 'area'>;
+  /** The mount of the account, which may be on hold after an import. */
+  readonly mount?: Pick<MountRef, 'area'>;
   readonly nowMs: number;
   readonly log: Logger;
   transact<T>(run: (storage: StorageTransaction) => T | Promise<T>): Promise<T>;
@@ -70,7 +71,8 @@ export class PasswordRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: readers still get the previous password.
    */
   async rotate(c: RotationContext, account: RotationOf): Promise<RotatingAccount | undefined> {
-    await c.transact((storage) => requireNotHeld(storage, c.mount));
+    const { mount } = c;
+    if (mount !== undefined) await c.transact((storage) => requireNotHeld(storage, mount));
     return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 

@@ -63,7 +63,7 @@ interface OwnKeyOptions<Known> {
 
 /** Replaces the key with which the vault manages a cloud: on request, and when it is due. */
 export function ownKey<Known>(options: OwnKeyOptions<Known>): {
-  readonly records: Pick<RecordKind, 'ended'>;
+  readonly records: Pick<RecordKind, 'ended' | 'changesOutside'>;
   readonly rotateRoot: Operation;
 } {
   const { engine, rotator, keys, known, rotated, response = {}, answer } = options;

@@ -6,7 +6,8 @@ import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import {
   noteFormatsInUse,
-  prepareLinks,
+  LINKS,
+  prepareFormat,
   requireReadsAll,
 } from '../../../src/server/cluster/formats-in-use.ts';
 import {
@@ -123,7 +124,7 @@ it('the first link waits for every node, and then keeps older releases out', asy
   const config = { dataDir } as NodeConfig;
   using _noting = noteFormatsInUse({ records, config, version: '3.0', log: quietLogger });
   const prepare = (...nodes: (NodeReport | undefined)[]) =>
-    prepareLinks({ records, reports: () => Promise.resolve(new Map(nodes.entries())) }, signal);
+    prepareFormat({ records, reports: () => Promise.resolve(new Map(nodes.entries())) }, LINKS, signal);
   await expect(prepare(reportOf('3.0', 3), reportOf('2.0', 2), undefined)).rejects.toThrow(
     /first link .* 1 \(2.0\), 2 \(unreachable\)/,
   );
@@ -148,12 +149,12 @@ it('the first link notices an older node that joins while the others are checked
     await records.update(new Map([['cluster/next-node', Uint8Array.of(0x33)]]), signal);
     return seen;
   };
-  await expect(prepareLinks({ records, reports }, signal)).rejects.toThrow('1 (2.0)');
+  await expect(prepareFormat({ records, reports }, LINKS, signal)).rejects.toThrow('1 (2.0)');
 });
 
 it('the admission of an older node conflicts with a first link since it was checked', async () => {
   const expected = requireReadsAll(records, 2);
-  await prepareLinks({ records, reports: () => Promise.resolve(new Map()) }, signal);
+  await prepareFormat({ records, reports: () => Promise.resolve(new Map()) }, LINKS, signal);
   expect(await records.write(new Map([['members/2', Uint8Array.of(1)]]), expected, signal)).toBe(
     false,
   );

@@ -39,7 +39,6 @@ export interface OldNamespace {
   readonly path: string;
   /** The id in the old vault; "root" for the root. */
   readonly id: string;
-  readonly parent?: OldNamespace | undefined;
   /** All entries of the namespace: "sys/…", "core/…" and those of its mounts. */
   readonly storage: OldStorage;
   /** All mounts, also the built-in ones and those that aren't imported. */

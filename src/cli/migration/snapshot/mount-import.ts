@@ -85,7 +85,11 @@ export class MountImport {
         first?.kind !== item.kind || (item.kind === 'write' && first.what !== item.what);
       if (first !== undefined && (isFull || isOther)) await flush();
       if (size > ITEM_BYTES_MAX) this.#leave(item, nameOf(item), 'it is too large');
-      else [bytes] = [bytes + size, batch.push(item), texts.push(text)];
+      else {
+        batch.push(item);
+        texts.push(text);
+        bytes += size;
+      }
     }
     if (batch.length > 0) await flush();
     await pending;
@@ -113,8 +117,8 @@ export class MountImport {
       while (earlier.length > 0)
         failed.push(...(await this.#remove(earlier.splice(0, BATCH.itemsMax), count)));
     }
-    for (const { name, why = '' } of failed)
-      report.remark({ path: this.#pathOf(name), why: `it was not removed: ${why}`, isFault: true });
+    for (const item of failed)
+      report.remark({ path: this.#pathOf(shownName(item)), why: `it was not removed: ${item.why}`, isFault: true });
   }
 
   /** Turns the failure of a converter into an item that is left out. */
@@ -264,7 +268,12 @@ interface Missed {
 const STAYS = '\n';
 
 function nameOf(item: Sent): string {
-  return item.kind === 'write' ? item.path : item.name;
+  return item.kind === 'write' ? item.path : shownName(item);
+}
+
+function shownName({ importer, name }: Missed): string {
+  const folder = { 'import.mount': 'mounts/', 'import.namespace': 'namespaces/' }[importer] ?? '';
+  return folder + name;
 }
 
 /** The form in which the cluster receives an item. For a write, it only needs to notice changes. */

@@ -173,7 +173,7 @@ it('leaves mounts and policies that were here before, and names what it does not
     expect.stringMatching(/^sys\/future\/: this entry/),
     expect.stringMatching(/^sys\/mounts\/\w+: the type "consul" cannot be imported/),
     expect.stringMatching(/^sys\/policies\/acl\/home: it was here before/),
-    expect.stringMatching(/^sys\/transit: .*another mount is at its path/),
+    expect.stringMatching(/^sys\/mounts\/transit: .*another mount is at its path/),
   ]);
   expect(readFileSync(report, 'utf8')).toContain('"path":"sys/future/"');
   expect((await to.vault.send('GET transit/keys?list=true')).status).toBe(404);

@@ -91,7 +91,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     clusterId: CLUSTER_ID,
     folder,
     takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
-    prepareLinks: (cancelled) => prepareLinks({ records, reports }, cancelled),
+    prepareLinks: (cancelled) => prepareFormat({ records, reports }, LINKS, cancelled),
     survival: {
       keyOf: () => undefined,
       survives: () => false,
