@@ -107,12 +107,23 @@ async function importChild(
 ): Promise<void> {
   const { run, system, target } = at;
   const [what, path] = ['namespaces', `namespaces/${name}`];
+  const isAbsent = at.isAbsent || !(await exists(target, `sys/${path}`));
+  const item: Item = {
+    kind: 'record',
+    what,
+    importer: 'import.namespace',
+    name,
+    value: { id: entry.id },
+  };
   const leave = (why: string, next?: string) =>
-    system.send(() => [{ kind: 'left', what, path, why, ...(next && { next }) }]);
+    system.send(() => [
+      { kind: 'left', what, path, why, ...(next && { next }) },
+      // What an earlier run has imported must not count as deleted.
+      ...(isAbsent ? [] : [{ ...item, what: '' }]),
+    ]);
   if (found === undefined)
     return await leave('it has a seal of its own', 'import again, and enter its shares');
   if (entry.unlock_key) return await leave('it is locked', 'unlock it, and take a new snapshot');
-  const isAbsent = at.isAbsent || !(await exists(target, `sys/${path}`));
   try {
     if (isAbsent && run.number !== 0)
       await target.write(`sys/${path}`, { custom_metadata: entry.custom_metadata ?? {} });
@@ -120,8 +131,7 @@ async function importChild(
     if (!isItemFailure(error)) throw error;
     return await leave(error.message);
   }
-  const value = { id: entry.id };
-  await system.send(() => [{ kind: 'record', what, importer: 'import.namespace', name, value }]);
+  await system.send(() => [item]);
   await importNamespace(run, found, isAbsent && run.number === 0);
 }
 

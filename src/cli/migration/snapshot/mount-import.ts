@@ -118,7 +118,11 @@ export class MountImport {
         failed.push(...(await this.#remove(earlier.splice(0, BATCH.itemsMax), count)));
     }
     for (const item of failed)
-      report.remark({ path: this.#pathOf(shownName(item)), why: `it was not removed: ${item.why}`, isFault: true });
+      report.remark({
+        path: this.#pathOf(shownName(item)),
+        why: `it was not removed: ${item.why}`,
+        isFault: true,
+      });
   }
 
   /** Turns the failure of a converter into an item that is left out. */
