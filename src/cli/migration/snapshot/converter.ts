@@ -39,7 +39,6 @@ export interface OldNamespace {
   readonly path: string;
   /** The id in the old vault; "root" for the root. */
   readonly id: string;
-  readonly parent?: OldNamespace | undefined;
   /** All entries of the namespace: "sys/…", "core/…" and those of its mounts. */
   readonly storage: OldStorage;
   /** All mounts, also the built-in ones and those that aren't imported. */
@@ -70,6 +69,8 @@ export interface WriteItem extends AnyItem {
   readonly body: Payload;
   /** No DELETE is sent to `path` if a newer snapshot lacks the item, because the path has none. */
   readonly stays?: true;
+  /** In a check: throws the `StrongroomError` with which the cluster would refuse the write. */
+  readonly check?: () => void;
   /** For something that every cluster has: whether it is still as the cluster has made it, so that it can be replaced. */
   readonly isUntouched?: (here: Payload) => boolean;
 }
