@@ -69,6 +69,8 @@ export interface WriteItem extends AnyItem {
   readonly body: Payload;
   /** No DELETE is sent to `path` if a newer snapshot lacks the item, because the path has none. */
   readonly stays?: true;
+  /** If a change of it is refused, the earlier version is deleted, because that may allow more. */
+  readonly grantsAccess?: boolean;
   /** In a check: throws the `StrongroomError` with which the cluster would refuse the write. */
   readonly check?: () => void;
   /** For something that every cluster has: whether it is still as the cluster has made it, so that it can be replaced. */

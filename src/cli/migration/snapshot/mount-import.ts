@@ -183,6 +183,10 @@ export class MountImport {
       due,
       async ({ path, body }) => void (await this.#target.write(this.#at(path), body)),
     );
+    await each(due, async ({ path, grantsAccess }, at) => {
+      if (grantsAccess && !news[at] && outcomes[at]?.startsWith('!'))
+        await this.#target.delete(this.#at(path));
+    });
     await this.#call(
       texts.map((text, at) =>
         outcomes[at]?.startsWith('!') ? note(at, news[at] ? null : BEGUN) : text,

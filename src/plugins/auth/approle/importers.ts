@@ -18,6 +18,8 @@ interface ImportedSecretId extends SecretId {
 
 /** Secret ids, named "ROLE/ACCESSOR". */
 export const secretIdImporter: Importer<ImportedSecretId> = {
+  // The role may have been deleted and written again.
+  isAlwaysStored: true,
   put(c, name, { hmac, hmacKey, ...secretId }) {
     const { storage, mount } = c;
     const [role = ''] = name.split('/');

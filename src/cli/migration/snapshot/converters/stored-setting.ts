@@ -67,7 +67,13 @@ export function* settingItems(
       const { fields, left } = fieldsOf(setting, json());
       const body = setting.adjust?.(fields) ?? fields;
       return [
-        { kind: 'write', what, path, body, ...(isFolder ? {} : { stays: true }) },
+        {
+          kind: 'write',
+          what,
+          path,
+          body,
+          ...(isFolder ? { grantsAccess: ['roles', 'users'].includes(what) } : { stays: true }),
+        },
         ...left.map((why) => ({ kind: 'left', what: 'fields', path, why }) as const),
       ];
     });

@@ -1,0 +1,80 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { issue } from '../../../harness/certificates.ts';
+import { fixtureFile, realEntries } from '../../../harness/written-snapshot.ts';
+import { change, startMovingIn } from './moving-in.ts';
+
+const held = JSON.parse(readFileSync(fixtureFile('credentials.json'), 'utf8'));
+const ANA = { password: 'correct horse größe' };
+
+it('no login comes while an entity cannot, and all do once its name is free', async () => {
+  await using to = await startMovingIn();
+  const { id } = await to.vault.write('identity/entity', { name: 'Ana' });
+  const entries = await realEntries();
+  expect((await to.bring(entries)).faults.join()).toContain(`the entity ${id} has this name here`);
+  await expect(to.vault.login('people/login/ana', ANA)).rejects.toThrow('400');
+
+  await to.vault.write(`identity/entity/id/${id}`, { name: 'local-ana' });
+  expect((await to.bring(entries)).faults).toEqual([]);
+  const { entity_id } = await to.vault.login('people/login/ana', ANA);
+  expect(entity_id).toBe(held['identities with their ids'].entity);
+});
+
+it('a role whose new restriction is refused goes, and returns with its secret ids', async () => {
+  await using to = await startMovingIn();
+  const [before, after] = [await realEntries(), await realEntries()];
+  const { role_id, secret_id } = held['a secret id'];
+  const login = () => to.vault.login('approle/login', { role_id, secret_id });
+  await to.bring(before);
+
+  change(after, /^auth\/.*\/role\/web$/, (role) => {
+    if (role.role_id === role_id) role.bound_moon_phases = ['full'];
+  });
+  expect((await to.bring(after)).faults.join()).toContain(
+    '"bound_moon_phases" looks like a restriction',
+  );
+  await expect(login()).rejects.toThrow('400');
+
+  await to.bring(before);
+  expect((await login()).metadata.host).toBe('web-1');
+});
+
+it('a key with an unknown limit, and roles without their revocation list, stay out', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  change(entries, /\/policy\/ed25519$/, (key) => Object.assign(key, { key_usages: ['verify'] }));
+  const role = [...entries.keys()].find((path) => path.endsWith('/cert/web')) ?? '';
+  entries.set(role.replace('cert/web', 'crls/damaged'), 'no JSON');
+  expect((await to.bring(entries)).faults).toEqual([
+    expect.stringMatching(/^auth\/cert\/crls\/damaged: /),
+    expect.stringMatching(/^auth\/cert\/certs\/strict: it would accept the certificates/),
+    expect.stringMatching(/^auth\/cert\/certs\/web: it would accept the certificates/),
+    'transit/policy/ed25519: its setting key_usages is not supported',
+  ]);
+  for (const path of ['auth/cert/certs/web', 'transit/keys/ed25519'])
+    expect((await to.vault.send(`GET ${path}`)).status).toBe(404);
+});
+
+it('an imported certificate can be revoked, and is tidied up after its end whatever its serial number', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  const serial = '7fffff01';
+  const { certificate } = await issue({ name: 'CN=old', serial }, Date.UTC(2001));
+  const folder = [...entries.keys()]
+    .find((path) => path.includes('/certs/'))
+    ?.replace(/[^/]*$/, '');
+  entries.set(`${folder}7f-ff-ff-01`, new X509Certificate(certificate).raw);
+  await to.bring(entries);
+  const statusOf = async (one: string) => (await to.vault.send(`GET pki/cert/${one}`)).status;
+  expect(await statusOf(serial)).toBe(200);
+
+  await to.vault.write('pki/tidy', { tidy_cert_store: true });
+  await expect.poll(() => statusOf(serial)).toBe(404);
+  const valid = held['certificates and their revocation list'].valid.serial;
+  await to.vault.write('pki/revoke', { serial_number: valid });
+  await to.vault.read('pki/crl/rotate');
+  expect((await to.vault.send('GET pki/crl')).bytes.toString('hex')).toContain(
+    valid.replaceAll(':', ''),
+  );
+});
