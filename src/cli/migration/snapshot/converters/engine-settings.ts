@@ -128,7 +128,8 @@ export const engineSettings = {
       stored: 'role/',
       path: 'roles/',
       durations: 'default_sts_ttl max_sts_ttl',
-      dropped: 'version prohibit_flexible_cred_path',
+      dropped: 'version',
+      refused: 'prohibit_flexible_cred_path',
       renamed: 'serial_number:mfa_serial_number',
       adjust({ credential_types: types, invalid_data: invalid, ...role }) {
         if (invalid || !Array.isArray(types) || types.length !== 1)
