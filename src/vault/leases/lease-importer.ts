@@ -1,5 +1,5 @@
 import { hex } from '../../lib/index.ts';
-import { lifeTimes } from '../mounts/tuning.ts';
+import { lifeTimesOf } from '../mounts/life-times.ts';
 import type { ImportContext, Importer } from '../plugin/importer.ts';
 import type { IssuedLease, LeaseKind } from '../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
@@ -39,7 +39,7 @@ export function leaseImporter<Old>(options: {
       const at = locationOf(c, name);
       const holder = tokenName && importedToken(storage, tokenName);
       const token = holder && { namespace: hex(holder.namespace), hash: holder.hash };
-      const { maxMs } = lifeTimes(mount.tuning ?? {});
+      const { maxMs } = lifeTimesOf(storage, mount);
       const record: LeaseRecord = {
         ...times,
         kind: options.kind,

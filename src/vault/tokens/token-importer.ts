@@ -1,7 +1,6 @@
 import { equalBytes, fromHex, hex, invalidRequest } from '../../lib/index.ts';
+import { lifeTimesOf, lifeTimesOfTokens } from '../mounts/life-times.ts';
 import { mountAt } from '../mounts/mount-at.ts';
-import { ownMountOf } from '../mounts/own-mounts.ts';
-import { lifeTimes } from '../mounts/tuning.ts';
 import { read as readNamespace } from '../namespaces/stored-namespaces.ts';
 import type { ImportContext, Importer } from '../plugin/importer.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
@@ -106,11 +105,12 @@ function issuedBy(
 ): Pick<TokenRecord, 'issuer' | 'maxTtlMs'> {
   const mount = method === undefined ? undefined : mountAt(storage, namespace.uuid, method)?.mount;
   if (method !== undefined && mount === undefined) throw refused('its auth method is not here');
-  const { tuning = {} } = mount ?? ownMountOf(storage, namespace.uuid, 'auth/token') ?? {};
-  const { maxMs } = lifeTimes(tuning);
-  // Without a limit of its own, the mount had that of the old server's configuration, which the token has already used.
-  const mountMs = tuning.maxTtlMs ?? Math.max(maxMs, record.expiresAtMs - record.createdAtMs);
-  const maxTtlMs = Math.min(record.maxTtlMs || mountMs, mountMs);
+  const { maxMs } = mount ? lifeTimesOf(storage, mount) : lifeTimesOfTokens(storage, namespace);
+  // A renewal never ends a token earlier than the old vault has promised.
+  const maxTtlMs = Math.max(
+    Math.min(record.maxTtlMs || maxMs, maxMs),
+    record.expiresAtMs - record.createdAtMs,
+  );
   if (mount === undefined) return { maxTtlMs };
   const issuer = { namespace: hex(namespace.uuid), path: mount.path, mount: hex(mount.uuid) };
   return { maxTtlMs, issuer };

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -9,7 +9,6 @@ import type { SnapshotOutcome } from '../../../../src/cli/migration/index.ts';
 import { VaultHttp } from '../../../../src/client/vault-http/index.ts';
 import { rootToken, startDevelopmentNode } from '../../../harness/development-node.ts';
 import { VaultApi } from '../../../harness/everything/everything.ts';
-import { removeFolder } from '../../../harness/temporary-folder.ts';
 import {
   type Entries,
   ONLY_SHARE,
@@ -36,7 +35,7 @@ export async function startMovingIn() {
   const start = (args: readonly string[], input = ONLY_SHARE, variables = {}) => {
     const own = { HOME: home, TMPDIR: home, STRONGROOM_ADDR: address, STRONGROOM_TOKEN: rootToken };
     const env = { PATH: process.env['PATH'], ...own, ...variables };
-    const child = spawn(process.execPath, [PROGRAM, ...args], { env });
+    const child = spawn(process.execPath, [PROGRAM, ...args, '--insecure-plaintext'], { env });
     child.stdin.on('error', () => {}).end(input);
     const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]).then(
       ([out, err]) => ({ status: child.exitCode, out, err }),
@@ -56,7 +55,15 @@ export async function startMovingIn() {
     /** Imports these entries. @returns what was left out, and the counts that aren't all "same". */
     async bring(entries: Entries, ...flags: readonly string[]) {
       const path = await snapshot(entries);
-      const ran = await run(['import', 'snapshot', path, '--shares', '-', '--json', ...flags]);
+      const ran = await run([
+        'import',
+        'snapshot',
+        path,
+        '--shares',
+        '-',
+        '--format=json',
+        ...flags,
+      ]);
       if (ran.out === '') throw new Error(ran.err);
       const { counts, remarks }: SnapshotOutcome = JSON.parse(ran.out);
       return {
@@ -68,7 +75,7 @@ export async function startMovingIn() {
     async [Symbol.asyncDispose]() {
       http[Symbol.dispose]();
       await node[Symbol.asyncDispose]();
-      await removeFolder(home);
+      rmSync(home, { recursive: true, force: true });
     },
   };
 }

@@ -86,7 +86,7 @@ describe('secrets', () => {
     await expect
       .poll(async () => (await to.vault.send('GET many/metadata/app?list=true')).status, {
         interval: 5,
-        timeout: 60_000,
+        timeout: 20_000,
       })
       .toBe(200);
     child.kill('SIGKILL');
@@ -172,8 +172,8 @@ it('leaves mounts and policies that were here before, and names what it does not
   expect((await to.bring(entries, '--report', report)).faults.toSorted()).toEqual([
     expect.stringMatching(/^sys\/future\/: this entry/),
     expect.stringMatching(/^sys\/mounts\/\w+: the type "consul" cannot be imported/),
-    expect.stringMatching(/^sys\/policies\/acl\/home: it was here before/),
     expect.stringMatching(/^sys\/mounts\/transit: .*another mount is at its path/),
+    expect.stringMatching(/^sys\/policies\/acl\/home: it was here before/),
   ]);
   expect(readFileSync(report, 'utf8')).toContain('"path":"sys/future/"');
   expect((await to.vault.send('GET transit/keys?list=true')).status).toBe(404);
@@ -222,7 +222,7 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
   const own = await to.vault.read('database/creds/app');
   const exists = async (name: string) =>
     (await postgres.query('SELECT 1 FROM pg_roles WHERE rolname = $1', [name])).length === 1;
-  await expect.poll(() => exists(own.username), { timeout: 60_000 }).toBe(false);
+  await expect.poll(() => exists(own.username), { timeout: 20_000 }).toBe(false);
   expect([await works(reports), await works(lease.login), await works(expired)]).toEqual([
     true,
     true,
@@ -231,7 +231,7 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
 
   expect((await to.run(['import', 'cut-over', '--yes'])).status).toBe(0);
   await expect
-    .poll(async () => [await works(reports), await works(expired)], { timeout: 60_000 })
+    .poll(async () => [await works(reports), await works(expired)], { timeout: 20_000 })
     .toEqual([false, false]);
   expect(await works(await to.vault.read('database/static-creds/reports'))).toBe(true);
   await to.vault.write('sys/leases/revoke', { lease_id: lease.id, sync: true });
