@@ -31,6 +31,16 @@ export class TargetVault {
     return dataOf(response) ?? {};
   }
 
+  /** Writes, and returns the names of the fields that the cluster has ignored. */
+  async writeAll(path: string, body: Payload): Promise<readonly string[]> {
+    const response = requireResponse(await this.#send('POST', path, body), `Cannot write ${path}`);
+    const inHeader = decodeURIComponent(String(response.headers['x-strongroom-warning'] ?? ''));
+    const inBody = (response.body as { readonly warnings?: unknown } | undefined)?.warnings;
+    return (
+      /unrecognized parameters: \[(.*?)\]/.exec(`${inHeader} ${inBody}`)?.[1]?.split(' ') ?? []
+    );
+  }
+
   async delete(path: string): Promise<void> {
     const response = await this.#send('DELETE', path);
     if (response.status !== 404) requireResponse(response, `Cannot delete ${path}`);

@@ -69,7 +69,10 @@ export interface WriteItem extends AnyItem {
   readonly body: Payload;
   /** No DELETE is sent to `path` if a newer snapshot lacks the item, because the path has none. */
   readonly stays?: true;
-  /** If a change of it is refused, the earlier version is deleted, because that may allow more. */
+  /**
+   * With this, fields that the cluster ignores are reported. If true, the item is then deleted, and also if a change of
+   * it is refused, because what remains may allow more than the old vault does.
+   */
   readonly grantsAccess?: boolean;
   /** In a check: throws the `StrongroomError` with which the cluster would refuse the write. */
   readonly check?: () => void;

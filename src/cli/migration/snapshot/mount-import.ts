@@ -6,6 +6,7 @@ import { isItemFailure } from '../item-failure.ts';
 import { differingFields, sameFields, textOfSettings } from '../settings/same-settings.ts';
 import { TargetVault } from '../target-vault.ts';
 import { type Item, type RecordItem, type WriteItem, whyUnreadable } from './converter.ts';
+import { isEmpty } from './converters/stored-setting.ts';
 import type { Count, SnapshotReport } from './snapshot-report.ts';
 
 /** A batch is one transaction, which must stay well below the size of a Raft entry. */
@@ -179,13 +180,16 @@ export class MountImport {
     if (this.#run.number === 0) return outcomes;
     const note = (at: number, value: object | null) => noteText(items[at], value);
     await this.#call([...due].map((at) => note(at, BEGUN)));
-    await each(
-      due,
-      async ({ path, body }) => void (await this.#target.write(this.#at(path), body)),
-    );
+    await each(due, async ({ path, body, grantsAccess }, at) => {
+      const ignored = await this.#target.writeAll(this.#at(path), body);
+      const names = ignored.filter((name) => !isEmpty(body[name])).join(', ');
+      if (names === '' || grantsAccess === undefined) return;
+      outcomes[at] = grantsAccess
+        ? `!its unknown settings may restrict it: ${names}`
+        : `!it was imported without its unknown settings: ${names}`;
+    });
     await each(due, async ({ path, grantsAccess }, at) => {
-      if (grantsAccess && !news[at] && outcomes[at]?.startsWith('!'))
-        await this.#target.delete(this.#at(path));
+      if (grantsAccess && outcomes[at]?.startsWith('!')) await this.#target.delete(this.#at(path));
     });
     await this.#call(
       texts.map((text, at) =>
@@ -202,8 +206,8 @@ export class MountImport {
     const here = await this.#target.read(this.#at(path));
     if (here === undefined || isUntouched?.(here) === true) return undefined;
     const differing = differingFields(body, here);
-    const isEmpty = textOfSettings(sameFields(body, here)) === textOfSettings({});
-    if (differing.length === 0 || isEmpty) return undefined;
+    const isBlank = textOfSettings(sameFields(body, here)) === textOfSettings({});
+    if (differing.length === 0 || isBlank) return undefined;
     return `it was here before the import and is different (${differing.join(', ')}); --overwrite replaces it`;
   }
 

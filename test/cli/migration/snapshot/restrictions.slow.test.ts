@@ -40,19 +40,21 @@ it('a role whose new restriction is refused goes, and returns with its secret id
   expect((await login()).metadata.host).toBe('web-1');
 });
 
-it('a key with an unknown limit, and roles without their revocation list, stay out', async () => {
+it('what has an unknown setting, and roles without their revocation list, stay out', async () => {
   await using to = await startMovingIn();
   const entries = await realEntries();
   change(entries, /\/policy\/ed25519$/, (key) => Object.assign(key, { key_usages: ['verify'] }));
+  change(entries, /\/roles\/ops$/, (role) => Object.assign(role, { weekdays_only: true }));
   const role = [...entries.keys()].find((path) => path.endsWith('/cert/web')) ?? '';
   entries.set(role.replace('cert/web', 'crls/damaged'), 'no JSON');
   expect((await to.bring(entries)).faults).toEqual([
     expect.stringMatching(/^auth\/cert\/crls\/damaged: /),
     expect.stringMatching(/^auth\/cert\/certs\/strict: it would accept the certificates/),
     expect.stringMatching(/^auth\/cert\/certs\/web: it would accept the certificates/),
+    'ssh/roles/ops: its unknown settings may restrict it: weekdays_only',
     'transit/policy/ed25519: its setting key_usages is not supported',
   ]);
-  for (const path of ['auth/cert/certs/web', 'transit/keys/ed25519'])
+  for (const path of ['auth/cert/certs/web', 'ssh/roles/ops', 'transit/keys/ed25519'])
     expect((await to.vault.send(`GET ${path}`)).status).toBe(404);
 });
 

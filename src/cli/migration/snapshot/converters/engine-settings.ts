@@ -16,7 +16,7 @@ const ROTATION = { rotation_period: LATER, rotation_schedule: LATER };
 const pki: readonly StoredSetting[] = [
   { stored: 'config/cluster' },
   { stored: 'urls', path: 'config/urls' },
-  { stored: 'config/crl', dropped: 'version use_global_queue' },
+  { stored: 'config/crl', dropped: 'version use_global_queue max_crl_entries' },
   {
     stored: 'role/',
     path: 'roles/',
@@ -27,10 +27,14 @@ const pki: readonly StoredSetting[] = [
       'extended_key_usage_list:ext_key_usage ou_list:ou organization_list:organization',
     ].join(' '),
     durations: 'ttl_ns max_ttl_ns not_before_duration',
+    refused: 'serial_number_source=json-csr',
+    dropped: 'serial_number_source no_store_metadata',
     adjust: pkiRole,
   },
   {
     stored: 'config/auto-tidy',
+    dropped:
+      'page_size min_startup_backoff_duration max_startup_backoff_duration tidy_revoked_cert_issuer_associations tidy_move_legacy_ca_bundle',
     durations:
       'interval_duration safety_buffer revoked_safety_buffer issuer_safety_buffer acme_account_safety_buffer pause_duration',
   },
@@ -42,12 +46,16 @@ const pki: readonly StoredSetting[] = [
   unsupported('cel/role/', 'roles in CEL are not supported'),
 ];
 
+/** Settings that the LDAP engine shares with the auth method, and doesn't use. */
+const OF_LOGINS =
+  'anonymous_group_search case_sensitive_names deny_null_bind dereference_aliases discoverdn groupattr groupdn groupfilter max_page_size use_pre111_group_cn_behavior use_token_groups userfilter username_as_alias';
+
 const directory: readonly StoredSetting[] = [
   {
     stored: 'config',
     absent: { password_policy: '' },
     inner: 'LDAP',
-    dropped: `last_bind_password last_bind_password_rotation ${ROTATION_STATE}`,
+    dropped: `last_bind_password last_bind_password_rotation ${OF_LOGINS} ${ROTATION_STATE}`,
     left: ROTATION,
     adjust: (config) => ({ ...config, verify_connection: false }),
   },

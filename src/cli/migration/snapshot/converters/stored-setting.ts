@@ -72,7 +72,8 @@ export function* settingItems(
           what,
           path,
           body,
-          ...(isFolder ? { grantsAccess: ['roles', 'users'].includes(what) } : { stays: true }),
+          grantsAccess: ['roles', 'users'].includes(what),
+          ...(isFolder ? {} : { stays: true }),
         },
         ...left.map((why) => ({ kind: 'left', what: 'fields', path, why }) as const),
       ];
