@@ -93,7 +93,9 @@ export async function snapshotFiles(entries: Entries, index = 1, seal = oneShare
   );
   const meta = Buffer.from(JSON.stringify({ Version: 1, Index: index }));
   const sums = sumsOf(meta, state);
-  const sealed = await seal.encrypt(sums);
+  // OpenBao writes the lines of each list in a random order.
+  const [first, second] = sums.toString().split('\n');
+  const sealed = await seal.encrypt(Buffer.from(`${second}\n${first}\n`));
   return { 'meta.json': meta, 'state.bin': state, SHA256SUMS: sums, 'SHA256SUMS.sealed': sealed };
 }
 

@@ -37,10 +37,9 @@ export const keyFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'plugins/engines/pki/revocations',
-        search:
-          "writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });",
+        search: "writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs, ...reason });",
         replacement:
-          "if (/[0-7]$/.test(serial))\n    writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });",
+          "if (/[0-7]$/.test(serial))\n    writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs, ...reason });",
       },
     ],
     trials: trialsBy('revocations-told'),

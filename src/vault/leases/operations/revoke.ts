@@ -94,9 +94,13 @@ async function revokeBelow(
   request: { readonly prefix: string; readonly inBackground: boolean },
   how: 'now' | 'by-force',
 ) {
-  const { result: ranges } = await c.transact((storage) =>
-    rangesBelow(storage, c.namespace.uuid, request.prefix),
-  );
+  const { result: ranges } = await c.transact(async (storage) => {
+    const found = await rangesBelow(storage, c.namespace.uuid, request.prefix);
+    // Refused before any lease is marked as ending, which the cut-over would then revoke.
+    for (const { mount } of how === 'now' ? found : [])
+      if (mount !== undefined) requireNotHeld(storage, mount);
+    return found;
+  });
   let isAny = await isAnyIn(deps.storage, ranges);
   const context = asDuty(c, undefined);
   if (request.inBackground) {

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
+import { freePort } from '../../../harness/free-port.ts';
 import { hasPostgres, startPostgres } from '../../../harness/servers/postgres.ts';
 import {
   type Entries,
@@ -23,6 +24,14 @@ const tokensIn = (entries: Entries) =>
   [...entries]
     .filter(([path]) => path.startsWith('sys/token/id/'))
     .map(([path, value]) => ({ ...JSON.parse(value.toString()), storedAt: path }));
+
+async function withDatabaseAt(port: number): Promise<Entries> {
+  const entries = await realEntries();
+  change(entries, /\/config\/main$/, ({ connection_details: details }) => {
+    details.connection_url = details.connection_url.replace(/:\d+\//, `:${port}/`);
+  });
+  return entries;
+}
 
 describe('secrets', () => {
   it('follow a newer snapshot, unless they were written here', async () => {
@@ -191,10 +200,7 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
       () => true,
       () => false,
     );
-  const entries = await realEntries();
-  change(entries, /\/config\/main$/, ({ connection_details: details }) => {
-    details.connection_url = details.connection_url.replace(/:\d+\//, `:${postgres.port}/`);
-  });
+  const entries = await withDatabaseAt(postgres.port);
   change(entries, /\/static-role\/reports$/, ({ static_account: account }) => {
     Object.assign(account, { last_vault_rotation: PAST, rotation_period: 3600e9 });
   });
@@ -236,4 +242,13 @@ it.runIf(hasPostgres)('rotates and revokes at a database only after the cut-over
   expect(await works(await to.vault.read('database/static-creds/reports'))).toBe(true);
   await to.vault.write('sys/leases/revoke', { lease_id: lease.id, sync: true });
   expect(await works(lease.login)).toBe(false);
+});
+
+it('forgets the leases of a mount on hold when it is disabled, and can import them again', async () => {
+  await using to = await startMovingIn();
+  const entries = await withDatabaseAt(await freePort());
+  await to.bring(entries);
+  // No database listens there, so an attempt to revoke would leave the lease and a warning.
+  expect((await to.vault.send('DELETE sys/mounts/database')).status).toBe(204);
+  expect((await to.bring(entries)).count('leases in database/')).toMatchObject({ new: 1, left: 0 });
 });

@@ -127,9 +127,14 @@ async function openSeal({ archive, sealOf, barriers }: Opening, namespace: strin
     throw badSnapshot(`${what} open ${namespace === '' ? 'it' : `its namespace ${namespace}`}`);
   }
   barriers.push(barrier);
-  if (base === '' && (await unseal(archive.sealedSums, seal))?.equals(archive.sums) !== true)
+  if (base === '' && linesOf(await unseal(archive.sealedSums, seal)) !== linesOf(archive.sums))
     throw badSnapshot('its seal does not confirm its checksums, so it was changed');
   return barrier;
+}
+
+/** Sorts the lines of checksums, because each of the two lists is written in a random order. */
+function linesOf(sums: Buffer | undefined): string | undefined {
+  return sums?.toString().split('\n').sort().join('\n');
 }
 
 async function openNamespace(
