@@ -35,9 +35,11 @@ export class TargetVault {
   async writeAll(path: string, body: Payload): Promise<readonly string[]> {
     const response = requireResponse(await this.#send('POST', path, body), `Cannot write ${path}`);
     const inHeader = decodeURIComponent(String(response.headers['x-strongroom-warning'] ?? ''));
-    const inBody = (response.body as { readonly warnings?: unknown } | undefined)?.warnings;
+    const inBody = (response.body as { readonly warnings?: string[] | null } | undefined)?.warnings;
     return (
-      /unrecognized parameters: \[(.*?)\]/.exec(`${inHeader} ${inBody}`)?.[1]?.split(' ') ?? []
+      /unrecognized parameters: \[(.*?)\]/
+        .exec(`${inHeader} ${inBody?.join() ?? ''}`)?.[1]
+        ?.split(' ') ?? []
     );
   }
 

@@ -259,7 +259,9 @@ export const logins: Readonly<Record<string, Thing>> = {
       const common = { client_id, redirect_uri: CALLBACK };
       const asked = { ...common, scope: 'openid desk', response_type: 'code', state: 's' };
       const ana = vault.as((await asAna(vault)).client_token);
-      const { code } = await ana.ask(`GET ${at}/authorize?${new URLSearchParams(asked)}`);
+      const { code } = await ana.ask(
+        `GET ${at}/authorize?${new URLSearchParams(asked).toString()}`,
+      );
       const redeem = { code, grant_type: 'authorization_code', redirect_uri: CALLBACK };
       const basic = { authorization: `Basic ${base64(`${client_id}:${client_secret}`)}` };
       const { id_token } = await vault.as('').ask(`POST ${at}/token`, redeem, basic);

@@ -9,7 +9,11 @@ export function postgresAt(url: string): Database {
     const client = new pg.Client({ host, port: Number(port), database: 'postgres', ...account });
     client.on('error', () => {});
     await client.connect();
-    return await client.query(text).finally(() => client.end());
+    try {
+      return await client.query(text);
+    } finally {
+      await client.end();
+    }
   };
   return {
     address,

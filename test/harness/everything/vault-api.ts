@@ -1,7 +1,7 @@
 import type { VaultHttp, VaultHttpRequest } from '../../../src/client/vault-http/index.ts';
 
-// biome-ignore lint/suspicious/noExplicitAny: the responses of any server, which the checks themselves examine
-export type Json = any;
+/** The responses of any server, which the checks themselves examine. */
+export type Json = ReturnType<typeof JSON.parse>;
 
 /** Requests to any server with Vault's HTTP API, with one token in one namespace. */
 export class VaultApi {
@@ -28,7 +28,7 @@ export class VaultApi {
 
   /** Sends a request such as "GET secret/data/a?version=1", and returns any response. */
   send(line: string, body?: unknown, headers: Record<string, string> = {}) {
-    const [method, target = ''] = line.split(' ') as [VaultHttpRequest['method'], string];
+    const [method, target] = line.split(' ') as [VaultHttpRequest['method'], string];
     const [path = '', query] = target.split('?');
     const parameters = Object.fromEntries(new URLSearchParams(query));
     return this.#http.send({ ...this.#as, method, path, query: parameters, body, headers });

@@ -124,7 +124,7 @@ export class RevokedCertificates {
       }),
       ...lists.others({
         delete: 'Deletes a revocation list',
-        describe: ({ serials: _, ...stored }) => stored,
+        describe: (stored) => ({ crl: stored.crl, url: stored.url ?? '' }),
       }),
     ];
   }

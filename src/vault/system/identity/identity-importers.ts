@@ -65,7 +65,7 @@ const entity: Importer<ImportedEntity> = {
     if (holder !== undefined && holder.id !== id)
       putEntity(storage, uuid, { ...requireImported(holder, 'entity'), name: holder.id }, holder);
     for (const merged of sent.mergedIds) {
-      entity.remove(c, merged);
+      await entity.remove(c, merged);
       const area = identityArea(uuid, identityKind.entity);
       storage.put(area, [merged], encodeRecord({ mergedInto: id }));
     }

@@ -47,7 +47,12 @@ async function importSnapshot(name: string, ...flags: string[]) {
   const shares = ['--shares', `@${fixture('shares.txt')}`];
   const { status, out, err } = await Strongroom.runWith(
     variables,
-    ...['import', 'snapshot', fixture(name), ...shares, '--format=json', ...flags],
+    'import',
+    'snapshot',
+    fixture(name),
+    ...shares,
+    '--format=json',
+    ...flags,
   );
   if (out === '') throw new Error(err);
   const outcome: SnapshotOutcome = JSON.parse(out);

@@ -37,13 +37,18 @@ it.each([
 });
 
 it('decodes any bytes, or throws a RangeError', () => {
+  const isHandled = (bytes: Uint8Array) => {
+    try {
+      decoded(chunk(0, Buffer.from(bytes).toString('hex')));
+    } catch (error) {
+      return error instanceof RangeError;
+    }
+    return true;
+  };
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
-      try {
-        decoded(chunk(0, Buffer.from(bytes).toString('hex')));
-      } catch (error) {
-        expect(error).toBeInstanceOf(RangeError);
-      }
-    }),
+    fc.property(
+      fc.uint8Array({ maxLength: 40 }),
+      (bytes) => void expect(isHandled(bytes)).toBe(true),
+    ),
   );
 });

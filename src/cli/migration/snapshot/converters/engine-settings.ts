@@ -70,8 +70,10 @@ const directory: readonly StoredSetting[] = [
     inner: 'static_account',
     durations: 'rotation_period',
     dropped: 'last_password next_vault_rotation',
-    adjust: ({ password: _, last_vault_rotation: __, ...role }) => ({
+    adjust: (role) => ({
       ...role,
+      password: undefined,
+      last_vault_rotation: undefined,
       skip_import_rotation: true,
     }),
     completed(name, { password, last_vault_rotation: rotatedAt }) {
@@ -204,7 +206,7 @@ function pkiRole({ ttl_ns, max_ttl_ns, allowed_base_domain: base, ...role }: Fie
     ...role,
     ttl: ttl_ns || role['ttl'] || 0,
     max_ttl: max_ttl_ns || role['max_ttl'] || 0,
-    allowed_domains: base ? [domains || [], base].flat().join() : domains,
+    allowed_domains: base ? [domains || [], base].flat() : domains,
     allowed_ip_sans_cidr: networks?.map(blockOf) ?? [],
     cn_validations: isEmpty(role['cn_validations']) ? undefined : role['cn_validations'],
   };
@@ -213,7 +215,7 @@ function pkiRole({ ttl_ns, max_ttl_ns, allowed_base_domain: base, ...role }: Fie
 /** Go stores a network as its address and the bytes of its mask. */
 function blockOf({ IP, Mask }: Payload): string {
   const bits = [...Buffer.from(String(Mask), 'base64')].map((byte) => byte.toString(2)).join('');
-  return `${IP}/${bits.replaceAll('0', '').length}`;
+  return `${String(IP)}/${bits.replaceAll('0', '').length}`;
 }
 
 /** The API takes these objects as JSON text. */

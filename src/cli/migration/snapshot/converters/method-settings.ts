@@ -20,6 +20,9 @@ const FEDERATION = {
   service_account_email: OWN_KEY,
 };
 
+const AWS_BOUNDS =
+  'ami_id account_id ec2_instance_id region subnet_id vpc_id iam_principal_arn iam_principal_id iam_role_arn iam_instance_profile_arn';
+
 const jwt: readonly StoredSetting[] = [
   {
     stored: 'config',
@@ -46,8 +49,8 @@ export const methodSettings = {
       path: 'users/',
       // Users of the first releases have their password in plain text until it is changed.
       adjust: ({ password_hash: hash, password, ...user }) =>
-        hash
-          ? { ...user, password_hash: Buffer.from(String(hash), 'base64').toString() }
+        typeof hash === 'string' && hash !== ''
+          ? { ...user, password_hash: Buffer.from(hash, 'base64').toString() }
           : { ...user, password },
     }),
   ],
@@ -117,12 +120,7 @@ export const methodSettings = {
     { stored: 'config/sts/', what: 'accounts' },
     issuingTokens({
       stored: 'role/',
-      renamed: [
-        ...['ami_id', 'account_id', 'ec2_instance_id', 'region', 'subnet_id', 'vpc_id'],
-        ...['principal_arn', 'principal_id', 'role_arn', 'instance_profile_arn'].map(
-          (name) => `iam_${name}`,
-        ),
-      ]
+      renamed: AWS_BOUNDS.split(' ')
         .map((name) => `bound_${name}_list:bound_${name}`)
         .join(' '),
       dropped: 'hmac_key version',
@@ -163,8 +161,11 @@ export const methodSettings = {
       renamed: `role_type:type project_id:bound_projects bound_region:bound_regions bound_zone:bound_zones bound_instance_group:bound_instance_groups`,
       durations: 'max_jwt_exp',
       // The two settings of "iam" roles are also stored in "gce" roles, where they have no effect.
-      adjust: ({ role_id: _, max_jwt_exp, allow_gce_inference, ...role }) =>
-        role['type'] === 'gce' ? role : { ...role, max_jwt_exp, allow_gce_inference },
+      adjust: ({ max_jwt_exp, allow_gce_inference, ...role }) => ({
+        ...role,
+        ...(role['type'] === 'gce' ? {} : { max_jwt_exp, allow_gce_inference }),
+        role_id: undefined,
+      }),
       completed: (name, role) => roleIds('gcp', name, role),
     }),
   ],

@@ -53,8 +53,18 @@ const MIGRATED = 'config/legacyMigrationBundleLog';
 export const pkiConverter: Converter = {
   knows: ({ storage }) => [
     ...engineSettings.pki.map(({ stored }) => stored),
-    ...['config/key/', 'config/keys', 'config/issuer/', 'config/issuers', 'certs/', 'revoked/'],
-    ...['crls/', 'crl', 'delta-crl', 'delta-wal/', 'config/auto-tidy-last-run', MIGRATED],
+    'config/key/',
+    'config/keys',
+    'config/issuer/',
+    'config/issuers',
+    'certs/',
+    'revoked/',
+    'crls/',
+    'crl',
+    'delta-crl',
+    'delta-wal/',
+    'config/auto-tidy-last-run',
+    MIGRATED,
     ...(storage.has(MIGRATED) ? ['ca', 'config/ca_bundle', 'config/ca_bundle.bak'] : []),
   ],
   *convert({ storage }) {

@@ -17,7 +17,12 @@ const what = 'authorities';
 export const sshConverter: Converter = {
   knows: [
     ...engineSettings.ssh.map(({ stored }) => stored),
-    ...['config/issuer/', 'config/issuers', MIGRATED, ONLY.secret, ONLY.published, 'salt'],
+    'config/issuer/',
+    'config/issuers',
+    MIGRATED,
+    ONLY.secret,
+    ONLY.published,
+    'salt',
   ],
   *convert({ storage }) {
     yield* eachEntry(storage, 'config/issuer/', what, ({ name: id, json }) => {

@@ -11,8 +11,8 @@ const UNZIPPED_BYTES_MAX = 256 * 1024 * 1024;
 export interface OldEntry {
   /** The entry's path below the folder that was listed. */
   readonly name: string;
-  bytes(): Buffer;
-  json<T>(): T;
+  readonly bytes: () => Buffer;
+  readonly json: <T>() => T;
 }
 
 /** The entries below one path of the old vault's storage, such as those of a mount. Folders end with "/". */
