@@ -66,7 +66,7 @@ export const importCommands: CommandTable = {
     noPolicy: NEEDS_ROOT,
     operation: 'import.cutOver',
     refusal: () =>
-      'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault first',
+      'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault, and confirm with --yes',
     done: () => 'This cluster now rotates and revokes. Do not start the old vault again.',
   },
 };
