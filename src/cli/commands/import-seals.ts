@@ -22,6 +22,7 @@ export function sealSource(cli: Cli, migration: typeof Migration): Migration.Sea
     const { namespace, type, threshold } = facts;
     if (type !== 'shamir')
       return namespace === '' ? await autoSeal(cli, migration, type) : undefined;
+    if (namespace !== '' && from === undefined && !cli.io.isTerminal) return undefined;
     const isTyped = from === undefined || (from === '-' && cli.io.isTerminal);
     const texts = (isTyped ? await typed(cli, facts) : undefined) ?? (await listed(namespace));
     if (texts.length === 0 && namespace !== '') return undefined;

@@ -52,7 +52,7 @@ export function leaseImporter<Old>(options: {
       };
       const before = readLease(storage, at);
       if (before !== undefined) dropLease(storage, at, before);
-      putLease(storage, at, record, record.endsAtMs);
+      putLease(storage, at, record, record.endsAtMs > c.nowMs ? record.endsAtMs : 1);
       if (token !== undefined) enterUnderToken(storage, at, token);
     },
     async remove(c, name) {

@@ -13,7 +13,8 @@ export function passwordImporter<Role extends StaticRoleSettings>(
       const role = roles.require(c, name);
       const dueAtMs = await nextRotationMs(planOf(role), rotatedAtMs || c.nowMs, c.nowMs);
       const account = { login: { username: role.username, password }, rotatedAtMs, dueAtMs };
-      roles.writeAccount(c, name, account, dueAtMs);
+      // The leader finds a deadline that lies long in the past only in its next full search.
+      roles.writeAccount(c, name, account, dueAtMs > c.nowMs ? dueAtMs : Math.min(dueAtMs, 1));
     },
     // The password is deleted with its role.
     remove() {},

@@ -46,9 +46,8 @@ it('decodes any bytes, or throws a RangeError', () => {
     return true;
   };
   fc.assert(
-    fc.property(
-      fc.uint8Array({ maxLength: 40 }),
-      (bytes) => void expect(isHandled(bytes)).toBe(true),
-    ),
+    fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
+      expect(isHandled(bytes)).toBe(true);
+    }),
   );
 });

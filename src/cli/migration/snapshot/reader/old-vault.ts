@@ -111,13 +111,20 @@ interface Opening {
   readonly barriers: OldBarrier[];
 }
 
-async function openSeal({ archive, sealOf, barriers }: Opening, namespace: string, base: string) {
-  const config = archive.state.get(`${base}core/seal-config`);
+/** @param above the barrier of the namespace above, which has encrypted the settings of this seal. */
+async function openSeal(
+  { archive, sealOf, barriers }: Opening,
+  namespace: string,
+  base: string,
+  above?: OldBarrier,
+) {
+  const path = `${base}core/seal-config`;
+  const config = archive.state.get(path);
   if (config === undefined) throw badSnapshot('it has no seal, so its vault was not initialized');
   const { type, secret_threshold: threshold } = parseJson<{
     readonly type?: string;
     readonly secret_threshold: number;
-  }>(config);
+  }>(above?.decrypt(path, config) ?? config);
   const facts = { namespace, type: type || 'shamir', threshold };
   await using seal = await sealOf(facts);
   if (seal === undefined) return undefined;
@@ -164,7 +171,7 @@ async function openNamespace(
     if (entry.tainted === true) continue;
     const [path, base] = [entry.path.replace(/\/$/, ''), `namespaces/${entry.uuid}/`];
     const hasSeal = state.get(`${base}core/keyring`) !== undefined;
-    const own = hasSeal ? await openSeal(opening, path, base) : barrier;
+    const own = hasSeal ? await openSeal(opening, path, base, barrier) : barrier;
     const inner = { path, id: entry.id, product: facts.product, parent: namespace };
     const found =
       own && (await openNamespace(opening, own, new OldStorage(state, own, base), inner));
