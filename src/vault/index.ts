@@ -23,6 +23,7 @@ export {
   leaseCreated,
   plannedEndMs,
 } from './leases/issue-lease.ts';
+export { leaseImporter } from './leases/lease-importer.ts';
 export { leasesLeft } from './leases/left-leases.ts';
 export { type RegisteredAccount, type SweptServer, sweepOperation } from './leases/sweep.ts';
 export type { HsmKeyPair, HsmKeys, NamedKeyPair } from './managed-keys/hsm-keys.ts';
@@ -50,6 +51,7 @@ export type { Delivering } from './plugin/delivering.ts';
 export { asDuty, type EndedContext } from './plugin/duty-context.ts';
 export type { Exported, ReadProtected } from './plugin/exported.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
+export type { ImportContext, Importer } from './plugin/importer.ts';
 export type { InForce } from './plugin/in-force.ts';
 export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';
 export {
@@ -97,6 +99,7 @@ export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { newPassword, warningsOfPolicy } from './policy-store/password-operations.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
+export { requireNotHeld } from './records/hold.ts';
 export type { ManagedKey } from './records/managed-key.ts';
 export type { ManagedKeys } from './records/managed-keys.ts';
 export type { MountRef } from './records/mount-record.ts';

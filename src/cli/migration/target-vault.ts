@@ -34,7 +34,24 @@ export class TargetVault {
     return dataOf(response) ?? {};
   }
 
-  #send(method: 'GET' | 'POST', path: string, body?: Payload) {
+  /** Writes, and returns the names of the fields that the cluster has ignored. */
+  async writeAll(path: string, body: Payload): Promise<readonly string[]> {
+    const response = requireResponse(await this.#send('POST', path, body), `Cannot write ${path}`);
+    const inHeader = decodeURIComponent(String(response.headers['x-strongroom-warning'] ?? ''));
+    const inBody = (response.body as { readonly warnings?: string[] | null } | undefined)?.warnings;
+    return (
+      /unrecognized parameters: \[(.*?)\]/
+        .exec(`${inHeader} ${inBody?.join() ?? ''}`)?.[1]
+        ?.split(' ') ?? []
+    );
+  }
+
+  async delete(path: string): Promise<void> {
+    const response = await this.#send('DELETE', path);
+    if (response.status !== 404) requireResponse(response, `Cannot delete ${path}`);
+  }
+
+  #send(method: 'GET' | 'POST' | 'DELETE', path: string, body?: Payload) {
     return this.#http.send({
       method,
       path,

@@ -63,7 +63,7 @@ interface OwnKeyOptions<Known> {
 
 /** Replaces the key with which the vault manages a cloud: on request, and when it is due. */
 export function ownKey<Known>(options: OwnKeyOptions<Known>): {
-  readonly records: Pick<RecordKind, 'ended'>;
+  readonly records: Pick<RecordKind, 'ended' | 'changesOutside'>;
   readonly rotateRoot: Operation;
 } {
   const { engine, rotator, keys, known, rotated, response = {}, answer } = options;
@@ -82,6 +82,7 @@ export function ownKey<Known>(options: OwnKeyOptions<Known>): {
   };
   return {
     records: {
+      changesOutside: () => true,
       // The background job rotates the key when it is due, and completes rotations that were interrupted.
       async ended(c) {
         const { mount } = c;

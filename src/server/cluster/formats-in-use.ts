@@ -7,6 +7,7 @@ import { SEAL_WRAP_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import {
   ACME_FORMAT,
+  IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
   LINKED_FORMAT,
   NEW_KEYS_FORMAT,
@@ -56,13 +57,18 @@ export const PLUGINS: Feature = {
   record: 'format/plugins',
   name: 'external plug-in',
 };
+export const IMPORTED: Feature = {
+  format: IMPORTED_FORMAT,
+  record: 'format/imported',
+  name: 'imported snapshot',
+};
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
-export const MARKED_FEATURES = [TRANSFERS, PLUGINS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
+export const MARKED_FEATURES = [TRANSFERS, IMPORTED, PLUGINS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
 const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */

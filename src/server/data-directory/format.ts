@@ -29,6 +29,8 @@ export const ACME_FORMAT = 4;
 export const TRANSFER_FORMAT = 4;
 /** The format with external plug-ins. An older release could not revoke their leases, or remove their data. */
 export const PLUGINS_FORMAT = 4;
+/** The format with data from another vault's snapshot. An older release would ignore its hold, and refuse its credentials. */
+export const IMPORTED_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

@@ -6,6 +6,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { Operation } from './define-operation.ts';
 import type { DutyContext, EndedContext } from './duty-context.ts';
 import type { ExternalCatalogue } from './external-catalogue.ts';
+import type { Importer } from './importer.ts';
 import type { InForce } from './in-force.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
@@ -88,6 +89,8 @@ export interface RecordKind {
    * gone or has a new deadline. To be called again later, it can throw.
    */
   ended?(c: EndedContext, path: readonly string[], value: Uint8Array): Promise<void>;
+  /** Whether `ended` changes or revokes credentials at another server. In an imported mount, it waits for the cut-over. */
+  changesOutside?(value: Uint8Array): boolean;
   /**
    * If `ended` waits for other servers: how many records are handled at once, in total and in one folder, so that a
    * folder with many records doesn't delay the others.
@@ -157,6 +160,8 @@ export interface Plugin {
   readonly duties?: readonly Duty[];
   /** The kinds of leases that the plug-in issues, by the name that is passed to `issueLease`. */
   readonly leases?: Readonly<Record<string, LeaseKind>>;
+  /** What the plug-in takes from the snapshot of another vault, by the kind of items. */
+  readonly importers?: Readonly<Record<string, Importer>>;
   /** The records that people can search by their names. */
   readonly searching?: Searching;
   /** How the engine's secrets appear in the inventory. */

@@ -71,6 +71,10 @@ export const systemKind = {
   arrival: 91,
   /** Requests for the custodians' consent to an export. In the root namespace only. */
   exportConsent: 92,
+  /** What an import has stored in the built-in mounts. */
+  importNote: 40,
+  /** Maps another vault's id of a namespace to its uuid here, for imported tokens. In the root namespace only. */
+  foreignNamespace: 41,
 } as const;
 
 /** An area of the vault's own records. */

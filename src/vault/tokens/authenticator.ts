@@ -12,6 +12,7 @@ import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { isBatchToken, openBatchToken, sealBatchToken } from './batch-token.ts';
 import { isWithin } from './bound-addresses.ts';
+import { foreignToken } from './foreign-token.ts';
 import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
 import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
@@ -235,9 +236,15 @@ export class Authenticator {
       return { namespace, hash: hashToken(key, token), batch: record, seen: undefined };
     }
     const namespace = namespaceOfToken(token);
-    return namespace === undefined
-      ? undefined
-      : { namespace, hash: hashToken(this.#broughtKey(namespace) ?? key, token), seen: undefined };
+    const found = namespace === undefined ? foreignToken(this.#records, token) : { namespace, text: token };
+    if (found === undefined) return undefined;
+    const hash = hashToken(this.#broughtKey(found.namespace) ?? key, found.text);
+    return { namespace: found.namespace, hash, seen: undefined };
+  }
+
+  /** Where the record of a token is stored if it exists; undefined if the text can't be a token. */
+  locate(token: string): Pick<KnownToken, 'namespace' | 'hash'> | undefined {
+    return this.#identify(this.#tokenKey(), token);
   }
 
   /** The key for token hashes that a namespace has brought from another cluster, so that its tokens stay valid. */

@@ -156,7 +156,10 @@ export const logins: Readonly<Record<string, Thing>> = {
       await vault.write('sys/policies/acl/home', { policy: own });
       await vault.write('apps/data/home/ana', { data: { mine: true } });
       await vault.write(`identity/entity/id/${entity}`, { name: 'ana', metadata: { desk: '7' } });
-      const team = await vault.write('identity/group', { name: 'team', member_entity_ids: [entity] });
+      const team = await vault.write('identity/group', {
+        name: 'team',
+        member_entity_ids: [entity],
+      });
       const all = { name: 'all', member_group_ids: [team.id], policies: ['home'] };
       return { entity, accessor, group: (await vault.write('identity/group', all)).id };
     },
@@ -214,7 +217,9 @@ export const logins: Readonly<Record<string, Thing>> = {
         const found = await vault.write('auth/token/lookup-accessor', { accessor });
         assert.deepEqual(found.policies, ['default', 'reader']);
       }
-      assert.deepEqual(await vault.as(held.child.token).read('cubbyhole/notes/a'), { only: 'mine' });
+      assert.deepEqual(await vault.as(held.child.token).read('cubbyhole/notes/a'), {
+        only: 'mine',
+      });
     },
   },
   'an identity token': {
@@ -254,7 +259,9 @@ export const logins: Readonly<Record<string, Thing>> = {
       const common = { client_id, redirect_uri: CALLBACK };
       const asked = { ...common, scope: 'openid desk', response_type: 'code', state: 's' };
       const ana = vault.as((await asAna(vault)).client_token);
-      const { code } = await ana.ask(`GET ${at}/authorize?${new URLSearchParams(asked)}`);
+      const { code } = await ana.ask(
+        `GET ${at}/authorize?${new URLSearchParams(asked).toString()}`,
+      );
       const redeem = { code, grant_type: 'authorization_code', redirect_uri: CALLBACK };
       const basic = { authorization: `Basic ${base64(`${client_id}:${client_secret}`)}` };
       const { id_token } = await vault.as('').ask(`POST ${at}/token`, redeem, basic);

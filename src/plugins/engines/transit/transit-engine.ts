@@ -1,6 +1,7 @@
 import { SystemRandom } from '../../../lib/index.ts';
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared } from '../first-use.ts';
+import { keyImporter } from './importers.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
 import { rotated } from './keys/new-version.ts';
@@ -60,9 +61,12 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
       'transit.exists': { grpc: 'ALREADY_EXISTS', http: 500, retry: 'never' },
       'transit.no-backup': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
     },
+    importers: { key: keyImporter },
     records: {
       key: {
         number: KEY,
+        // Until the cut-over, the old vault creates the versions of an imported key. They would replace those from here.
+        changesOutside: () => true,
         /** Rotates a key automatically when its latest version has reached its maximum age. */
         async ended({ mount, nowMs, settle }, [name = '']) {
           await settle(async (storage) => {
