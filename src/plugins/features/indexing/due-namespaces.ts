@@ -10,7 +10,8 @@
  * restore, every namespace gets its marks, once. So nothing is missed, whoever has made a change:
  *
  * - A replaced leader or a lost disk: marks, revision and history are replicated, so the next leader continues.
- * - A wrong clock: no mark is removed while a jump of the clock is in doubt.
+ * - A wrong clock: no mark is removed while a jump of the clock is in doubt. If the clock goes back behind the time of
+ *   a visit, that visit may have taken for past what is still to come, so every namespace gets its marks.
  * - Nodes of an earlier release: nothing is stored until all are updated. Until then, every namespace is always due.
  */
 import { SEALED_SPACE, sealedRange, type Uuid } from '../../../barrier/index.ts';
@@ -30,6 +31,7 @@ import {
   addCounts,
   type Counts,
   type DueJob,
+  forgetVisitTime,
   type MarkedUpTo,
   markedUpTo,
   marksOf,
@@ -39,6 +41,7 @@ import {
   settleVisits,
   totalsOf,
   type Visit,
+  visitTimeMs,
 } from './due-records.ts';
 
 /** Marks are written after so many revisions or bytes of keys at the latest: a fifth of the store's history. */
@@ -46,6 +49,8 @@ const BEHIND_MAX = { revisions: 2_000, bytes: 3 * 1024 * 1024 } as const;
 /** The number of namespaces that share a transaction. */
 const AT_ONCE = 200;
 const RETRY_MS = 1_000;
+/** A smaller step back of the clock hides no warning, because the last one comes two days ahead. */
+const CLOCK_BACK_MS = 3_600_000;
 /** The length of the beginning of a store key that names its namespace. */
 const HEAD_BYTES = sealedRange(ROOT_NAMESPACE).start.length;
 const ROOT_ID = hex(ROOT_NAMESPACE);
@@ -113,13 +118,14 @@ export class DueNamespaces implements Disposable {
    * @returns the sums of the latest counts of all namespaces, visited or not.
    */
   async visit({ name }: DueJob, signal: Cancellation, visitor: Visitor): Promise<Counts> {
+    const startMs = this.#deps.clock.wallMs();
     const ofTenant: Visitor = (view, namespace) => {
       signal.throwIfAborted();
       this.#visits.add(1, { job: name });
       return unlessDeleted(visitor(view, namespace));
     };
     const totals = (await this.#mark(signal))
-      ? await this.#visitMarked(name, signal, ofTenant)
+      ? await this.#visitMarked(name, startMs, signal, ofTenant)
       : await this.#visitAll(ofTenant);
     using view = this.#deps.storage.view();
     return addCounts(totals, (await visitor(view, rootNamespace)).counts);
@@ -134,7 +140,12 @@ export class DueNamespaces implements Disposable {
     return totals;
   }
 
-  async #visitMarked(job: string, signal: Cancellation, visitor: Visitor): Promise<Counts> {
+  async #visitMarked(
+    job: string,
+    startMs: number,
+    signal: Cancellation,
+    visitor: Visitor,
+  ): Promise<Counts> {
     const { storage, runner, clock } = this.#deps;
     for (let after: string | undefined; ; ) {
       using view = storage.view();
@@ -148,7 +159,8 @@ export class DueNamespaces implements Disposable {
         visits.push({ ...visit, isDue, id, mark });
         after = id;
       }
-      await runner.run((tx) => settleVisits(tx, job, visits), { signal });
+      const atMs = Math.max(startMs, clock.wallMs());
+      await runner.run((tx) => settleVisits(tx, job, visits, atMs), { signal });
     }
   }
 
@@ -165,11 +177,12 @@ export class DueNamespaces implements Disposable {
 
   /** @returns whether more marks have to be written. */
   async #markSome(signal: Cancellation): Promise<boolean> {
-    const { storage, runner } = this.#deps;
+    const { storage, runner, clock } = this.#deps;
     using view = storage.view();
     const before = markedUpTo(view);
     const wasReplaced = this.#isReplaced;
-    const changed = before && !wasReplaced ? this.#changedSince(before.revision) : undefined;
+    const isAllStale = wasReplaced || clock.wallMs() + CLOCK_BACK_MS < visitTimeMs(view);
+    const changed = before && !isAllStale ? this.#changedSince(before.revision) : undefined;
     const marks = changed ?? new Map<string, Set<DueJob>>();
     let after = changed === undefined ? '' : before?.sweptTo;
     if (after !== undefined) {
@@ -187,7 +200,9 @@ export class DueNamespaces implements Disposable {
         (tx) => {
           for (const [id, jobs] of some)
             for (const { name } of jobs) putMark(tx, name, id, `changed ${next.revision}`);
-          if (waiting.length === 0) putMarkedUpTo(tx, next);
+          if (waiting.length > 0) return;
+          putMarkedUpTo(tx, next);
+          if (isAllStale) forgetVisitTime(tx);
         },
         { signal },
       );

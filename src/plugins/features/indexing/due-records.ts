@@ -10,8 +10,11 @@ import type { RecordArea, StorageTransaction, StorageView } from '../../../vault
 
 /** The kind of these records, and the first parts of their paths. They are on disk, so never change them. */
 const DUE_WORK = 73;
-const [UP_TO, MARK, RESULT, TOTALS] = ['up-to', 'mark', 'result', 'totals'];
+const [UP_TO, MARK, RESULT, TOTALS, VISITED] = ['up-to', 'mark', 'result', 'totals', 'visited'];
 const area: RecordArea = { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind: DUE_WORK };
+
+/** All jobs share the record of the latest visit. It is written only this often, so that they seldom conflict. */
+const VISITED_EVERY_MS = 60_000;
 
 /** A background job that has work in namespaces. */
 export interface DueJob {
@@ -78,6 +81,16 @@ export function putMarkedUpTo(tx: StorageTransaction, upTo: MarkedUpTo): void {
   tx.put(area, [UP_TO], encodeRecord(upTo));
 }
 
+/** The latest time by which a visit has removed a mark; 0 if none has since `forgetVisitTime`. */
+export function visitTimeMs(storage: StorageView): number {
+  return read<{ readonly atMs: number }>(storage, [VISITED])?.atMs ?? 0;
+}
+
+/** Call this in the transaction that begins to mark every namespace. */
+export function forgetVisitTime(tx: StorageTransaction): void {
+  tx.delete(area, [VISITED]);
+}
+
 /** @param mark differs from every mark that an earlier cause has left. */
 export function putMark(tx: StorageTransaction, job: string, id: string, mark: string): void {
   tx.put(area, [MARK, job, id], encodeRecord({ mark }));
@@ -103,11 +116,15 @@ export function totalsOf(storage: StorageView, job: string): Counts {
   return read<Counts>(storage, [TOTALS, job]) ?? {};
 }
 
-/** Stores the results of visits, and removes the marks that they have dealt with. It writes only what has changed. */
+/**
+ * Stores the results of visits, and removes the marks that they have dealt with. It writes only what has changed.
+ * @param atMs the latest time that the visits have used.
+ */
 export function settleVisits(
   tx: StorageTransaction,
   job: string,
   visits: readonly SettledVisit[],
+  atMs: number,
 ): void {
   const before = totalsOf(tx, job);
   let totals = before;
@@ -125,6 +142,8 @@ export function settleVisits(
     if (isDue !== true && read<{ readonly mark: string }>(tx, markPath)?.mark === mark)
       tx.delete(area, markPath);
   }
+  if (visits.some(({ isDue }) => isDue !== true) && atMs > visitTimeMs(tx) + VISITED_EVERY_MS)
+    tx.put(area, [VISITED], encodeRecord({ atMs }));
   if (totals !== before) tx.put(area, [TOTALS, job], encodeRecord(totals));
 }
 

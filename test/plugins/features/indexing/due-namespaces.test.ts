@@ -148,6 +148,28 @@ it('what a wrong clock has shown is corrected when it is right again', async () 
   expect(await ages()).toEqual({ '30d': 2 });
 });
 
+it('a clock that was ahead for longer than anyone doubts it costs an idle tenant no warning', async () => {
+  await v.call('namespace.enableAuth', { path: 'apps', type: 'approle' }, inside);
+  const role = { mount: 'apps', role: 'ci' };
+  await v.call('approle.putRole', role, inside);
+  await v.call('approle.createSecretId', { ...role, ttlMs: 70 * DAY_MS }, inside);
+  v.clock.advance(57 * DAY_MS);
+  v.clock.wallErrorMs = 400 * DAY_MS;
+  expect(await ages()).toEqual({ older: 2 });
+  v.clock.wallErrorMs = 0;
+  expect(await ages()).toEqual({ '90d': 2 });
+  const ahead = await v.inventory.lookAhead(signal);
+  expect(ahead?.endings).toMatchObject([{ namespace: 'shop', kind: 'secret-id' }]);
+  expect(await visited()).toEqual(['shop']);
+});
+
+it('a round that began with a wrong clock is repeated', async () => {
+  v.clock.jumpBy(400 * DAY_MS);
+  expect(await visited(async () => v.clock.jumpBy(0))).toEqual(['idle', 'shop']);
+  expect(await visited()).toEqual(['idle', 'shop']);
+  expect(await visited()).toEqual([]);
+});
+
 it("a tenant's lagging program is counted until it has read the secret", async () => {
   const read = async () => {
     await v.call('kv.get', { mount: 'kv', path: 'db' }, { ...inside, consumer: 'billing' });
