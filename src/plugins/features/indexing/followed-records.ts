@@ -192,8 +192,12 @@ export class FollowedRecords<Area> implements Disposable {
     return () => this.#work < untilWork || clock.monotonicMs() <= untilMs;
   }
 
-  /** Processes the next changes, or reads the next records. @returns false if the node is sealed. */
-  async step(): Promise<boolean> {
+  /**
+   * Processes the next changes, or reads the next records.
+   * @param wanted the namespace that a query waits for. Once it is read, its changes don't wait until others are.
+   * @returns false if the node is sealed.
+   */
+  async step(wanted?: Uuid): Promise<boolean> {
     this.#work += STEP_WORK;
     const open = this.#backend.barrier();
     if (open === undefined) return false;
@@ -202,8 +206,10 @@ export class FollowedRecords<Area> implements Disposable {
     const barrier = this.#barrier.aside;
     // Changes wait while records are read, so that each is processed only once. The number of waiting changes is
     // limited.
-    if (this.#unread.length > 0 && this.#pending.size < PENDING_MAX / 2)
-      await this.#readOn(barrier);
+    const isUrgent =
+      this.#pending.size >= PENDING_MAX / 2 ||
+      (this.#pending.size > 0 && wanted !== undefined && this.hasRead(wanted));
+    if (this.#unread.length > 0 && !isUrgent) await this.#readOn(barrier);
     else await this.#takeUpChanges(barrier);
     this.#checkCapacity();
     return true;

@@ -85,7 +85,7 @@ export class SearchPace implements Disposable {
     if (this.names.waiting > 0) this.#wake();
     const mayGoOn = this.names.catchUpBudget(this.#clock, waitMs);
     while (this.names.stateOf(namespace) !== 'whole' && this.names.waiting > 0 && mayGoOn()) {
-      await this.#step();
+      await this.#step(namespace);
       if (this.#hasFailed) return;
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -120,9 +120,9 @@ export class SearchPace implements Disposable {
   }
 
   /** Indexes the next names. Never rejects, because requests wait for it, too. */
-  #step(): Promise<void> {
+  #step(wanted?: Uuid): Promise<void> {
     this.#steps = this.#steps.then(async () => {
-      const isDone = await runGuarded(this.#deps, JOB, () => this.names.step());
+      const isDone = await runGuarded(this.#deps, JOB, () => this.names.step(wanted));
       this.#hasFailed = isDone !== true;
       this.#updateMetrics();
     });

@@ -137,11 +137,11 @@ export class SearchedNames implements Disposable {
     return this.#records.catchUpBudget(clock, forMs);
   }
 
-  /** Processes the next changes, or reads the next records. @returns false if the node is sealed. */
-  step(): Promise<boolean> {
+  /** See `FollowedRecords.step`. */
+  step(wanted?: Uuid): Promise<boolean> {
     if (this.#hasNewNamespace) this.#dropUnneeded();
     if (this.#leaving[0]?.next().done === true) this.#leaving.shift();
-    return this.#records.step();
+    return this.#records.step(wanted);
   }
 
   /** Returns a mount's index; undefined if none of its records has been read yet, or if it can't be searched. */

@@ -1,9 +1,11 @@
 import { expect, it, vi } from 'vitest';
+import { fromHex } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import { kvEngine } from '../../../../src/plugins/engines/index.ts';
 import { SearchPace } from '../../../../src/plugins/features/search/search-pace.ts';
 import { ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { storageOf } from '../../../../src/vault/storage/index.ts';
+import { addTenant } from '../../../harness/tenants.ts';
 import { json, SteppedClock, startVault } from '../../../harness/vault.ts';
 
 it('many writes are indexed promptly after a search, but not after the regular inventory', async () => {
@@ -60,3 +62,22 @@ it.each([
     expect(pace.names.stateOf(ROOT_NAMESPACE)).toBe(state);
   },
 );
+
+it("a search finds a recent write without waiting until another tenant's names are read", async () => {
+  await using v = await startVault();
+  const tenant = fromHex(await addTenant(v, 'shop'));
+  using pace = new SearchPace({
+    backend: v.backend,
+    storage: storageOf(v.backend),
+    engines: [kvEngine()],
+    clock: new SteppedClock(),
+    log: quietLogger,
+    metrics: quietMetrics,
+  });
+  await pace.catchUp(ROOT_NAMESPACE, 30);
+  pace.names.need(tenant, 'inventory');
+  await v.call('kv.put', { mount: 'secret', path: 'new', data: json({ a: 'b' }) });
+  await pace.catchUp(ROOT_NAMESPACE, 30);
+  expect(pace.names.stateOf(ROOT_NAMESPACE)).toBe('whole');
+  expect(pace.names.hasRead(tenant)).toBe(false);
+});
