@@ -8,8 +8,8 @@ import { azureRolesCheck } from './azure-roles-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { Facts } from './facts.ts';
-import { renewalsCheck } from './renewals-check.ts';
 import { pluginCheck } from './plugin-check.ts';
+import { renewalsCheck } from './renewals-check.ts';
 
 const checks: readonly Check[] = [
   ...clusterChecks,

@@ -68,7 +68,14 @@ export const ENGINE_FEATURES = {
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
-export const MARKED_FEATURES = [TRANSFERS, IMPORTED, PLUGINS, ...Object.values(ENGINE_FEATURES), KEY_RECORDS, LINKS];
+export const MARKED_FEATURES = [
+  TRANSFERS,
+  IMPORTED,
+  PLUGINS,
+  ...Object.values(ENGINE_FEATURES),
+  KEY_RECORDS,
+  LINKS,
+];
 const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** On the leader: rejects the first use of a feature unless all nodes know it. @throws StrongroomError `cluster.change-refused` */

@@ -19,7 +19,15 @@ import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
-import { ENGINE_FEATURES, type Feature, IMPORTED, KEY_RECORDS, LINKS, PLUGINS, prepareFormat } from '../cluster/formats-in-use.ts';
+import {
+  ENGINE_FEATURES,
+  type Feature,
+  IMPORTED,
+  KEY_RECORDS,
+  LINKS,
+  PLUGINS,
+  prepareFormat,
+} from '../cluster/formats-in-use.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';

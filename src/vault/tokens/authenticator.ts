@@ -236,7 +236,8 @@ export class Authenticator {
       return { namespace, hash: hashToken(key, token), batch: record, seen: undefined };
     }
     const namespace = namespaceOfToken(token);
-    const found = namespace === undefined ? foreignToken(this.#records, token) : { namespace, text: token };
+    const found =
+      namespace === undefined ? foreignToken(this.#records, token) : { namespace, text: token };
     if (found === undefined) return undefined;
     const hash = hashToken(this.#broughtKey(found.namespace) ?? key, found.text);
     return { namespace: found.namespace, hash, seen: undefined };
