@@ -46,7 +46,8 @@ const key: Importer<Pem> = {
     const { publicKey } = softwareKey(wanted.pkcs8);
     await forget(c, 'key', (await keyFor(c, publicKey))?.id);
     takeName(c, 'key', name);
-    await putKey(c, wanted);
+    // An import has a format that includes all types of keys.
+    await putKey(c, wanted, () => Promise.resolve());
     await adoptKey(c, id, publicKey);
   },
   remove: (c, id) => forget(c, 'key', id),
