@@ -114,10 +114,10 @@ async function start(
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
   await requireNativeCode(config, log);
-  closers.add('memory metrics', reportMemory(metrics));
   // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
   await deleteCopies(config.dataDir);
+  closers.add('memory metrics', reportMemory(metrics));
   const reload = closers.own('reload', new Reload(live, askPin, log));
   const prestarted = closers.own('HSM processes', new PrestartedProcesses(systemClock));
   const platform = {
