@@ -179,6 +179,12 @@ export class KeyringKeeper implements Disposable {
   prepareTakeOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
     const [own, present] = [this.#root, this.#barrier];
     if (own === undefined || present === undefined) throw sealed();
+    if (this.#isOfNextRoot(own)) {
+      throw new StrongroomError(
+        'seal.sealed',
+        'Cannot restore: the root key was rotated, and this node does not have the new one yet; retry',
+      );
+    }
     using keyring = this.#openSnapshotKeyring(foreign);
     using barrier = this.#barrierOver(keyring);
     const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring)]]);

@@ -20,6 +20,8 @@ import { type Logger, quietLogger, quietMetrics } from '../../../lib/telemetry/i
 import { decodeLayout, LAYOUT_RECORD } from '../../../seal/index.ts';
 import {
   openStore,
+  type Read,
+  type Revision,
   type Store,
   type Transaction,
   type TransactionResult,
@@ -96,11 +98,16 @@ interface RestorePlan {
   readonly spared: boolean;
   /** Records that are written at the end, by name. */
   readonly last: ReadonlyMap<string, Uint8Array>;
+  /** The root that the keyring in `last` is sealed under. */
+  readonly rootId: string | undefined;
 }
 
 /**
  * Saves and restores snapshots for operators. A restore goes through the log like any write, in batches. Its marker
  * keeps every node from serving half of it. If it is interrupted, it is run again.
+ *
+ * Its first and last entries apply only while the cluster has the root key under which the snapshot's keyring was
+ * sealed again. The log decides that, so it holds whichever leader rotates the root, and whatever its disk and clock do.
  */
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions;
@@ -153,7 +160,8 @@ export class SnapshotKeeper {
       const spared = this.#has(SPARED_RECORD);
       const revivesTokens = isForeign || options.reviveTokens;
       if (!revivesTokens && !spared) this.#requireLasting(staged, options.token ?? '');
-      const isOfPresentRoot = !isForeign && rootIdOf(staged) === rootIdOf(this.#options.store);
+      const rootId = rootIdOf(this.#options.store);
+      const isOfPresentRoot = !isForeign && rootIdOf(staged) === rootId;
       const last = await this.#options.takeOver(
         { store: staged, clusterId, isOfPresentRoot },
         options.shares,
@@ -172,6 +180,7 @@ export class SnapshotKeeper {
         spared,
         spendable: revivesTokens ? [] : await this.#spendable(),
         last,
+        rootId,
       });
       for (const warning of [...undone, ...(await this.#continue(counters))])
         options.onWarning?.(warning);
@@ -224,7 +233,7 @@ export class SnapshotKeeper {
   }
 
   /** Records that a restore is in progress, after everything that is needed to continue it. */
-  async #begin({ marker, spendable }: RestorePlan): Promise<void> {
+  async #begin({ marker, spendable, rootId }: RestorePlan): Promise<void> {
     const begun: Write = { kind: 'put', key: systemKey(RESTORING_RECORD), value: marker };
     const writes: Write[] = [];
     if (!this.#has(RESTORING_RECORD)) {
@@ -235,7 +244,21 @@ export class SnapshotKeeper {
         writes.push({ kind: 'put', key: systemKey(`${SPENDABLE_RECORDS}${at}`), value });
       }
     }
-    await this.#write([...writes, begun]);
+    await this.#write([...writes, begun], this.#requireRoot(rootId));
+  }
+
+  /** Returns the condition that the cluster still has this root. No node could decrypt a keyring under another one. */
+  #requireRoot(rootId: string | undefined): readonly Read[] {
+    const { store } = this.#options;
+    if (rootIdOf(store) !== rootId) {
+      throw new StrongroomError(
+        'store.conflict',
+        'Cannot restore: the root key was rotated meanwhile; run the restore again',
+      );
+    }
+    using view = store.view();
+    const key = systemKey(LAYOUT_RECORD);
+    return [{ key, revision: view.get(key)?.revision ?? (0 as Revision) }];
   }
 
   #has(record: string, store = this.#options.store): boolean {
@@ -302,7 +325,7 @@ export class SnapshotKeeper {
     await this.#clear(spared);
     await this.#fill(staged, plan);
     // In one transaction, so that no crash leaves keys that do not fit the records.
-    const done = await this.#write([
+    const writes: Write[] = [
       ...[...plan.last].map(([name, value]) => ({
         kind: 'put' as const,
         key: systemKey(name),
@@ -312,7 +335,8 @@ export class SnapshotKeeper {
       { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
       { kind: 'delete', key: systemKey(RESTORING_RECORD) },
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },
-    ]);
+    ];
+    const done = await this.#write(writes, this.#requireRoot(plan.rootId));
     log.warn({ revision: done }, 'Restored the snapshot');
     return done;
   }
@@ -392,9 +416,9 @@ export class SnapshotKeeper {
     }
   }
 
-  async #write(writes: readonly Write[]): Promise<number> {
+  async #write(writes: readonly Write[], reads: readonly Read[] = []): Promise<number> {
     const limit = AbortSignal.timeout(WRITE_MS);
-    const result = await this.#options.commit({ reads: [], writes }, limit);
+    const result = await this.#options.commit({ reads, writes }, limit);
     if (result.kind === 'committed') return result.revision;
     throw new StrongroomError('store.conflict', 'Cannot restore: the state was changed meanwhile');
   }
