@@ -176,6 +176,10 @@ export class LevelStore implements Store {
     return this.#options.hub.watch(prefix, from, signal, needs);
   }
 
+  holdChanges(after: () => number, signal: Cancellation): void {
+    this.#options.hub.hold(after, signal);
+  }
+
   onApplied(listener: AppliedListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -40,6 +40,12 @@ export interface Store extends StateMachine, AsyncDisposable {
     signal: Cancellation,
     needs?: WatchNeeds,
   ): AsyncIterable<readonly WatchEvent[]>;
+  /**
+   * Protects changes from the budget for caches, for a watch that may be resumed here, until `signal` aborts. The
+   * window's own limits still apply.
+   * @param after returns the revision after which that watch would continue now.
+   */
+  holdChanges(after: () => number, signal: Cancellation): void;
   /** Calls the listener after each applied batch, for caches. Returns a function that unsubscribes. */
   onApplied(listener: AppliedListener): () => void;
   /**

@@ -40,7 +40,7 @@ interface Moment {
   readonly events: readonly WatchEvent[] | undefined;
 }
 
-/** A running watch. */
+/** A running watch, or one that will be resumed. */
 interface Reader {
   /** The last revision whose changes were all reported. */
   shown: number;
@@ -49,7 +49,7 @@ interface Reader {
 
 /**
  * The recent changes, for watchers. Watchers read this shared list at their own pace and have no queues of their own.
- * One that falls behind the window gets an error. The budget for caches only takes changes that no running watch needs.
+ * One that falls behind the window gets an error. The budget for caches only takes changes that no reader needs.
  */
 export class WatchHub implements BudgetedCache {
   readonly #window: WatchWindow;
@@ -83,6 +83,16 @@ export class WatchHub implements BudgetedCache {
 
   clear(): void {
     this.#releaseTo(0);
+  }
+
+  /** See `Store.holdChanges`. */
+  hold(after: () => number, signal: Cancellation): void {
+    this.#readers.add({
+      get shown() {
+        return after();
+      },
+      signal,
+    });
   }
 
   /** Adds the changes of one revision. */
@@ -279,7 +289,8 @@ export class WatchHub implements BudgetedCache {
     for (const reader of this.#readers) {
       // A cancelled watch may never be resumed to remove itself.
       if (reader.signal.aborted) this.#readers.delete(reader);
-      else upTo = Math.min(upTo, reader.shown);
+      // A reader that has fallen behind the window has no use for the rest.
+      else if (reader.shown >= this.#floor) upTo = Math.min(upTo, reader.shown);
     }
     for (;;) {
       const moment = this.#moments[this.#first];

@@ -49,3 +49,15 @@ it('a slow watch loses no change to the budget, and holds none once it is cancel
   hub.clear();
   expect(hub.bytes).toBeLessThan(3 * MIB);
 });
+
+it('changes are held for a watch that will be resumed, unless it has fallen behind the window', async () => {
+  const hub = filledHub();
+  const { signal } = new AbortController();
+  hub.advance(20);
+  hub.forget(3);
+  hub.hold(() => 2, signal);
+  hub.hold(() => 15, signal);
+  hub.clear();
+  expect(hub.bytes).toBeLessThan(6 * MIB);
+  expect(await revisionsOf(hub.watch(ALL, rev(16), signal))).toEqual([16, 17, 18, 19, 20]);
+});

@@ -24,8 +24,8 @@ type Webhook = NodeConfig['changes']['webhooks'][number];
 const MARKS = 'changes/told/';
 const EVENTS_MAX = 100;
 const PAUSE = { minMs: 250, maxMs: 30_000 };
-/** Without changes to send, the revision is recorded this often, so that it stays among the stored changes. */
-const QUIET_REVISIONS = 5_000;
+/** Without changes to send, the revision is recorded this often, so that it stays within even a small node's window. */
+const QUIET_REVISIONS = 500;
 const WRITE_MS = 15_000;
 
 interface Parts {
@@ -41,7 +41,7 @@ interface Parts {
  * sends a message again until the receiver accepts it. So does the next leader, so a message may arrive twice.
  */
 export async function openChangeWebhooks(
-  { config, participation, records, clock, log, metrics }: Foundation,
+  { config, participation, store, records, clock, log, metrics }: Foundation,
   { changes }: Service,
 ): Promise<AsyncDisposable> {
   const posts = metrics.counter({
@@ -58,6 +58,7 @@ export async function openChangeWebhooks(
       address: { ...(await addressOf(hook)), signature: signatureOf(hook, clock) },
     });
   }
+  const holds = hooks.map(({ hook }) => holdUnsent(store, records, hook.name));
   let lead = new CancelSource();
   let senders: readonly Promise<void>[] = [];
   const stop = () => lead.abort(new StrongroomError('raft.not-leader', 'Another node sends them'));
@@ -77,8 +78,26 @@ export async function openChangeWebhooks(
     async [Symbol.asyncDispose]() {
       unlisten();
       stop();
+      for (const release of holds) release();
       await Promise.all(senders);
     },
+  };
+}
+
+/**
+ * Retains the changes after a receiver's mark, because no watch runs between two attempts or on the node that leads next.
+ * @returns a function that ends this.
+ */
+function holdUnsent(store: Foundation['store'], records: SystemRecords, name: string): () => void {
+  let mark = markOf(records, name);
+  const unlisten = records.onChange(MARKS + name, () => {
+    mark = markOf(records, name);
+  });
+  const held = new AbortController();
+  store.holdChanges(() => mark || store.revision, held.signal);
+  return () => {
+    unlisten();
+    held.abort();
   };
 }
 

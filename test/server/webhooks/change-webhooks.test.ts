@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { StrongroomError, systemClock } from '../../../src/lib/index.ts';
+import { memoryBudget, StrongroomError, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import { kvEngine } from '../../../src/plugins/engines/index.ts';
 import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
@@ -61,14 +61,15 @@ async function listen() {
 const watch: Service['changes'] = (asked) => watchForNode(v.backend, [kvEngine()], asked);
 
 /** Sends notifications like the leader. */
-async function report(path = 'secret/app', changes: Service['changes'] = watch) {
+async function report(path = 'secret/app', changes: Service['changes'] = watch, leads = true) {
   const signingKeyFile = join(temporaryFolder(), 'key');
   writeFileSync(signingKeyFile, `whsec_${KEY.toString('base64')}\n`);
   const hook = { name: 'deploy', to: receiver.to, signingKeyFile, namespace: '', path };
   const records = new SystemRecords(v.store, (tx, signal) => v.backend.commit(tx, signal));
   const foundation = {
     config: { changes: { webhooks: [hook] } },
-    participation: { isLeader: () => true, onLeading: () => () => {} },
+    participation: { isLeader: () => leads, onLeading: () => () => {} },
+    store: v.store,
     records,
     clock: systemClock,
     log: quietLogger,
@@ -119,6 +120,18 @@ it('a webhook gets the messages that it did not accept, also from the next leade
   receiver.state.status = 204;
   await using _ = await report();
   await expect.poll(paths).toEqual(['app/first', 'app/second', 'app/third']);
+});
+
+it('an idle follower retains the changes that a webhook has not got, and sends them when it leads', async () => {
+  await (await report())[Symbol.asyncDispose]();
+  {
+    await using _follower = await report('secret/app', watch, false);
+    await put('app/db');
+    for (let at = 0; at < 40; at++) await put(`other/${at}`, 'x'.repeat(100_000));
+    memoryBudget.release();
+  }
+  await using _ = await report();
+  await expect.poll(paths).toEqual(['app/db']);
 });
 
 it('a webhook is notified when changes were missed, because they are not retained forever', async () => {
