@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sealPage } from '../../../src/plugins/features/export/transfer-page.ts';
+import { systemKind } from '../../../src/vault/index.ts';
 import { engines } from '../../harness/everything/engines.ts';
 import { logins } from '../../harness/everything/logins.ts';
 import type { Json } from '../../harness/everything/vault-api.ts';
@@ -124,6 +126,29 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     expect((await deliver(changed.toString('base64'))).status).toBe(400);
     expect((await deliver(end)).status).toBe(409);
     expect((await there.api.send('GET sys/namespaces/sealed')).status).toBe(404);
+  });
+
+  it('stores nothing outside the new path, whatever the pages say', async () => {
+    const { recipient } = await there.api.read('sys/export/arrival?at=forged');
+    const deliver = async (number: number, content: Json) => {
+      const sealed = await sealPage({ ...content, format: 1, secret: 's', number }, recipient);
+      const page = Buffer.from(sealed).toString('base64');
+      return (await there.api.send('POST sys/export/arrival', { at: 'forged', page })).status;
+    };
+    const [root, fresh] = ['00'.repeat(16), '12'.repeat(16)];
+    const planWith = (uuid: string, more: object) => {
+      const namespaces = [{ below: '', record: { uuid, createdAtMs: 1 } }];
+      return { kind: 'plan', plan: { dataFormat: 1, types: [], namespaces, ...more } };
+    };
+    const mount = { uuid: fresh, type: 'kv1', description: '', options: {}, createdAtMs: 1 };
+    expect(await deliver(0, planWith(root, {}))).toBe(400);
+    expect(await deliver(0, planWith(root, { mount }))).toBe(400);
+
+    expect(await deliver(0, planWith(fresh, { into: { namespace: root, path: 'x' } }))).toBe(204);
+    const value = Buffer.from(JSON.stringify({ ...mount, uuid: '34'.repeat(16) }));
+    const records = [[root, systemKind.mount, ['planted'], value.toString('base64'), null]];
+    expect(await deliver(1, { kind: 'records', part: 0, records })).toBe(204);
+    expect(await there.api.read('sys/mounts')).not.toHaveProperty(['planted/']);
   });
 
   it('copies a namespace without its tokens, a mount and a folder, and replaces nothing', async () => {

@@ -186,9 +186,10 @@ async function begin(
   deps: ExportDeps,
   c: ProcedureContext,
   arrival: Arrival,
-  { plan, secret }: Extract<TransferPage, { kind: 'plan' }>,
+  { plan: sent, secret }: Extract<TransferPage, { kind: 'plan' }>,
 ): Promise<void> {
   const { core } = deps;
+  const plan = checkedPlan(deps, sent);
   if (plan.dataFormat > deps.controls().dataFormat)
     throw refused('it comes from a newer release; update this cluster first');
   const unknown = plan.types.filter((type) => !core.engines.some((own) => own.type === type));
@@ -210,6 +211,21 @@ async function begin(
     arrival.put(storage, 'staged', staged);
     arrival.put(storage, 'progress', { secret, nextPage: 1, move: plan.move?.id ?? '' });
   });
+}
+
+/**
+ * Takes only the known fields of a plan, and only one mount or one tree of namespaces. Anybody can seal a page for this
+ * cluster, and a plan decides where records are stored and what a discard erases.
+ */
+function checkedPlan({ exported }: ExportDeps, sent: TransferPlan): TransferPlan {
+  const { dataFormat, move, namespaces, mount, types, isSealWrapped } = sent;
+  const common = { dataFormat, namespaces, types, isSealWrapped };
+  if (mount === undefined) {
+    const isPlain = namespaces.every(({ record }) => !record.leaving && !record.deleting);
+    if (isPlain && namespaces[0]?.below === '') return { ...common, ...(move && { move }) };
+  } else if (namespaces.length === 0 && exported[mount.type]?.isCopyable === true)
+    return { ...common, mount };
+  throw refused('its plan is neither one secrets engine nor one namespace');
 }
 
 async function receive(
