@@ -101,6 +101,15 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     expect((await api.send('GET kv/key')).status).toBe(307);
   });
 
+  it('sends a tenant again that was deleted there before the move finished', async () => {
+    await tenant('undone');
+    const { pageAt, deliver } = await beginMove('undone');
+    for (const number of [0, 1, 2]) await deliver((await pageAt(number)).page);
+    await there.api.ask('DELETE sys/namespaces/undone');
+    expect(await here.run(command('undone --move'))).toMatchObject({ status: 0 });
+    expect(await there.api.in('undone').read('kv/key')).toEqual({ value: 'canary' });
+  });
+
   it('accepts writes again after --cancel, and sends no last page', async () => {
     const api = await tenant('stays');
     const { pageAt, deliver } = await beginMove('stays');

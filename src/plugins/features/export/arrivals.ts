@@ -70,6 +70,8 @@ interface Progress {
   /** The namespace of the latest page, whose key exists. */
   readonly part?: number;
   readonly move: string;
+  /** For a move that has arrived: the id of its namespace in hex. */
+  readonly namespace?: string | undefined;
   /** Set when everything is served. */
   readonly receipt?: string;
 }
@@ -92,7 +94,11 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
       run: {
         kind: 'read',
         async handle({ storage }, request) {
-          const { move = '', receipt, secret } = new Arrival(request.at).progress(storage) ?? {};
+          const {
+            move = '',
+            receipt,
+            secret,
+          } = stateOf(deps, storage, new Arrival(request.at)) ?? {};
           const state = secret === undefined ? '' : receipt === undefined ? 'arriving' : 'arrived';
           const recipient = await recipientOf(deps.core.records.barrier());
           return { recipient, state, move, receipt };
@@ -130,7 +136,7 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
         kind: 'write',
         handle({ storage }, request) {
           const arrival = new Arrival(request.at);
-          const { receipt, move } = arrival.progress(storage) ?? {};
+          const { receipt, move } = stateOf(deps, storage, arrival) ?? {};
           if (receipt === undefined) arrival.discard(storage, []);
           else if (move !== '' && move === request.move)
             throw refused('it has arrived, and is served here; finish the move instead', 'discard');
@@ -139,6 +145,14 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
       },
     }),
   ];
+}
+
+/** A namespace that was deleted after it arrived has no receipt, because the sender would erase the last copy. */
+function stateOf({ core }: ExportDeps, storage: StorageView, arrival: Arrival) {
+  const progress = arrival.progress(storage);
+  if (progress?.namespace === undefined) return progress;
+  const { uuid, movedTo } = core.namespaces.find(arrival.path);
+  return movedTo !== undefined || hex(uuid) === progress.namespace ? progress : undefined;
 }
 
 /** The records of the transfer to one path. */
@@ -264,7 +278,8 @@ async function receive(
       );
     await activate(storage, arrival, found.staged);
     arrival.put(storage, 'staged');
-    arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt });
+    const namespace = found.staged.move && found.staged.namespaces[0]?.record.uuid;
+    arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt, namespace });
   });
 }
 
