@@ -125,6 +125,25 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect((await read(id, 'transit', 'keys/locked')).status).toBe(403);
   });
 
+  it('lets a consent not count for another mount that is moved to its path', async () => {
+    for (const at of ['trial', 'real']) {
+      await node.api.write(`sys/mounts/${at}`, { type: 'transit' });
+      await node.api.write(`${at}/keys/k`);
+    }
+    const agreed = async (to: string) => {
+      const { id } = await node.api.write('sys/export/consent', { path: 'trial', to, recipient });
+      await node.agree(id);
+      return id;
+    };
+    const [plain, consent] = [await agreed('archive'), await agreed('cluster')];
+    await node.api.ask('DELETE sys/mounts/trial');
+    await node.api.write('sys/remount', { from: 'real', to: 'trial' });
+    const read = `GET sys/export/protected?consent=${plain}&at=trial&item=keys/k`;
+    expect((await node.api.send(read)).status).toBe(403);
+    const send = { consent, path: 'trial' };
+    expect((await node.api.send('POST sys/export/send', send)).status).toBe(403);
+  });
+
   it('needs as many different custodians as the threshold, and survives a mistyped share', async () => {
     const slot = { kind: 'shamir', shares: 3, threshold: 2 };
     const [first, second] = (await node.api.write('sys/seal/slots/people', slot)).shares;

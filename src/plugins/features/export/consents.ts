@@ -17,7 +17,7 @@ import {
 } from '../../../vault/index.ts';
 import { systemArea } from '../../../vault/records/index.ts';
 import type { ExportDeps, ShareAgreement } from './export-deps.ts';
-import { describeScope, pathField, scopeFields, scopeOf } from './export-scope.ts';
+import { identifyScope, pathField, scopeFields, scopeOf } from './export-scope.ts';
 
 const CONSENT_MS = 24 * 3_600_000;
 const CONSENTS_IN_NAMESPACE_MAX = 16;
@@ -35,6 +35,8 @@ export interface Consent extends MessageOf<typeof destinationFields> {
   readonly accessor: string;
   readonly namespace: string;
   readonly mount: string;
+  /** In hex; "" for a namespace. Another mount can be moved to the same path. */
+  readonly mountId: string;
   readonly folder: string;
   readonly expiresAtMs: number;
   readonly isGranted: boolean;
@@ -164,7 +166,7 @@ export class Consents {
     const { to, recipient, newAddress } = request;
     requireDestination(request);
     const scope = scopeOf(this.#deps.core, c, request.path);
-    const asked = { tokenHash: caller.hash, ...describeScope(scope), to, recipient, newAddress };
+    const asked = { tokenHash: caller.hash, ...identifyScope(scope), to, recipient, newAddress };
     const folder = hex(c.namespace.uuid).slice(0, NAMESPACE_DIGITS);
     const id = folder + createHash('sha256').update(encodeRecord(asked)).digest('hex').slice(0, 24);
     let open = 0;
@@ -286,7 +288,7 @@ function givenTo(agreement: ShareAgreement): number {
   }
 }
 
-function shown(consent: Consent): Omit<Consent, 'tokenHash'> {
-  const { tokenHash: _, ...rest } = consent;
+function shown(consent: Consent): Omit<Consent, 'tokenHash' | 'mountId'> {
+  const { tokenHash: _, mountId: _id, ...rest } = consent;
   return rest;
 }

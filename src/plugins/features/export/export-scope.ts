@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { hex, invalidRequest } from '../../../lib/index.ts';
 import {
   CallerRights,
   folderSegments,
@@ -70,17 +70,22 @@ export function scopeOf(
 
 /** Whether a scope contains a whole mount. The scope's `mount` is "" for a namespace. */
 export function containsMount(
-  scope: { readonly namespace: string; readonly mount: string; readonly folder: string },
+  scope: ReturnType<typeof identifyScope>,
   namespace: NamespaceRef,
-  mount: string,
+  mount: MountRef,
 ): boolean {
   const below = relativePath({ ...namespace, path: scope.namespace }, namespace);
   if (scope.mount === '') return below !== undefined;
-  return below === '' && scope.mount === mount && scope.folder === '';
+  return below === '' && scope.mountId === hex(mount.uuid) && scope.folder === '';
 }
 
 export function describeScope({ namespace, mount, folder }: ExportScope) {
   return { namespace: namespace.path, mount: mount?.path ?? '', folder: folder.join('/') };
+}
+
+/** A scope as a consent stores it. */
+export function identifyScope(scope: ExportScope) {
+  return { ...describeScope(scope), mountId: scope.mount ? hex(scope.mount.uuid) : '' };
 }
 
 export const scopeFields = {

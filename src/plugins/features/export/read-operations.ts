@@ -90,18 +90,15 @@ export function readOperations(deps: ExportDeps): readonly Operation[] {
       run: {
         kind: 'read',
         handle(c, { consent, at, item }) {
+          const mount = requireMount(c, at);
           // A consent to a transfer lets keys leave only sealed for the other cluster.
           requireConsent(
             c,
             consent,
-            (given) => given.to !== 'cluster' && containsMount(given, c.namespace, at),
+            (given) => given.to !== 'cluster' && containsMount(given, c.namespace, mount),
           );
           new CallerRights(c).demand(`${at}/${item}`, 'read');
-          const found = protectedPart(
-            deps,
-            { storage: c.storage, mount: requireMount(c, at) },
-            item,
-          );
+          const found = protectedPart(deps, { storage: c.storage, mount }, item);
           if (typeof found === 'string') return { withheld: found };
           return { fields: found === undefined ? '' : JSON.stringify(found) };
         },

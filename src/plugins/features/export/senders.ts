@@ -9,7 +9,7 @@ import {
 } from '../../../vault/index.ts';
 import { type Consent, consentField, requireConsent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
-import { type Asking, describeScope, pathField, scopeOf } from './export-scope.ts';
+import { type Asking, identifyScope, pathField, scopeOf } from './export-scope.ts';
 import { beginMove } from './move-operations.ts';
 import { outgoingPages } from './outgoing-pages.ts';
 import { interrupted, PAGE_FORMAT, type PageContent, sealPage } from './transfer-page.ts';
@@ -119,13 +119,13 @@ export class Senders {
     const { caller, namespace, wrapMs, nowMs } = c;
     const { result: scope } = await c.transact((storage) => {
       const found = scopeOf(this.#deps.core, { storage, caller, namespace, wrapMs }, path);
-      const asked = describeScope(found);
+      const asked = identifyScope(found);
       requireConsent(
         { storage, caller, nowMs },
         id,
         (given) =>
           given.namespace === asked.namespace &&
-          given.mount === asked.mount &&
+          given.mountId === asked.mountId &&
           given.folder === asked.folder,
       );
       return found;
