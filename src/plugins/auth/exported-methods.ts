@@ -19,6 +19,7 @@ const jwt = { protectedItems: { config: ofConfig(jwtKinds.config, 'oidcClientSec
 /** How each auth method is exported, by its type. */
 export const exportedMethods: Readonly<Record<string, Exported>> = {
   userpass: {
+    otherNames: (_storage, _mount, name) => [name.toLowerCase()],
     protectedItems: {
       'users/{name}'(c, name) {
         const hash = users.read(c, name)?.password;

@@ -15,9 +15,10 @@ import { kinds as kvKinds } from './kv/secret.ts';
 import { SECRET } from './kv1/plain-secret.ts';
 import { readRecord } from './pki/mount-records.ts';
 import { type KeyRecord as PkiKey, kinds as pkiKinds } from './pki/records.ts';
+import { otherNamesOf } from './pki/references.ts';
 import { brokers, CURRENT, roots as rabbitmqRoots } from './rabbitmq/records.ts';
 import { kinds as kubernetesKinds } from './service-accounts/records.ts';
-import { type Issuer, requireIssuer } from './ssh/issuers.ts';
+import { type Issuer, otherNamesOfIssuer, requireIssuer } from './ssh/issuers.ts';
 import { privateKeyText } from './ssh/openssh/private-key.ts';
 import { kinds as sshKinds } from './ssh/records.ts';
 import { KEY as TOTP_KEY, type StoredKey as TotpKey } from './totp/records.ts';
@@ -66,6 +67,7 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
   },
   pki: {
     isCopyable: true,
+    otherNames: otherNamesOf('key'),
     managedKeyOf: (kind, value) =>
       kind === pkiKinds.key ? decodeRecord<PkiKey>(value).managed?.id : undefined,
     protectedItems: {
@@ -78,6 +80,7 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
   },
   ssh: {
     isCopyable: true,
+    otherNames: otherNamesOfIssuer,
     managedKeyOf: (kind, value) =>
       kind === sshKinds.issuer ? decodeRecord<Issuer>(value).managedKey : undefined,
     protectedItems: {

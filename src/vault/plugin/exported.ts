@@ -1,6 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
+import type { FieldSpec } from './operation.ts';
 
 /**
  * Reads the part of an item that no other operation returns.
@@ -16,6 +17,8 @@ export type ReadProtected = (
 export interface Exported {
   /** By the item's path below the mount, such as "keys/{name}". */
   readonly protectedItems?: Readonly<Record<string, ReadProtected>>;
+  /** The other names of a protected item. A rule that restricts one of them restricts the export. */
+  readonly otherNames?: FieldSpec['otherNames'];
   /**
    * Whether a second cluster may run a copy of the engine. One that manages accounts on other servers may only move,
    * because two copies would rotate the same passwords.

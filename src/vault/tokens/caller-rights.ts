@@ -45,9 +45,18 @@ export class CallerRights {
       : undefined;
   }
 
-  /** Requires a capability at a path. @throws StrongroomError `auth.permission-denied` */
-  demand(path: string, capability: Capability, sudo = false): void {
-    const refused = refusedQuestion(this.#caller.acl, this.#question(path, capability, sudo));
+  /**
+   * Requires a capability at a path.
+   * @param others other paths of the same thing. Rules for them can restrict the request, but not allow it.
+   * @throws StrongroomError `auth.permission-denied`
+   */
+  demand(path: string, capability: Capability, sudo = false, others?: readonly string[]): void {
+    const question = this.#question(path, capability, sudo);
+    const alsoLimitedAt = others?.map((other) => this.#before + other);
+    const refused = refusedQuestion(
+      this.#caller.acl,
+      alsoLimitedAt === undefined ? question : { ...question, alsoLimitedAt },
+    );
     if (refused === undefined) return;
     // Approval is possible only for the request itself, and not for the additional permissions that it needs.
     const because = refused.because === 'approval' ? 'capability' : refused.because;

@@ -170,6 +170,31 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect((await node.api.as(token).send(`GET sys/export/protected?${query}`)).status).toBe(403);
   });
 
+  it('withholds a key that a rule denies under another of its names', async () => {
+    await node.api.write('sys/mounts/ca', { type: 'pki' });
+    const generate = (key_name: string) =>
+      node.api.write('ca/keys/generate/internal', { key_name, key_type: 'ec' });
+    const [crown, open] = [await generate('crown'), await generate('open')];
+    await node.api.write('sys/mounts/hosts', { type: 'ssh' });
+    await node.api.write('hosts/config/ca', { key_type: 'ed25519' });
+    const issuer = (await node.api.read('hosts/config/issuers')).default;
+    await node.api.write('sys/auth/people', { type: 'userpass' });
+    await node.api.write('auth/people/users/boss', { password: 'right' });
+    const denied = ['ca/key/crown', 'hosts/issuer/default', 'auth/people/users/boss'];
+    const rules = denied.map((path) => rule(path, 'deny')).join('');
+    const api = node.api.as(
+      await node.tokenFor('named', rule('*', 'read', 'update', 'sudo') + rules),
+    );
+    const { id } = await api.write('sys/export/consent', { to: 'archive', recipient });
+    await node.agree(id);
+    const statusOf = async (mount: string, item: string) =>
+      (await api.send(`GET sys/export/protected?consent=${id}&at=${mount}&item=${item}`)).status;
+    expect(await statusOf('ca', `key/${open.key_id}`)).toBe(200);
+    expect(await statusOf('ca', `key/${crown.key_id}`)).toBe(403);
+    expect(await statusOf('hosts', `issuer/${issuer}`)).toBe(403);
+    expect(await statusOf('auth/people', 'users/BOSS')).toBe(403);
+  });
+
   it('exports a folder with rights on it alone, and fails for each secret that is not fully readable', async () => {
     for (const name of ['open', 'denied', 'partial', 'closed/a'])
       await node.api.write(`secret/data/team/${name}`, { data: { user: 'u', password: name } });

@@ -97,8 +97,7 @@ export function readOperations(deps: ExportDeps): readonly Operation[] {
             consent,
             (given) => given.to !== 'cluster' && containsMount(given, c.namespace, mount),
           );
-          new CallerRights(c).demand(`${at}/${item}`, 'read');
-          const found = protectedPart(deps, { storage: c.storage, mount }, item);
+          const found = protectedPart(deps, c, mount, item);
           if (typeof found === 'string') return { withheld: found };
           return { fields: found === undefined ? '' : JSON.stringify(found) };
         },
@@ -113,17 +112,17 @@ function requireMount({ storage, namespace }: ReadContext, at: string): MountRef
   throw pluginError('mount.not-found', 'Cannot find the mount: nothing is mounted at this path');
 }
 
-function protectedPart(
-  { exported }: ExportDeps,
-  c: Pick<ReadContext, 'storage' | 'mount'>,
-  item: string,
-) {
-  const { protectedItems = {} } = exported[c.mount.type] ?? {};
+/** @throws StrongroomError `auth.permission-denied` unless the caller may read the item under all of its names. */
+function protectedPart({ exported }: ExportDeps, c: ReadContext, mount: MountRef, item: string) {
+  const { storage } = c;
+  const { protectedItems = {}, otherNames } = exported[mount.type] ?? {};
   const [, folder, name = ''] = /^([^/]+)\/([^/]+)$/.exec(item) ?? [];
-  // Names are stored in one spelling. Another one could reach an item past the rule that denies it.
   if (name !== name.trim()) throw invalidRequest('Invalid request: "item" has blanks at its end');
+  const names = name === '' ? undefined : otherNames?.(storage, mount, name);
+  const others = names?.map((other) => `${mount.path}/${folder}/${other}`);
+  new CallerRights(c).demand(`${mount.path}/${item}`, 'read', false, others);
   const template = Object.hasOwn(protectedItems, item) ? item : `${folder}/{name}`;
-  return protectedItems[template]?.(c, name);
+  return protectedItems[template]?.({ storage, mount }, name);
 }
 
 /** Counts records by their keys alone, and skips the rest of a kind after `COUNTED_MAX`. */
