@@ -321,6 +321,8 @@ async function mark(
   const found = await requireEmpty(storage, full);
   await issued.requireNone(storage, fromHex(found.uuid));
   await issued.namespaceEnds?.(storage, fromHex(found.uuid), above);
+  // The next tenant with this name must not be redirected to where parts of this one have moved.
+  for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));
   storage.put(deletions, [found.uuid], encodeRecord({ path: full.join('/') }));
   return found.uuid;

@@ -160,6 +160,21 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     expect(await there.api.read('sys/mounts')).not.toHaveProperty(['planted/']);
   });
 
+  it('redirects no tokens over plain HTTP, and none of a later tenant with the same name', async () => {
+    for (const { api } of [here, there]) await api.write('sys/namespaces/former');
+    await here.api.in('former').write('sys/namespaces/part');
+    const plain = await here.run(command('former/part --move --redirect-to http://b.example:8200'));
+    expect(plain.err).toContain('must be https');
+    expect(await here.runAgreed(command('former/part --move'))).toMatchObject({ status: 0 });
+    const statusOf = async (line: string) => (await here.api.send(line)).status;
+    expect(await statusOf('GET former/part/kv/key')).toBe(307);
+    await expect
+      .poll(() => statusOf('DELETE sys/namespaces/former'), { timeout: 30_000 })
+      .toBeLessThan(300);
+    await here.api.write('sys/namespaces/former');
+    expect(await statusOf('GET former/part/kv/key')).toBe(404);
+  });
+
   it('copies a namespace without its tokens, a mount and a folder, and replaces nothing', async () => {
     const api = await tenant('model');
     await api.write('sys/mounts/db', { type: 'database' });

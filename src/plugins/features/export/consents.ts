@@ -264,7 +264,11 @@ function requireDestination({ to, recipient, newAddress }: MessageOf<typeof dest
     throw invalidRequest('Invalid request: "recipient" must be the age key of the other cluster');
   if (newAddress === '') return;
   const isOrigin = /^https?:\/\/[\w.:[\]-]+$/.test(newAddress) && URL.canParse(newAddress);
-  if (to !== 'cluster' || !isOrigin)
+  // Clients send their tokens to this address.
+  const isSafe = /^(?:https:|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$)/.test(
+    newAddress,
+  );
+  if (to !== 'cluster' || !isOrigin || !isSafe)
     throw invalidRequest('Invalid request: "newAddress" must be https://HOST:PORT of a cluster');
 }
 
