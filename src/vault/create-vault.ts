@@ -1,6 +1,7 @@
 import {
   type Cancellation,
   type Clock,
+  fromHex,
   hasCode,
   type Payload,
   type Random,
@@ -401,7 +402,10 @@ export function createVault<Features extends VaultFeatures>(
       take: () => acls.uses.take(),
       restore: (uses) => acls.uses.restore(uses),
       async store(uses, signal) {
-        const policies = byPolicy(uses);
+        // A leaving namespace refuses writes, which would also fail those of the others in the same transaction.
+        const policies = byPolicy(
+          uses.filter((use) => !namespaces.leavingState(fromHex(use.namespace))),
+        );
         for (let at = 0; at === 0 || at < policies.length; at += POLICIES_AT_ONCE) {
           const some = policies.slice(at, at + POLICIES_AT_ONCE);
           await runner.run((tx) => storeUses(tx, some, clock.wallMs()), { signal });

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { userpass } from '../../../../src/plugins/auth/index.ts';
 import { reportRuleUses } from '../../../../src/server/background-jobs/rule-uses.ts';
+import { encodeRecord } from '../../../../src/vault/index.ts';
+import { namespaceRecords, readNamespace } from '../../../../src/vault/namespaces/index.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 
 const DAY_MS = 86_400_000;
@@ -138,6 +140,30 @@ it('recorded uses survive a missing leader and a change of the policies', async 
   await expect(failing).rejects.toThrow('no leader');
   const paths = v.vault.ruleUses.take().map(({ path }) => path);
   expect(paths).toContain('secret/data/app/*');
+});
+
+it('a tenant that is moving away does not keep the uses of others from being stored', async () => {
+  await using own = await startVault();
+  const policy = 'path "sys/mounts" { capabilities = ["read"] }';
+  await own.call('namespace.create', { path: 'away' });
+  for (const namespace of ['away', '']) {
+    await own.call('policy.put', { name: 'lister', policy }, { namespace });
+    const { token } = await own.call('token.create', { policies: ['lister'] }, { namespace });
+    await own.call('namespace.listMounts', {}, { namespace, token });
+  }
+  const { signal } = new AbortController();
+  const leaving = { id: 'move', top: 'away', recipient: '', address: 'https://b.example' };
+  await own.other.features.core.runner.run(
+    (tx) =>
+      tx.put(namespaceRecords, ['away'], encodeRecord({ ...readNamespace(tx, ['away']), leaving })),
+    { signal },
+  );
+  const uses = own.vault.ruleUses.take().filter((use) => use.policy === 'lister');
+  expect(uses).toHaveLength(2);
+  await own.vault.ruleUses.store(uses, signal);
+  const { holders: found } = await own.call('why.breadth', { unusedDays: 30 });
+  const lister = found.find(({ name }: Holder) => name === 'lister');
+  expect(lister?.grants[0]?.lastUsedAtMs).toBeGreaterThan(0);
 });
 
 it('a watch counts as a use of its grant', async () => {
