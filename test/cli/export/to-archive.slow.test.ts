@@ -125,6 +125,25 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect((await read(id, 'transit', 'keys/locked')).status).toBe(403);
   });
 
+  it('lets a consent not count for another mount that is moved to its path', async () => {
+    for (const at of ['trial', 'real']) {
+      await node.api.write(`sys/mounts/${at}`, { type: 'transit' });
+      await node.api.write(`${at}/keys/k`);
+    }
+    const agreed = async (to: string) => {
+      const { id } = await node.api.write('sys/export/consent', { path: 'trial', to, recipient });
+      await node.agree(id);
+      return id;
+    };
+    const [plain, consent] = [await agreed('archive'), await agreed('cluster')];
+    await node.api.ask('DELETE sys/mounts/trial');
+    await node.api.write('sys/remount', { from: 'real', to: 'trial' });
+    const read = `GET sys/export/protected?consent=${plain}&at=trial&item=keys/k`;
+    expect((await node.api.send(read)).status).toBe(403);
+    const send = { consent, path: 'trial' };
+    expect((await node.api.send('POST sys/export/send', send)).status).toBe(403);
+  });
+
   it('needs as many different custodians as the threshold, and survives a mistyped share', async () => {
     const slot = { kind: 'shamir', shares: 3, threshold: 2 };
     const [first, second] = (await node.api.write('sys/seal/slots/people', slot)).shares;
@@ -149,6 +168,31 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect(at(linesOf(file), 'transit/keys/locked')).toEqual([]);
     const query = `consent=${id}&at=transit&item=keys/locked`;
     expect((await node.api.as(token).send(`GET sys/export/protected?${query}`)).status).toBe(403);
+  });
+
+  it('withholds a key that a rule denies under another of its names', async () => {
+    await node.api.write('sys/mounts/ca', { type: 'pki' });
+    const generate = (key_name: string) =>
+      node.api.write('ca/keys/generate/internal', { key_name, key_type: 'ec' });
+    const [crown, open] = [await generate('crown'), await generate('open')];
+    await node.api.write('sys/mounts/hosts', { type: 'ssh' });
+    await node.api.write('hosts/config/ca', { key_type: 'ed25519' });
+    const issuer = (await node.api.read('hosts/config/issuers')).default;
+    await node.api.write('sys/auth/people', { type: 'userpass' });
+    await node.api.write('auth/people/users/boss', { password: 'right' });
+    const denied = ['ca/key/crown', 'hosts/issuer/default', 'auth/people/users/boss'];
+    const rules = denied.map((path) => rule(path, 'deny')).join('');
+    const api = node.api.as(
+      await node.tokenFor('named', rule('*', 'read', 'update', 'sudo') + rules),
+    );
+    const { id } = await api.write('sys/export/consent', { to: 'archive', recipient });
+    await node.agree(id);
+    const statusOf = async (mount: string, item: string) =>
+      (await api.send(`GET sys/export/protected?consent=${id}&at=${mount}&item=${item}`)).status;
+    expect(await statusOf('ca', `key/${open.key_id}`)).toBe(200);
+    expect(await statusOf('ca', `key/${crown.key_id}`)).toBe(403);
+    expect(await statusOf('hosts', `issuer/${issuer}`)).toBe(403);
+    expect(await statusOf('auth/people', 'users/BOSS')).toBe(403);
   });
 
   it('exports a folder with rights on it alone, and fails for each secret that is not fully readable', async () => {

@@ -70,6 +70,8 @@ interface Progress {
   /** The namespace of the latest page, whose key exists. */
   readonly part?: number;
   readonly move: string;
+  /** For a move that has arrived: the id of its namespace in hex. */
+  readonly namespace?: string | undefined;
   /** Set when everything is served. */
   readonly receipt?: string;
 }
@@ -92,7 +94,11 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
       run: {
         kind: 'read',
         async handle({ storage }, request) {
-          const { move = '', receipt, secret } = new Arrival(request.at).progress(storage) ?? {};
+          const {
+            move = '',
+            receipt,
+            secret,
+          } = stateOf(deps, storage, new Arrival(request.at)) ?? {};
           const state = secret === undefined ? '' : receipt === undefined ? 'arriving' : 'arrived';
           const recipient = await recipientOf(deps.core.records.barrier());
           return { recipient, state, move, receipt };
@@ -130,7 +136,7 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
         kind: 'write',
         handle({ storage }, request) {
           const arrival = new Arrival(request.at);
-          const { receipt, move } = arrival.progress(storage) ?? {};
+          const { receipt, move } = stateOf(deps, storage, arrival) ?? {};
           if (receipt === undefined) arrival.discard(storage, []);
           else if (move !== '' && move === request.move)
             throw refused('it has arrived, and is served here; finish the move instead', 'discard');
@@ -139,6 +145,14 @@ export function arrivalOperations(deps: ExportDeps): readonly Operation[] {
       },
     }),
   ];
+}
+
+/** A namespace that was deleted after it arrived has no receipt, because the sender would erase the last copy. */
+function stateOf({ core }: ExportDeps, storage: StorageView, arrival: Arrival) {
+  const progress = arrival.progress(storage);
+  if (progress?.namespace === undefined) return progress;
+  const { uuid, movedTo } = core.namespaces.find(arrival.path);
+  return movedTo !== undefined || hex(uuid) === progress.namespace ? progress : undefined;
 }
 
 /** The records of the transfer to one path. */
@@ -186,9 +200,10 @@ async function begin(
   deps: ExportDeps,
   c: ProcedureContext,
   arrival: Arrival,
-  { plan, secret }: Extract<TransferPage, { kind: 'plan' }>,
+  { plan: sent, secret }: Extract<TransferPage, { kind: 'plan' }>,
 ): Promise<void> {
   const { core } = deps;
+  const plan = checkedPlan(deps, sent);
   if (plan.dataFormat > deps.controls().dataFormat)
     throw refused('it comes from a newer release; update this cluster first');
   const unknown = plan.types.filter((type) => !core.engines.some((own) => own.type === type));
@@ -210,6 +225,21 @@ async function begin(
     arrival.put(storage, 'staged', staged);
     arrival.put(storage, 'progress', { secret, nextPage: 1, move: plan.move?.id ?? '' });
   });
+}
+
+/**
+ * Takes only the known fields of a plan, and only one mount or one tree of namespaces. Anybody can seal a page for this
+ * cluster, and a plan decides where records are stored and what a discard erases.
+ */
+function checkedPlan({ exported }: ExportDeps, sent: TransferPlan): TransferPlan {
+  const { dataFormat, move, namespaces, mount, types, isSealWrapped } = sent;
+  const common = { dataFormat, namespaces, types, isSealWrapped };
+  if (mount === undefined) {
+    const isPlain = namespaces.every(({ record }) => !record.leaving && !record.deleting);
+    if (isPlain && namespaces[0]?.below === '') return { ...common, ...(move && { move }) };
+  } else if (namespaces.length === 0 && exported[mount.type]?.isCopyable === true)
+    return { ...common, mount };
+  throw refused('its plan is neither one secrets engine nor one namespace');
 }
 
 async function receive(
@@ -248,7 +278,8 @@ async function receive(
       );
     await activate(storage, arrival, found.staged);
     arrival.put(storage, 'staged');
-    arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt });
+    const namespace = found.staged.move && found.staged.namespaces[0]?.record.uuid;
+    arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt, namespace });
   });
 }
 
