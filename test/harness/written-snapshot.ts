@@ -52,8 +52,15 @@ export async function realEntries(): Promise<Entries> {
 /** An empty vault with a KV 2 engine at "many/", and these secrets with their versions. */
 export function kvEntries(secrets: Iterable<readonly [string, readonly string[]]>): Entries {
   const mount = {
-    ...{ table: 'mounts', path: 'many/', type: 'kv', description: '', accessor: 'kv_0123abcd' },
-    ...{ uuid: 'm', backend_aware_uuid: 'b', options: { version: '2' }, config: {} },
+    table: 'mounts',
+    path: 'many/',
+    type: 'kv',
+    description: '',
+    accessor: 'kv_0123abcd',
+    uuid: 'm',
+    backend_aware_uuid: 'b',
+    options: { version: '2' },
+    config: {},
   };
   const entries: Entries = new Map([
     ['core/cluster/local/info', '{"id":"with-many-secrets"}'],

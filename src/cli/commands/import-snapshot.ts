@@ -39,7 +39,7 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
     },
   });
   progress.show(() => '');
-  using old = await migration.openOldVault(archive, sealSource(cli, migration));
+  using old = await migration.openOldVault(archive, sealSource(cli));
   using http = new VaultHttp({
     addresses: httpAddresses(target),
     ca: target.caPem,
@@ -83,7 +83,9 @@ function remarkFile(path: string | undefined) {
     try {
       return work();
     } catch (cause) {
-      throw new StrongroomError('cli.file-unwritable', `Cannot write ${path}: ${cause}`, { cause });
+      throw new StrongroomError('cli.file-unwritable', `Cannot write ${path}: ${String(cause)}`, {
+        cause,
+      });
     }
   };
   const file = attempt(() => openSync(homePath(path), 'w', 0o600));

@@ -5,8 +5,8 @@ import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import {
-  noteFormatsInUse,
   LINKS,
+  noteFormatsInUse,
   prepareFormat,
   requireReadsAll,
 } from '../../../src/server/cluster/formats-in-use.ts';
@@ -124,7 +124,11 @@ it('the first link waits for every node, and then keeps older releases out', asy
   const config = { dataDir } as NodeConfig;
   using _noting = noteFormatsInUse({ records, config, version: '3.0', log: quietLogger });
   const prepare = (...nodes: (NodeReport | undefined)[]) =>
-    prepareFormat({ records, reports: () => Promise.resolve(new Map(nodes.entries())) }, LINKS, signal);
+    prepareFormat(
+      { records, reports: () => Promise.resolve(new Map(nodes.entries())) },
+      LINKS,
+      signal,
+    );
   await expect(prepare(reportOf('3.0', 3), reportOf('2.0', 2), undefined)).rejects.toThrow(
     /first link .* 1 \(2.0\), 2 \(unreachable\)/,
   );

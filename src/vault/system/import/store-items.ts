@@ -145,7 +145,15 @@ function contextOf(
 ): ImportContext {
   const { namespace, caller, wrapMs, remoteAddress, consumer, random, log, signal, nowMs } = c;
   return {
-    ...{ namespace, caller, wrapMs, remoteAddress, consumer, random, log, signal, nowMs },
+    namespace,
+    caller,
+    wrapMs,
+    remoteAddress,
+    consumer,
+    random,
+    log,
+    signal,
+    nowMs,
     storage,
     afterCommit,
     get mount() {

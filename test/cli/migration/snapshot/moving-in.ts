@@ -9,6 +9,7 @@ import type { SnapshotOutcome } from '../../../../src/cli/migration/index.ts';
 import { VaultHttp } from '../../../../src/client/vault-http/index.ts';
 import { rootToken, startDevelopmentNode } from '../../../harness/development-node.ts';
 import { VaultApi } from '../../../harness/everything/everything.ts';
+import type { Json } from '../../../harness/everything/vault-api.ts';
 import {
   type Entries,
   ONLY_SHARE,
@@ -81,8 +82,7 @@ export async function startMovingIn() {
 }
 
 /** Changes each JSON entry whose path matches. */
-// biome-ignore lint/suspicious/noExplicitAny: the entries have the old vault's many forms.
-export function change(entries: Entries, paths: RegExp, edit: (entry: any) => void): void {
+export function change(entries: Entries, paths: RegExp, edit: (entry: Json) => void): void {
   const found = [...entries].filter(([path]) => paths.test(path));
   if (found.length === 0) throw new Error(`No entry matches ${paths}`);
   for (const [path, value] of found) {

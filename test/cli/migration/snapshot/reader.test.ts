@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ProtoFields } from '../../../../src/cli/migration/snapshot/reader/proto-fields.ts';
 import { StateFile } from '../../../../src/cli/migration/snapshot/reader/state-file.ts';
+import { hasCode } from '../../../../src/lib/index.ts';
 import { proto } from '../../../harness/written-snapshot.ts';
 
 /** A record is a field of bytes without its tag. */
@@ -21,7 +22,7 @@ it('finds each entry of a state, and those below each prefix', async () => {
         expect(state.get(name)?.equals(Buffer.alloc(size, size))).toBe(true);
       const names = all.map(([name]) => name);
       expect(state.get(other) !== undefined).toBe(names.includes(other));
-      for (const prefix of ['', [...other][0] ?? '', other])
+      for (const prefix of ['', Array.from(other)[0] ?? '', other])
         expect([...state.below(prefix)].map((entry) => entry.path)).toEqual(
           names.filter((name) => name.startsWith(prefix)),
         );
@@ -44,8 +45,9 @@ it('reads any bytes as protobuf, or refuses them', () => {
       try {
         new ProtoFields(Buffer.from(bytes)).ms(1);
       } catch (error) {
-        expect(error).toMatchObject({ code: 'cli.invalid-file' });
+        return hasCode(error, 'cli.invalid-file');
       }
+      return true;
     }),
   );
 });

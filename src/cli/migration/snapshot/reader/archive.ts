@@ -37,7 +37,10 @@ export interface Archive extends Disposable {
  */
 export async function openArchive(
   file: string,
-  { signal, onBytes }: { readonly signal?: AbortSignal; onBytes?(bytes: number): void } = {},
+  {
+    signal,
+    onBytes,
+  }: { readonly signal?: AbortSignal; readonly onBytes?: (bytes: number) => void } = {},
 ): Promise<Archive> {
   const state = new StateFile();
   const unpacked = createGunzip({ chunkSize: CHUNK_BYTES });

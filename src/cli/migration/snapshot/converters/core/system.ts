@@ -9,11 +9,24 @@ const FIXED = /^(?:root|response-wrapping|control-group)$/;
 const KNOWN = [
   // Keys, leader and other state of the old cluster. Its mount tables were read before.
   'core/',
-  ...['auth/', 'logical/', 'namespaces/', 'sys/token/', 'sys/expire/', 'sys/counters/'],
-  ...['sys/policy/', 'sys/password_policy/', 'sys/quotas/rate-limit/', 'sys/quotas/lease-count/'],
-  ...['sys/quotas/config', 'sys/quotas/default_rate_limit_exempt_paths_toggle'],
+  'auth/',
+  'logical/',
+  'namespaces/',
+  'sys/token/',
+  'sys/expire/',
+  'sys/counters/',
+  'sys/policy/',
+  'sys/password_policy/',
+  'sys/quotas/rate-limit/',
+  'sys/quotas/lease-count/',
+  'sys/quotas/config',
+  'sys/quotas/default_rate_limit_exempt_paths_toggle',
   // Salts of audit devices, and the bookkeeping of background jobs.
-  ...['audit/', 'sys/audit/', 'index/', 'index-dr/', 'sys/census/'],
+  'audit/',
+  'sys/audit/',
+  'index/',
+  'index-dr/',
+  'sys/census/',
 ];
 
 interface OldPolicy {
