@@ -32,6 +32,12 @@ export function decodeMessage<Shape>(type: MessageType<Shape>, bytes: Uint8Array
   return decodeFrom(type, protobuf.Reader.create(bytes));
 }
 
+/** Like `decodeMessage`, for a sender that isn't trusted: it reads at most `FIELDS_MAX` fields. @throws WireFormatError */
+export function decodeBounded<Shape>(type: MessageType<Shape>, bytes: Uint8Array): Shape {
+  if (bytes.length <= FIELDS_MAX) return decodeMessage(type, bytes);
+  return decodeFrom(type, new CountingReader(asBuffer(bytes)));
+}
+
 /**
  * Like `decodeMessage`, but rejects a field that is unknown or has another wire type, because a server that ignored it
  * would do something else than requested.
@@ -40,7 +46,7 @@ export function decodeMessage<Shape>(type: MessageType<Shape>, bytes: Uint8Array
  */
 export function decodeStrictly<Shape>(type: MessageType<Shape>, bytes: Uint8Array): Shape {
   // The fields of a short message need no counting, because each takes at least one byte.
-  const Reader = bytes.length > FIELDS_MAX ? CountingReader : StrictReader;
+  const Reader = bytes.length > FIELDS_MAX ? StrictCountingReader : StrictReader;
   return decodeFrom(type, new Reader(asBuffer(bytes)));
 }
 
@@ -59,7 +65,7 @@ class StrictReader extends protobuf.BufferReader {
   }
 }
 
-class CountingReader extends StrictReader {
+class CountingReader extends protobuf.BufferReader {
   #fields = 0;
 
   override tag(): number {
@@ -87,6 +93,12 @@ class CountingReader extends StrictReader {
   #count(fields: number): void {
     this.#fields += fields;
     if (this.#fields > FIELDS_MAX) throw new WireFormatError(`more than ${FIELDS_MAX} fields`);
+  }
+}
+
+class StrictCountingReader extends CountingReader {
+  override skipType(wireType: number, depth?: number, fieldNumber?: number): never {
+    return StrictReader.prototype.skipType(wireType, depth, fieldNumber);
   }
 }
 

@@ -1,6 +1,7 @@
 // The generated messages under short names, their codecs, and the table of all methods, without any logic.
 export { anyMethods, learnOperations } from './any-method.ts';
 export {
+  decodeBounded,
   decodeMessage,
   decodeStrictly,
   encodeMessage,

@@ -1,5 +1,12 @@
 // Everything that a secrets engine or an auth method can request from the node.
-import { CancelSource, invalidRequest, StrongroomError, VAULT_SPOKEN } from '../../../lib/index.ts';
+import {
+  CancelSource,
+  invalidRequest,
+  KeyedMutex,
+  RequestPace,
+  StrongroomError,
+  VAULT_SPOKEN,
+} from '../../../lib/index.ts';
 import {
   activePerson,
   lifeTimes,
@@ -19,6 +26,10 @@ import { type Codec, framed, nsOf, type Received, unframed, wire } from './wire.
 const VALUE_BYTES_MAX = 1024 * 1024;
 const KEY_SEGMENTS_MAX = 32;
 const KEYS_MAX = 100_000;
+/** A list reads a whole folder, so lists run one at a time, and read 50,000 short names a second at most. */
+const LIST_PACE = { perSecondMax: 50, savedMs: 2000 };
+const NAMES_OF_TURN = 1000;
+const SHORT_NAME_LENGTH = 64;
 /** Precedes each segment of a key, because a plug-in's segments may be empty and ours may not. */
 const MARK = ':';
 
@@ -88,17 +99,34 @@ function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<s
     '/pb.Storage/Delete': method(wire.Text, wire.Nothing, ({ value: key }) =>
       write((storage) => storage.delete(area, pathOf(key))),
     ),
-    '/pb.Storage/List': method(wire.Text, wire.Keys, async ({ value: prefix }) => {
-      const folder = pathOf(prefix);
-      // A prefix may end in the middle of a name.
-      const start = folder.pop() ?? MARK;
+    '/pb.Storage/List': listMethod(core, job),
+  };
+}
+
+function listMethod(core: VaultCore, job: ServedMount): Callback {
+  const area = job.mount.area(kinds.entry);
+  const [mutex, pace] = [new KeyedMutex(), new RequestPace(LIST_PACE, core.clock)];
+  /** The names that earlier lists have read, and for which none has waited yet. */
+  let namesRead = 0;
+  return method(wire.Text, wire.Keys, async ({ value: prefix }) => {
+    const folder = pathOf(prefix);
+    // A prefix may end in the middle of a name.
+    const start = folder.pop() ?? MARK;
+    const isShown = (name: string) => {
+      namesRead += Math.ceil(name.length / SHORT_NAME_LENGTH);
+      return name.startsWith(start);
+    };
+    await mutex.acquire('list');
+    try {
+      for (; namesRead >= NAMES_OF_TURN; namesRead -= NAMES_OF_TURN) await pace.turn();
       using storage = core.storage.view();
-      const isShown = (name: string) => name.startsWith(start);
       const { names, more } = await storage.list(area, folder, { limit: KEYS_MAX, isShown });
       if (more) throw invalidRequest(`Cannot list more than ${KEYS_MAX} keys`);
       return { keys: names.map((name) => name.slice(start.length)) };
-    }),
-  };
+    } finally {
+      mutex.release('list');
+    }
+  });
 }
 
 function systemMethods(core: VaultCore, job: ServedMount): Record<string, Callback> {

@@ -1,5 +1,5 @@
 import { hosted } from '../../../lib/wire/generated/hosted.js';
-import { decodeMessage, type MessageType } from '../../../lib/wire/index.ts';
+import { decodeBounded, type MessageType } from '../../../lib/wire/index.ts';
 
 /** The classes of the messages in `proto/hosted/`. */
 export const wire = hosted.v1;
@@ -41,7 +41,7 @@ export function framed<Message>(type: Codec<Message>, message: NoInfer<Message>)
 export function unframed<Message>(type: Codec<Message>, frame: Buffer): Received<Message> {
   if (frame[0] !== 0 || frame.readUInt32BE(1) !== frame.length - PREFIX_BYTES)
     throw new Error('Not one uncompressed message');
-  return decodeMessage(type as MessageType<Received<Message>>, frame.subarray(PREFIX_BYTES));
+  return decodeBounded(type as MessageType<Received<Message>>, frame.subarray(PREFIX_BYTES));
 }
 
 const NS_IN_MS = 1_000_000;
