@@ -204,6 +204,8 @@ describe.runIf(hasGo)('a secrets engine', () => {
     await mountEngine('open');
     expect((await ok('GET open/public/hello', undefined, '')).data).toEqual({ hello: 'world' });
     expect((await send('GET open/self', undefined, '')).status).toBe(403);
+    // This path is among the open ones, but also needs sudo.
+    expect((await send('GET open/public/admin', undefined, '')).status).toBe(403);
   });
 
   it('gets neither the environment of the node, nor a token, nor the entities of others', async () => {

@@ -35,7 +35,7 @@ func newEngine(ctx context.Context, config *logical.BackendConfig) (logical.Back
 	e.Backend = &framework.Backend{
 		BackendType:  logical.TypeLogical,
 		Help:         "Notes and accounts.",
-		PathsSpecial: &logical.Paths{Unauthenticated: []string{"public/*"}, Root: []string{"admin"}},
+		PathsSpecial: &logical.Paths{Unauthenticated: []string{"public/*"}, Root: []string{"admin", "public/admin"}},
 		PeriodicFunc: func(ctx context.Context, r *logical.Request) error {
 			return store(ctx, r.Storage, "notes/periodic", map[string]bool{"ran": true})
 		},
@@ -53,6 +53,7 @@ func newEngine(ctx context.Context, config *logical.BackendConfig) (logical.Back
 			path("self", handlers{"read": e.describe}),
 			path("fault/(?P<name>.+)", handlers{"read": fault}),
 			path("public/hello", hello),
+			path("public/admin", hello),
 			path("admin", hello),
 		},
 	}

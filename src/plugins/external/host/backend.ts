@@ -15,7 +15,7 @@ import {
   systemKind,
   type VaultCore,
 } from '../../../vault/index.ts';
-import { type MountRecord, systemArea } from '../../../vault/records/index.ts';
+import { isAmongPaths, type MountRecord, systemArea } from '../../../vault/records/index.ts';
 import type { PluginId } from '../catalogue.ts';
 import { kinds, TICK_PATH } from '../mount-messages.ts';
 import { serveCallbacks } from './callback-server.ts';
@@ -29,13 +29,16 @@ const SERVICE = '/pb.Backend';
 const CALLBACK_ID = 1;
 /** What a plug-in of the other kind says about its type. Some say nothing. */
 const OTHER_TYPE = { secrets: 2, auth: 1, database: -1 };
-/** The paths without a token are stored with the mount, and every request to it is compared with them. */
-const OPEN_PATHS_BYTES_MAX = 16_384;
+/** Every request to a mount is compared with its special paths, and those without a token are stored with it. */
+const PATHS_BYTES_MAX = 16_384;
 const WARNINGS_MAX = 100;
 
 export type Request = hosted.v1.Request.$Properties;
 /** A successful response, whose `json` is an object or empty. */
 export type Response = Received<hosted.v1.Response.$Properties>;
+
+/** The patterns of the paths that need `sudo`, and of those that need no token. */
+type PathPatterns = Received<hosted.v1.PathPatterns.$Properties>;
 
 /** Runs the plug-ins of mounts. */
 export interface MountHost {
@@ -107,6 +110,8 @@ export class MountJob implements Job<Backend> {
       [wire.Nothing, wire.Special],
       {},
     );
+    if (JSON.stringify(paths ?? {}).length > PATHS_BYTES_MAX)
+      throw new PluginFault('it has too many special paths');
     await this.#storeOpenPaths(paths?.open ?? []);
     const { failure } = await process.call(
       `${SERVICE}/Initialize`,
@@ -125,7 +130,6 @@ export class MountJob implements Job<Backend> {
   /** Lets all nodes know which requests need no token, although only the leader runs the plug-in. */
   async #storeOpenPaths(openPaths: readonly string[]): Promise<void> {
     const text = JSON.stringify(openPaths);
-    if (text.length > OPEN_PATHS_BYTES_MAX) throw new PluginFault('it has too many open paths');
     const [area, at] = [systemArea(this.namespace, systemKind.mount), this.mount.path.split('/')];
     await this.#core.runner.run(
       (storage) => {
@@ -142,15 +146,23 @@ export class MountJob implements Job<Backend> {
 
 /** A secrets engine or an auth method that is ready for requests. */
 export class Backend {
-  /** The patterns of the paths that need `sudo`, and of those that need no token. */
-  readonly paths: Received<hosted.v1.PathPatterns.$Properties>;
+  readonly #paths: PathPatterns;
   readonly #process: PluginProcess;
   readonly #job: MountJob;
 
-  constructor(process: PluginProcess, job: MountJob, paths: Backend['paths']) {
+  constructor(process: PluginProcess, job: MountJob, paths: PathPatterns) {
     this.#process = process;
     this.#job = job;
-    this.paths = paths;
+    this.#paths = paths;
+  }
+
+  needsSudo(path: string): boolean {
+    return isAmongPaths(this.#paths.sudo, path);
+  }
+
+  /** Whether a path needs no token. As in Vault, one that needs `sudo` is never open. */
+  isOpen(path: string): boolean {
+    return isAmongPaths(this.#paths.open, path) && !this.needsSudo(path);
   }
 
   /** Whether a write updates something. It does if the plug-in doesn't distinguish that from creating. */

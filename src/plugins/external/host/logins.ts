@@ -9,7 +9,6 @@ import {
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { isAmongPaths } from '../../../vault/records/index.ts';
 import type { LoginResponse, OpenRequest } from '../mount-messages.ts';
 import { isOfPlugin, isOutage } from '../plugin-failure.ts';
 import {
@@ -46,7 +45,7 @@ export class Logins {
   async prove(c: ProofContext, sent: OpenRequest) {
     const request = openRequestOf(sent, c.remoteAddress);
     const response = await this.#ask(c, (backend) => {
-      if (!isAmongPaths(backend.paths.open, request.path))
+      if (!backend.isOpen(request.path))
         throw wrongCredentials('The plug-in serves this path only with a token');
       return backend.handle({ ...request, peer: peerOf(c) });
     });

@@ -54,7 +54,7 @@ export class Requests {
       entityId: caller.record.entityId ?? '',
     };
     return await this.#host.withMount(mount, c.signal, async (backend) => {
-      const needsSudo = isAmongPaths(backend.paths.sudo, request.path);
+      const needsSudo = backend.needsSudo(request.path);
       const exists = verb !== 'write' || (await backend.exists(request));
       if (needsSudo || verb === 'write') c.requireAllowed({ exists, needsSudo });
       const response = await backend.handle(exists ? request : { ...request, operation: 'create' });
@@ -89,15 +89,15 @@ export class Requests {
   /** Handles a request without a token. */
   async open(c: ProcedureContext, sent: OpenRequest): Promise<PluginResponse> {
     const request = openRequestOf(sent, c.remoteAddress);
-    const requireOpen = (patterns: readonly string[] = []) => {
-      if (!isAmongPaths(patterns, request.path))
+    const requireOpen = (isOpen: boolean) => {
+      if (!isOpen)
         throw new StrongroomError('auth.permission-denied', 'permission denied', {
           details: { because: 'no-token' },
         });
     };
-    requireOpen(c.mount.plugin?.openPaths);
+    requireOpen(isAmongPaths(c.mount.plugin?.openPaths ?? [], request.path));
     return await this.#host.withMount(c.mount, c.signal, async (backend) => {
-      requireOpen(backend.paths.open);
+      requireOpen(backend.isOpen(request.path));
       const response = await backend.handle(request);
       const secret = secretIn(response, request.path, c.nowMs);
       if (secret === undefined) return plain(response);
