@@ -188,7 +188,9 @@ export class Logins {
       const name = operation.guessedName(payload);
       const who = name === undefined ? '' : `/${this.#deps.auditor.hash(name)}`;
       using storage = this.#deps.storage.view();
-      return { path: `${mount.path}/login${who}`, role: operation.roleOf(storage, mount, payload) };
+      // All fields of an external plug-in count as secret, also one that is called "role".
+      const role = mount.plugin === undefined ? operation.roleOf(storage, mount, payload) : '';
+      return { path: `${mount.path}/login${who}`, role };
     } catch {
       return undefined;
     }

@@ -309,7 +309,7 @@ describe.runIf(hasGo)('an auth method', () => {
       options: { allowed_policies: allowed },
       config: { max_lease_ttl: '2h' },
     });
-  const login = (path: string, word = 'right') => send(`POST auth/${path}/login/ada`, { word }, '');
+  const login = (path: string) => send(`POST auth/${path}/login/ada`, { word: 'right' }, '');
 
   it('issues a token with an entity and groups, and checks its renewals', async () => {
     await enable('staff', 'team-*');
@@ -356,7 +356,9 @@ describe.runIf(hasGo)('an auth method', () => {
   it('does not say why a login is refused, and needs a token for its other paths', async () => {
     await enable('quiet');
     await ok('POST auth/quiet/people/ada', { word: 'right' });
-    expect((await login('quiet', 'canary')).errors).toEqual(['the login is refused']);
+    const refusal = await send('POST auth/quiet/login/ada', { word: 'canary', role: 'canary' }, '');
+    expect(refusal.errors).toEqual(['the login is refused']);
+    expect(node.auditLog()).toContain('auth/quiet/login');
     expect(node.auditLog()).not.toContain('canary');
     expect((await ok('GET auth/quiet/greeting', undefined, '')).data).toEqual({ hello: 'anybody' });
     expect((await send('POST auth/quiet/people/eve', { word: 'x' }, '')).status).toBe(403);
