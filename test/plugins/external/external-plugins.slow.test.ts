@@ -1,4 +1,4 @@
-import { copyFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PLUGIN_FILE } from '../../../chaos/index.ts';
@@ -57,6 +57,18 @@ describe.runIf(hasGo)('the catalogue', () => {
     copyFileSync(join(node.folder, PLUGIN_FILE), join(node.home, 'outside'));
     symlinkSync(join(node.home, 'outside'), join(node.folder, 'link'));
     await expect(node.register('secret', 'x', { command: 'link' })).rejects.toThrow('leads out');
+  });
+
+  it('refuses a file that any user could replace', async () => {
+    const file = join(node.folder, 'shared');
+    copyFileSync(join(node.folder, PLUGIN_FILE), file);
+    const register = () => node.register('secret', 'x', { command: 'shared' });
+    chmodSync(file, 0o757);
+    await expect(register()).rejects.toThrow('chmod o-w');
+    chmodSync(file, 0o755);
+    chmodSync(node.folder, 0o757);
+    onTestFinished(() => chmodSync(node.folder, 0o755));
+    await expect(register()).rejects.toThrow('chmod o-w');
   });
 
   it('needs sudo to register a plug-in, and refuses it in a namespace', async () => {

@@ -5,6 +5,7 @@ import { ChaosPlugins, pluginsOfNodes } from '../../../chaos/index.ts';
 import { insist, TestCluster } from '../../harness/cluster.ts';
 import { strongroom } from '../../harness/command.ts';
 import { processesIn } from '../../harness/processes-in.ts';
+import { hasBubblewrap } from '../../harness/requirements.ts';
 import { BUILD_MS, hasGo } from './plugin-node.ts';
 
 /** A cluster with the same plug-in at the mounts "a" and "b". */
@@ -96,6 +97,16 @@ describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BU
       expect(sockets.filter((folder) => existsSync(folder))).toEqual([]);
     },
   );
+
+  it.runIf(hasBubblewrap())('gets its variables only inside the sandbox', async () => {
+    const { client, files, read, processes } = await start(1, { allowEnv: ['PATH'] });
+    // If this applied outside the sandbox, it would decide which program runs as bubblewrap.
+    const env = ['PATH=/canary'];
+    const { command: name, sha256 } = files;
+    await client.call('catalog.register', { kind: 'secret', name, sha256, env });
+    expect((await read('a', 'self'))['env']).toEqual(expect.arrayContaining(env));
+    expect(JSON.stringify(processes())).not.toContain('canary');
+  });
 
   it('sees the data of a restored snapshot, and not its cache', async () => {
     const { cluster, read, write } = await start(1);

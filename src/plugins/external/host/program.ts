@@ -3,7 +3,8 @@ import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child
 import { createHash } from 'node:crypto';
 import { constants, createReadStream } from 'node:fs';
 import { access, realpath, stat } from 'node:fs/promises';
-import { join, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
+import type { Writable } from 'node:stream';
 import { VAULT_SPOKEN } from '../../../lib/index.ts';
 import type { Registered } from '../catalogue.ts';
 import type { PluginSettings } from '../plugin-settings.ts';
@@ -30,6 +31,10 @@ export async function verifiedProgram(
     const path = await realpath(join(folder, command));
     if (!path.startsWith(join(await realpath(folder), sep)))
       throw new PluginFault(`"${command}" is a link that leads out of plugins.folder`);
+    // The file is started by its name, so whoever can replace it could do that between the check and the start.
+    for (const one of [path, dirname(path), folder])
+      if (((await stat(one)).mode & constants.S_IWOTH) !== 0)
+        throw new PluginFault(`all users may write to "${command}" or its folder: use chmod o-w`);
     const before = await identityOf(path);
     await access(path, constants.X_OK);
     const hash = createHash('sha256');
@@ -110,21 +115,36 @@ interface Launch {
 /** Starts a plug-in in a process group of its own, which ends when its standard input is closed. */
 export function launch(how: Launch): ChildProcessWithoutNullStreams {
   const { plugin, path, sockets, readable } = how;
-  const sandbox =
-    readable === undefined
-      ? []
-      : [...SANDBOX, ...readOnly([...READABLE, ...readable, path]), '--bind', sockets, sockets];
   const own = plugin.env.map((pair) => [nameIn(pair), pair.slice(pair.indexOf('=') + 1)] as const);
-  return spawn('/bin/sh', ['-c', WATCHDOG, sockets, ...sandbox, path, ...plugin.args], {
-    cwd: sockets,
-    detached: true,
-    env: {
-      ...Object.fromEntries(own),
-      ...(plugin.kind === 'database' ? DATABASE : BACKEND),
-      PLUGIN_CLIENT_CERT: how.certificatePem,
-      PLUGIN_UNIX_SOCKET_DIR: sockets,
-      VAULT_PLUGIN_AUTOMTLS_ENABLED: 'true',
-      VAULT_VERSION: VAULT_SPOKEN,
-    },
+  const protocol = {
+    ...(plugin.kind === 'database' ? DATABASE : BACKEND),
+    PLUGIN_CLIENT_CERT: how.certificatePem,
+    PLUGIN_UNIX_SOCKET_DIR: sockets,
+    VAULT_PLUGIN_AUTOMTLS_ENABLED: 'true',
+    VAULT_VERSION: VAULT_SPOKEN,
+  };
+  const env = { ...Object.fromEntries(own), ...protocol };
+  const watched = (...before: string[]) => [
+    '-c',
+    WATCHDOG,
+    sockets,
+    ...before,
+    path,
+    ...plugin.args,
+  ];
+  const options = { cwd: sockets, detached: true };
+  if (readable === undefined) return spawn('/bin/sh', watched(), { ...options, env });
+  // The shell and bubblewrap run outside the sandbox, so variables such as PATH or LD_LIBRARY_PATH must not apply to
+  // them. The values may be secrets, so bubblewrap reads them from a pipe, and not from its command line.
+  const files = [...readOnly([...READABLE, ...readable, path]), '--bind', sockets, sockets];
+  const child = spawn('/bin/sh', watched(...SANDBOX, ...files, '--args', '4'), {
+    ...options,
+    env: {},
+    stdio: ['pipe', 'pipe', 'pipe', 'ignore', 'pipe'],
   });
+  const variables = Object.entries(env).map(([name, value]) => `--setenv\0${name}\0${value}\0`);
+  // There are no pipes if the process could not be created.
+  const pipe = child.stdio?.[4] as Writable | undefined;
+  pipe?.on('error', () => {}).end(variables.join(''));
+  return child as ChildProcessWithoutNullStreams;
 }
