@@ -35,5 +35,7 @@ export interface DatabaseTarget {
   readonly version: string;
   /** The name of the connection. */
   readonly connection: string;
+  /** Whether a tenant has written the settings. */
+  readonly isOfTenant: boolean;
   readonly settings: Payload;
 }

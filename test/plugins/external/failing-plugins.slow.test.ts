@@ -108,6 +108,49 @@ describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BU
     expect(JSON.stringify(processes())).not.toContain('canary');
   });
 
+  it('does not run for a namespace on a node without plugins.inNamespaces', async () => {
+    const { cluster, client, files, read } = await start(1, { inNamespaces: true });
+    const { command, sha256, settings } = files;
+    const inTenant = { namespace: 'tenant' };
+    await client.call('catalog.register', {
+      kind: 'database',
+      name: command,
+      sha256,
+      args: ['database'],
+    });
+    await client.call('namespace.create', { path: 'tenant' });
+    await client.call('namespace.mount', { path: 'own', type: command }, inTenant);
+    await client.call('namespace.mount', { path: 'db', type: 'database' }, inTenant);
+    const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
+    await client.call('policy.put', { name: 'all', policy }, inTenant);
+    const { token } = await client.call('token.create', { policies: ['all'] }, inTenant);
+    const tenant = await cluster.client({ token });
+    const [at, allowedRoles] = [{ mount: 'db', name: 'x' }, { items: ['x'] }];
+    const { url, ...login } = settings;
+    const connection = {
+      pluginName: command,
+      pluginSettings: JSON.stringify({ url }),
+      allowedRoles,
+    };
+    await tenant.call('database.putConnection', { ...at, ...connection, ...login }, inTenant);
+    await tenant.call(
+      'database.putRole',
+      { ...at, dbName: 'x', creationStatements: { items: ['x'] } },
+      inTenant,
+    );
+    const uses = [
+      () => tenant.call('plugin.read', { mount: 'own', path: 'self' }, inTenant),
+      () => tenant.call('database.login', at, inTenant),
+    ];
+    for (const use of uses) await use();
+    const node = cluster.node(1);
+    await node.stop();
+    node.configure({ ...node.config, plugins: pluginsOfNodes });
+    await node.start();
+    await insist(() => read('a', 'self'), 'a read');
+    for (const use of uses) await expect(use()).rejects.toThrow('plugins.inNamespaces is not set');
+  });
+
   it('sees the data of a restored snapshot, and not its cache', async () => {
     const { cluster, read, write } = await start(1);
     const file = join(cluster.folder, 'snapshot');

@@ -66,7 +66,7 @@ export function changedSettings(
 async function open(
   plugin: string,
   external: ExternalPlugins,
-  { name, details, login: own }: DatabaseSettings,
+  { name, details, login: own, reach }: DatabaseSettings,
 ): Promise<Database> {
   const host = await external.host();
   const { version = '', settings } = details.external ?? {};
@@ -75,6 +75,7 @@ async function open(
       name: plugin,
       version,
       connection: name,
+      isOfTenant: reach !== undefined,
       settings: { ...settings, ...(username && { username }), ...(password && { password }) },
     });
   const database = connect(own);

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   type Cancellation,
+  equalBytes,
   hex,
   jsonObjectIn,
   type Payload,
@@ -12,6 +13,7 @@ import {
   encodeRecord,
   type MountRef,
   pluginError,
+  ROOT_NAMESPACE,
   systemKind,
   type VaultCore,
 } from '../../../vault/index.ts';
@@ -56,6 +58,7 @@ export class MountJob implements Job<Backend> {
   /** The mount as the last request saw it. */
   mount: MountRef;
   readonly namespace: Uint8Array;
+  readonly isOfTenant: boolean;
   /** The entities of the requests in progress, once for each request. The plug-in may look up no others. */
   readonly callers: string[] = [];
   readonly #core: VaultCore;
@@ -64,6 +67,7 @@ export class MountJob implements Job<Backend> {
     this.#core = core;
     this.mount = mount;
     this.namespace = mount.area(kinds.tick).namespace;
+    this.isOfTenant = !equalBytes(this.namespace, ROOT_NAMESPACE);
   }
 
   usedBy(): string {

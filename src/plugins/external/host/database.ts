@@ -9,8 +9,9 @@ const SERVICE = '/dbplugin.v5.Database';
 
 /** Serves one connection of the database engine. A database plug-in never calls back. */
 export function databaseJob(target: DatabaseTarget): Job<PluginProcess> {
-  const { name, version, connection } = target;
+  const { name, version, connection, isOfTenant } = target;
   return {
+    isOfTenant,
     usedBy: () => `database connection ${connection}`,
     plugin: () => ({ kind: 'database', name, version }),
     settings: () => '',

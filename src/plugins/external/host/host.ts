@@ -165,8 +165,11 @@ export class Host implements Supervisor {
     return this.#catalogue().find((one) => isSamePlugin(one, id));
   }
 
-  async spawn(plugin: Registered): Promise<PluginProcess> {
+  async spawn(plugin: Registered, { isOfTenant }: Job<unknown>): Promise<PluginProcess> {
     const settings = this.#settings;
+    // The mount or connection may come from a snapshot, or from a leader with another configuration.
+    if (isOfTenant && !settings.inNamespaces)
+      throw new PluginFault('a namespace uses it, but plugins.inNamespaces is not set');
     if (
       settings.folder !== undefined &&
       this.#processes.size + this.#starting >= settings.processesMax

@@ -21,12 +21,14 @@ export interface Supervisor {
   term(): Term;
   registered(id: PluginId): Registered | undefined;
   /** @throws PluginFault */
-  spawn(plugin: Registered): Promise<PluginProcess>;
+  spawn(plugin: Registered, job: Job<unknown>): Promise<PluginProcess>;
   report(job: Job<unknown>, why: string): void;
 }
 
 /** The mount or connection that a process serves. */
 export interface Job<Instance> {
+  /** Whether a tenant decides where the plug-in connects. */
+  readonly isOfTenant: boolean;
   /** Names the mount or connection for operators. */
   usedBy(): string;
   plugin(): PluginId;
@@ -125,7 +127,7 @@ export class Supervised<Instance> {
     let process: PluginProcess | undefined;
     try {
       if (plugin === undefined) throw new PluginFault('it is not in the catalogue');
-      process = await this.#host.spawn(plugin);
+      process = await this.#host.spawn(plugin, this.job);
       const instance = await this.job.setUp(process, term);
       void process.ended.then(fail);
       return { process, instance };
