@@ -1,4 +1,4 @@
-import { copyFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PLUGIN_FILE } from '../../../chaos/index.ts';
@@ -57,6 +57,18 @@ describe.runIf(hasGo)('the catalogue', () => {
     copyFileSync(join(node.folder, PLUGIN_FILE), join(node.home, 'outside'));
     symlinkSync(join(node.home, 'outside'), join(node.folder, 'link'));
     await expect(node.register('secret', 'x', { command: 'link' })).rejects.toThrow('leads out');
+  });
+
+  it('refuses a file that any user could replace', async () => {
+    const file = join(node.folder, 'shared');
+    copyFileSync(join(node.folder, PLUGIN_FILE), file);
+    const register = () => node.register('secret', 'x', { command: 'shared' });
+    chmodSync(file, 0o757);
+    await expect(register()).rejects.toThrow('chmod o-w');
+    chmodSync(file, 0o755);
+    chmodSync(node.folder, 0o757);
+    onTestFinished(() => chmodSync(node.folder, 0o755));
+    await expect(register()).rejects.toThrow('chmod o-w');
   });
 
   it('needs sudo to register a plug-in, and refuses it in a namespace', async () => {
@@ -204,6 +216,8 @@ describe.runIf(hasGo)('a secrets engine', () => {
     await mountEngine('open');
     expect((await ok('GET open/public/hello', undefined, '')).data).toEqual({ hello: 'world' });
     expect((await send('GET open/self', undefined, '')).status).toBe(403);
+    // This path is among the open ones, but also needs sudo.
+    expect((await send('GET open/public/admin', undefined, '')).status).toBe(403);
   });
 
   it('gets neither the environment of the node, nor a token, nor the entities of others', async () => {
@@ -307,7 +321,7 @@ describe.runIf(hasGo)('an auth method', () => {
       options: { allowed_policies: allowed },
       config: { max_lease_ttl: '2h' },
     });
-  const login = (path: string, word = 'right') => send(`POST auth/${path}/login/ada`, { word }, '');
+  const login = (path: string) => send(`POST auth/${path}/login/ada`, { word: 'right' }, '');
 
   it('issues a token with an entity and groups, and checks its renewals', async () => {
     await enable('staff', 'team-*');
@@ -354,7 +368,9 @@ describe.runIf(hasGo)('an auth method', () => {
   it('does not say why a login is refused, and needs a token for its other paths', async () => {
     await enable('quiet');
     await ok('POST auth/quiet/people/ada', { word: 'right' });
-    expect((await login('quiet', 'canary')).errors).toEqual(['the login is refused']);
+    const refusal = await send('POST auth/quiet/login/ada', { word: 'canary', role: 'canary' }, '');
+    expect(refusal.errors).toEqual(['the login is refused']);
+    expect(node.auditLog()).toContain('auth/quiet/login');
     expect(node.auditLog()).not.toContain('canary');
     expect((await ok('GET auth/quiet/greeting', undefined, '')).data).toEqual({ hello: 'anybody' });
     expect((await send('POST auth/quiet/people/eve', { word: 'x' }, '')).status).toBe(403);

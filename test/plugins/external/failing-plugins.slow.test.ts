@@ -5,6 +5,7 @@ import { ChaosPlugins, pluginsOfNodes } from '../../../chaos/index.ts';
 import { insist, TestCluster } from '../../harness/cluster.ts';
 import { strongroom } from '../../harness/command.ts';
 import { processesIn } from '../../harness/processes-in.ts';
+import { hasBubblewrap } from '../../harness/requirements.ts';
 import { BUILD_MS, hasGo } from './plugin-node.ts';
 
 /** A cluster with the same plug-in at the mounts "a" and "b". */
@@ -96,6 +97,59 @@ describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BU
       expect(sockets.filter((folder) => existsSync(folder))).toEqual([]);
     },
   );
+
+  it.runIf(hasBubblewrap())('gets its variables only inside the sandbox', async () => {
+    const { client, files, read, processes } = await start(1, { allowEnv: ['PATH'] });
+    // If this applied outside the sandbox, it would decide which program runs as bubblewrap.
+    const env = ['PATH=/canary'];
+    const { command: name, sha256 } = files;
+    await client.call('catalog.register', { kind: 'secret', name, sha256, env });
+    expect((await read('a', 'self'))['env']).toEqual(expect.arrayContaining(env));
+    expect(JSON.stringify(processes())).not.toContain('canary');
+  });
+
+  it('does not run for a namespace on a node without plugins.inNamespaces', async () => {
+    const { cluster, client, files, read } = await start(1, { inNamespaces: true });
+    const { command, sha256, settings } = files;
+    const inTenant = { namespace: 'tenant' };
+    await client.call('catalog.register', {
+      kind: 'database',
+      name: command,
+      sha256,
+      args: ['database'],
+    });
+    await client.call('namespace.create', { path: 'tenant' });
+    await client.call('namespace.mount', { path: 'own', type: command }, inTenant);
+    await client.call('namespace.mount', { path: 'db', type: 'database' }, inTenant);
+    const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
+    await client.call('policy.put', { name: 'all', policy }, inTenant);
+    const { token } = await client.call('token.create', { policies: ['all'] }, inTenant);
+    const tenant = await cluster.client({ token });
+    const [at, allowedRoles] = [{ mount: 'db', name: 'x' }, { items: ['x'] }];
+    const { url, ...login } = settings;
+    const connection = {
+      pluginName: command,
+      pluginSettings: JSON.stringify({ url }),
+      allowedRoles,
+    };
+    await tenant.call('database.putConnection', { ...at, ...connection, ...login }, inTenant);
+    await tenant.call(
+      'database.putRole',
+      { ...at, dbName: 'x', creationStatements: { items: ['x'] } },
+      inTenant,
+    );
+    const uses = [
+      () => tenant.call('plugin.read', { mount: 'own', path: 'self' }, inTenant),
+      () => tenant.call('database.login', at, inTenant),
+    ];
+    for (const use of uses) await use();
+    const node = cluster.node(1);
+    await node.stop();
+    node.configure({ ...node.config, plugins: pluginsOfNodes });
+    await node.start();
+    await insist(() => read('a', 'self'), 'a read');
+    for (const use of uses) await expect(use()).rejects.toThrow('plugins.inNamespaces is not set');
+  });
 
   it('sees the data of a restored snapshot, and not its cache', async () => {
     const { cluster, read, write } = await start(1);
