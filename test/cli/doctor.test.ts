@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Payload, StrongroomError } from '../../src/lib/index.ts';
 import { randomText } from '../formats/leak-scanner/samples.ts';
 import { json, startVault, type VaultFixture } from '../harness/vault.ts';
+import { startAcmeVault } from '../plugins/engines/acme/acme-vault.ts';
 import { type Answers, run } from './fake-io.ts';
 
 const DAY_MS = 86_400_000;
@@ -402,6 +403,27 @@ describe('of a vault', () => {
     const { results } = await checked(await v.tokenWith(out));
     expect(results).toMatchObject({ 'unowned-secrets': 'trouble', 'old-secrets': 'trouble' });
   });
+});
+
+it("an earlier release's policy passes until the vault has an engine for public certificates", async () => {
+  await using v = await startAcmeVault();
+  const { vault } = v.http;
+  const answersFor = async (policy: string) => {
+    const token = await vault.tokenWith(policy);
+    const ask = (name: string) => (payload: Payload) => vault.call(name, payload, { token });
+    const names = ['namespace.listMounts', 'namespace.reachableMounts', 'acme.listCerts'];
+    return Object.fromEntries(names.map((name) => [name, ask(name)]));
+  };
+  const earlier = await answersFor('path "+/metadata/*" { capabilities = ["list", "read"] }');
+  const current = await answersFor((await run(['doctor', '--show-policy'])).out);
+  const is = (status: number, result: string) => ({ status, results: { 'acme-renewals': result } });
+  expect(await doctor(current)).toMatchObject(is(0, 'ok'));
+  expect(await doctor(earlier)).toMatchObject(is(3, 'unknown'));
+  await v.ok('DELETE sys/mounts/acme');
+  expect(await doctor(earlier)).toMatchObject(is(0, 'skipped'));
+  expect((await run(['doctor'], { ...sound, ...earlier })).out).toMatch(
+    /2 skipped: add --prometheus URL; .*--show-policy\.\n$/,
+  );
 });
 
 it('advises adding another administrator before a root token is revoked', async () => {

@@ -13,6 +13,7 @@ export const alertCheck: Check = {
   about: 'Prometheus has the alert rules',
   problem: 'Alert rules are missing in Prometheus',
   why: 'Without them, nobody is notified when the cluster fails',
+  toInclude: 'add --prometheus URL',
   async look({ cli }) {
     const server = cli.options.text('prometheus');
     if (server === undefined) return 'skipped';

@@ -28,9 +28,11 @@ export interface Check {
   readonly problem: string;
   /** Why a problem that this check finds matters. */
   readonly why: string;
+  /** How to have a check made that was skipped. */
+  readonly toInclude?: string;
   /**
    * Runs the check.
-   * @returns the problems, or "skipped" if the user did not request the check.
+   * @returns the problems, or "skipped" if the user did not request the check. That never changes the exit status.
    * @throws StrongroomError if the state is unknown.
    */
   look(facts: Facts): Promise<readonly Trouble[] | 'skipped'>;

@@ -94,7 +94,9 @@ function lineOf({ result, title, why, troubles }: Result): string {
 function summary(results: readonly Result[]): string {
   const count = (selected: Result['result']) =>
     results.filter(({ result }) => result === selected).length;
-  const skipped =
-    count('skipped') === 0 ? '' : ` ${count('skipped')} skipped: add --prometheus URL.`;
+  const hints = checks
+    .filter((check) => results.some(({ id, result }) => id === check.id && result === 'skipped'))
+    .map(({ toInclude }) => toInclude);
+  const skipped = hints.length === 0 ? '' : ` ${hints.length} skipped: ${hints.join('; ')}.`;
   return `${count('ok')} of ${results.length} checks passed, ${count('trouble')} failed, ${count('unknown')} could not be checked.${skipped}`;
 }

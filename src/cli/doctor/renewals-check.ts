@@ -1,5 +1,6 @@
-import { shellWord } from '../../lib/index.ts';
+import { hasCode, shellWord } from '../../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
+import type { Facts } from './facts.ts';
 
 const PAGE_CERTS = 1000;
 /** An order that takes longer has failed, unless no leader works on it. */
@@ -13,8 +14,9 @@ export const renewalsCheck: Check = {
   about: 'No renewal of a public certificate is failing',
   problem: 'A public certificate is not being renewed',
   why: 'Clients refuse a server once its certificate has expired',
+  toInclude: 'give the token the policy of strongroom doctor --show-policy',
   async look(facts) {
-    const { mounts } = await facts.query('namespace.listMounts', {});
+    const { mounts, areAll } = await mountsOf(facts);
     const troubles: Trouble[] = [];
     for (const { path } of mounts.filter(({ type }) => type === 'acme')) {
       const mount = path.replace(/\/$/, '');
@@ -40,6 +42,19 @@ export const renewalsCheck: Check = {
         after = more ? items.at(-1)?.name : undefined;
       }
     }
-    return troubles;
+    return areAll || troubles.length > 0 ? troubles : 'skipped';
   },
 };
+
+/**
+ * The policy that earlier releases printed for `doctor` can't list all mounts. It must keep working where the engine isn't
+ * used, so the mounts that the token may know of are checked then.
+ */
+async function mountsOf(facts: Facts) {
+  try {
+    return { mounts: (await facts.query('namespace.listMounts', {})).mounts, areAll: true };
+  } catch (error) {
+    if (!hasCode(error, 'auth.permission-denied')) throw error;
+    return { mounts: (await facts.query('namespace.reachableMounts', {})).secrets, areAll: false };
+  }
+}
