@@ -45,6 +45,11 @@ export function certOperations(): readonly Operation[] {
         const known = before && (await settingsOf(c, before));
         if (before !== undefined) releaseDestination(c, before.destination);
         const cert = checked(c, name, changedFields(certFields, request, known));
+        // Policies only see the names in a request, so stored ones must not get their key sent elsewhere.
+        const isMoved =
+          before !== undefined && !isSameDestination(before.destination, cert.destination);
+        if (isMoved && request.domains === undefined)
+          throw invalidRequest('To change the secret, give domains again');
         const renewal = renewals.read(c, name) ?? FIRST;
         // Tools write the same settings again, which must not use up the CA's limits.
         if (before !== undefined && isSame(before, cert)) return cert;

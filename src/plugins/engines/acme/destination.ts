@@ -49,7 +49,7 @@ export function releaseDestination(c: WritesMount, destination: Destination): vo
 export const isSameDestination = (a: Destination, b: Destination): boolean => keyOf(a) === keyOf(b);
 
 export const MOUNT_GONE =
-  'The KV mount of the secret was removed: write the certificate with another secret';
+  'The KV mount of the secret was removed: write the certificate with its domains and another secret';
 
 /** Finds the secret, also after its mount was moved; undefined if the mount was removed. */
 export async function secretOf(

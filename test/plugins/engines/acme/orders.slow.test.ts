@@ -256,6 +256,9 @@ describe.runIf(hasPebble && hasKnot)('with Pebble and Knot', () => {
     expect(await put('shop', own)).toBe(204);
     await order('bank');
     expect(await put('bank', { domains: own.domains })).toBe(403);
+    expect(await put('bank', { secret: 'secret/shop/bank' })).toBe(400);
+    expect((await v.status('bank')).secret).toBe('secret/bank');
+    expect(await put('shop', { ...own, secret: 'secret/shop/other' })).toBe(204);
   });
 
   it.each([
