@@ -129,6 +129,22 @@ it.each<[string, Answers, string, RegExp]>([
     /^public\/certs\/b \(not issued yet\): No DNS; public\/certs\/c \(valid until 1970-01-02.*overdue$/,
   ],
   [
+    'a public certificate that expires before its renewal',
+    {
+      'namespace.listMounts': { mounts: [{ type: 'acme', path: 'public/' }] },
+      'acme.listCerts': {
+        items: [60, 430].map((days) => ({
+          name: `in-${days}`,
+          problem: '',
+          renewsAtMs: Date.now() + days * DAY_MS,
+          expiresAtMs: Date.now() + 90 * DAY_MS,
+        })),
+      },
+    },
+    'acme-renewals',
+    /^public\/certs\/in-430 [^;]*expires before its renewal[^;]*$/,
+  ],
+  [
     'a node without TLS',
     { 'cluster.configuration': { apiPlaintext: true } },
     'tls',

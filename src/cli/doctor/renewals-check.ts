@@ -28,14 +28,15 @@ export const renewalsCheck: Check = {
         };
         const { items, more } = await facts.query('acme.listCerts', request);
         for (const { name, problem, renewsAtMs, expiresAtMs } of items) {
-          if (problem === '' && renewsAtMs + OVERDUE_MS > facts.nowMs) continue;
+          const fault = problem || whyLate(renewsAtMs, expiresAtMs, facts.nowMs);
+          if (fault === undefined) continue;
           const at = `${mount}/certs/${name}`;
           const end =
             expiresAtMs === 0
               ? 'not issued yet'
               : `valid until ${new Date(expiresAtMs).toISOString()}`;
           troubles.push({
-            found: `${at} (${end}): ${problem || 'Its renewal is overdue'}`,
+            found: `${at} (${end}): ${fault}`,
             mend: `correct that, and retry: strongroom write ${shellWord(`${at}/renew`)}`,
           });
         }
@@ -45,6 +46,14 @@ export const renewalsCheck: Check = {
     return areAll || troubles.length > 0 ? troubles : 'skipped';
   },
 };
+
+function whyLate(renewsAtMs: number, expiresAtMs: number, nowMs: number): string | undefined {
+  if (renewsAtMs + OVERDUE_MS <= nowMs) return 'Its renewal is overdue';
+  // A leader whose clock was far ahead plans a renewal too late.
+  return expiresAtMs !== 0 && expiresAtMs <= renewsAtMs
+    ? "It expires before its renewal: check the nodes' clocks"
+    : undefined;
+}
 
 /**
  * The policy that earlier releases printed for `doctor` can't list all mounts. It must keep working where the engine isn't
