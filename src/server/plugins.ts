@@ -102,6 +102,7 @@ export function plugins(
   const passwords = (engine: 'database' | 'directory') => ({
     order,
     allowAddresses,
+    prepareUse,
     countRotation: (result: RotationResult) => rotation?.countAccount(engine, result),
   });
   return [

@@ -4,7 +4,10 @@ import type { Cancellation } from '../../lib/index.ts';
  * Called on the leader before an engine stores something that older releases would misread.
  * @throws StrongroomError `cluster.change-refused` while a node may run such a release.
  */
-export type PrepareUse = (feature: 'mldsa' | 'acme', signal: Cancellation) => Promise<void>;
+export type PrepareUse = (
+  feature: 'mldsa' | 'acme' | 'mongodb',
+  signal: Cancellation,
+) => Promise<void>;
 
 /** For a vault without other nodes. */
 export const alwaysPrepared: PrepareUse = () => Promise.resolve();

@@ -1,5 +1,6 @@
 import type { Networks, Random } from '../../lib/index.ts';
 import type { RotationOrder, RotationResult } from '../account-rotation/index.ts';
+import type { PrepareUse } from './first-use.ts';
 
 /** The options of an engine that changes passwords at other servers. */
 export interface PasswordEngineOptions {
@@ -10,4 +11,5 @@ export interface PasswordEngineOptions {
   readonly countRotation?: (result: RotationResult) => void;
   /** The order of rotations, which may include other engines. */
   readonly order?: RotationOrder;
+  readonly prepareUse?: PrepareUse | undefined;
 }

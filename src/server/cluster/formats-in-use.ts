@@ -8,6 +8,7 @@ import type { Revision } from '../../store/index.ts';
 import {
   ACME_FORMAT,
   LINKED_FORMAT,
+  MONGODB_FORMAT,
   NEW_KEYS_FORMAT,
   noteFormat,
   SEAL_WRAPPED_FORMAT,
@@ -45,6 +46,7 @@ const LINKS: Feature = { format: LINKED_FORMAT, record: LINKS_RECORD, name: 'lin
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
+  mongodb: { format: MONGODB_FORMAT, record: 'format/mongodb', name: 'MongoDB connection' },
 } as const satisfies Record<string, Feature>;
 /** The newest format first. */
 const FEATURES = [...Object.values(ENGINE_FEATURES), LINKS, SEAL_WRAPPED];

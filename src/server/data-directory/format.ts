@@ -20,6 +20,8 @@ export const LINKED_FORMAT = 3;
 export const NEW_KEYS_FORMAT = 4;
 /** The format with the ACME engine. An older release would let its certificates expire without a warning. */
 export const ACME_FORMAT = 4;
+/** The format with MongoDB. An older release could not revoke its logins, which never expire by themselves. */
+export const MONGODB_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

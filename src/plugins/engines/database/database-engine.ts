@@ -28,6 +28,7 @@ const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, r
 /** Issues database logins that expire, and rotates the passwords of permanent ones. */
 export function databaseEngine({
   databaseKinds = defaultKinds,
+  prepareUse,
   random = new SystemRandom(),
   allowAddresses = new Networks([]),
   countRotation,
@@ -57,7 +58,7 @@ export function databaseEngine({
     inForce,
     leases: { login: loginLease(databases) },
     operations: [
-      putConnection(databases),
+      putConnection(databases, prepareUse),
       ...connections.others({
         describe: describeConnection,
         delete:

@@ -24,6 +24,7 @@ import {
   workingLogin,
 } from '../../account-rotation/index.ts';
 import { mountField, warningsField } from '../common-fields.ts';
+import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type Details, detailFields, secretFields } from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
@@ -84,7 +85,7 @@ const request = {
 type ConnectionRequest = MessageOf<typeof request>;
 
 /** Creates or changes a database connection. Settings that the request leaves out keep their values. */
-export function putConnection(databases: Databases): Operation {
+export function putConnection(databases: Databases, prepareUse = alwaysPrepared): Operation {
   return defineOperation({
     name: 'database.putConnection',
     summary: "Configures a database connection, after testing the vault's credentials",
@@ -96,7 +97,7 @@ export function putConnection(databases: Databases): Operation {
     response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
-      handle: (c, request) => put(databases, c, request.name, request),
+      handle: (c, request) => put(databases, c, request.name, request, prepareUse),
     },
   });
 }
@@ -106,6 +107,7 @@ async function put(
   c: ProcedureContext,
   requestedName: string,
   request: ConnectionRequest,
+  prepareUse: PrepareUse,
 ) {
   const name = connections.spelled(requestedName);
   const { mount } = c;
@@ -139,6 +141,7 @@ async function put(
   const { login, warnings } = verifyConnection
     ? await workingLogin(check, wantedLogin, known.root)
     : await unlessOwnWorks(check, wantedLogin, known.root);
+  if (kind.feature !== undefined) await prepareUse(kind.feature, c.signal);
   const dueAtMs = await nextRotationMs(rotation, c.nowMs, c.nowMs);
   const isSame = before !== undefined && databases.isSameServer(before, target);
   const connection: Connection = {
