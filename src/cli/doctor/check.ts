@@ -30,9 +30,11 @@ export interface Check {
   readonly why: string;
   /** Whether the cluster uses what is checked. If not, the check isn't listed. Absent: it always is. */
   applies?(facts: Facts): Promise<boolean>;
+  /** How to have a check made that was skipped. */
+  readonly toInclude?: string;
   /**
    * Runs the check.
-   * @returns the problems, or "skipped" if the user did not request the check.
+   * @returns the problems, or "skipped" if the user did not request the check. That never changes the exit status.
    * @throws StrongroomError if the state is unknown.
    */
   look(facts: Facts): Promise<readonly Trouble[] | 'skipped'>;

@@ -10,6 +10,7 @@ import {
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
   LINKED_FORMAT,
+  MONGODB_FORMAT,
   NEW_KEYS_FORMAT,
   noteFormat,
   PLUGINS_FORMAT,
@@ -66,6 +67,7 @@ export const IMPORTED: Feature = {
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
+  mongodb: { format: MONGODB_FORMAT, record: 'format/mongodb', name: 'MongoDB connection' },
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
 export const MARKED_FEATURES = [

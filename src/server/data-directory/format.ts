@@ -31,6 +31,8 @@ export const TRANSFER_FORMAT = 4;
 export const PLUGINS_FORMAT = 4;
 /** The format with data from another vault's snapshot. An older release would ignore its hold, and refuse its credentials. */
 export const IMPORTED_FORMAT = 4;
+/** The format with MongoDB. An older release could not revoke its logins, which never expire by themselves. */
+export const MONGODB_FORMAT = 4;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

@@ -30,6 +30,7 @@ const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, r
 /** Issues database logins that expire, and rotates the passwords of permanent ones. */
 export function databaseEngine({
   databaseKinds = defaultKinds,
+  prepareUse,
   random = new SystemRandom(),
   allowAddresses = new Networks([]),
   countRotation,
@@ -64,7 +65,7 @@ export function databaseEngine({
     importers: databaseImporters(databases),
     leases: { login: loginLease(databases) },
     operations: [
-      putConnection(databases),
+      putConnection(databases, prepareUse),
       ...connections.others({
         describe: describeConnection,
         delete:
