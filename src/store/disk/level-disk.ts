@@ -172,10 +172,13 @@ export class LevelDisk {
 
   snapshot(): DiskSnapshot {
     if (this.#current === undefined) {
-      this.#held++;
-      this.#current = new SharedSnapshot(this.#db, () => {
+      const opened = new SharedSnapshot(this.#db, () => {
         if (--this.#held === 0) this.#idle?.();
       });
+      this.#held++;
+      // While `close` waits, the caller gets the only reference, because nothing would drop the disk's own.
+      if (this.#idle !== undefined) return opened;
+      this.#current = opened;
     }
     this.#current.hold();
     return this.#current;

@@ -113,3 +113,15 @@ test.runIf(process.platform === 'linux')('reads make LevelDB rewrite nothing', a
   expect(await tables()).toEqual(before);
   await disk.close();
 });
+
+test('the disk closes although a job has begun another read while it waited for the first', async () => {
+  await using directory = await tempDirectory();
+  const { disk } = await LevelDisk.open(join(directory.path, 'state'));
+  const first = disk.snapshot();
+  const closed = disk.close();
+  const second = disk.snapshot();
+  first.release();
+  expect(second.get(Buffer.from('key'))).toBeUndefined();
+  second.release();
+  await expect(closed).resolves.toBeUndefined();
+});
