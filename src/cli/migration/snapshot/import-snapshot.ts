@@ -57,9 +57,9 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   const others = old.mounts.filter((mount) => !isBuiltIn(mount) && old.arrived.has(mount.at));
   const methods = others.filter(({ at }) => at.startsWith('auth/'));
 
-  const lacksPolicy = !(await importPolicies(system, isAbsent ? undefined : target, old));
+  await system.send(() => policyItems(old));
   const lacksFactor = await convert(builtIn('identity'), identityConverter);
-  if (lacksPolicy || lacksFactor) {
+  if (system.lacksGuard || lacksFactor) {
     for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
     await system.send(() => [NO_LOGINS]);
   } else {
@@ -82,24 +82,6 @@ const NO_LOGINS: Item = {
   why: 'no auth method and no token of this namespace was imported, because they would be less restricted than in the old vault',
   next: 'correct the policy or the rule for second factors above, and import again',
 };
-
-/** @returns whether every policy exists here. A missing one may have denied something that another one allows. */
-async function importPolicies(
-  system: MountImport,
-  target: TargetVault | undefined,
-  old: FoundNamespace,
-): Promise<boolean> {
-  const refused: string[] = [];
-  await system.send(
-    () => policyItems(old),
-    (item, outcome) => {
-      if (item.kind === 'write' && item.path.startsWith('policies/acl/') && outcome.startsWith('!'))
-        refused.push(`sys/${item.path}`);
-    },
-  );
-  for (const path of refused) if (!(await exists(target, path))) return false;
-  return !system.lacksGuard;
-}
 
 async function importChild(
   at: { run: SnapshotRun; system: MountImport; target: TargetVault; isAbsent: boolean },
@@ -144,9 +126,9 @@ async function isMounted(target: TargetVault, mount: FoundMount): Promise<boolea
   return isBuiltIn(mount) || (await exists(target, `sys/mounts/${mount.at}/tune`));
 }
 
-async function exists(target: TargetVault | undefined, path: string): Promise<boolean> {
+async function exists(target: TargetVault, path: string): Promise<boolean> {
   try {
-    return (await target?.read(path)) !== undefined;
+    return (await target.read(path)) !== undefined;
   } catch (error) {
     if (isItemFailure(error)) return false;
     throw error;

@@ -179,6 +179,7 @@ it('leaves mounts and policies that were here before, and names what it does not
   });
   const report = to.file('');
   expect((await to.bring(entries, '--report', report)).faults.toSorted()).toEqual([
+    expect.stringMatching(/^sys\/auth: no auth method/),
     expect.stringMatching(/^sys\/future\/: this entry/),
     expect.stringMatching(/^sys\/mounts\/\w+: the type "consul" cannot be imported/),
     expect.stringMatching(/^sys\/mounts\/transit: .*another mount is at its path/),

@@ -80,3 +80,17 @@ it('an imported certificate can be revoked, and is tidied up after its end whate
     valid.replaceAll(':', ''),
   );
 });
+
+it('no login comes while its policy would be another one of the same name', async () => {
+  await using to = await startMovingIn();
+  await to.vault.write('sys/policies/acl/reader', {
+    policy: 'path "*" { capabilities = ["read"] }',
+  });
+  const entries = await realEntries();
+  expect((await to.bring(entries)).faults.join()).toContain('sys/auth: no auth method');
+  await expect(to.vault.login('people/login/ana', ANA)).rejects.toThrow('400');
+
+  expect((await to.bring(entries, '--overwrite')).faults).toEqual([]);
+  const { client_token } = await to.vault.login('people/login/ana', ANA);
+  expect((await to.vault.as(client_token).send('GET apps/data/top')).status).toBe(403);
+});

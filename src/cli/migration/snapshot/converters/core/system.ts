@@ -48,8 +48,9 @@ export function* policyItems({ storage }: OldNamespace): Generator<Item> {
   const policies = eachEntry(system, 'policy/', 'policies', (entry) =>
     FIXED.test(entry.name) ? [] : policyItem(entry.name, entry.json()),
   );
+  // Without the old vault's version of a policy, tokens would get no rules for its name, or other ones.
   for (const item of policies)
-    yield item.kind === 'left' && item.isExpected !== true ? { ...item, guardsLogins: true } : item;
+    yield item.kind === 'left' && item.isExpected === true ? item : { ...item, guardsLogins: true };
 }
 
 function policyItem(name: string, policy: OldPolicy): readonly Item[] {
