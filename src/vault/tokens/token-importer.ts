@@ -46,9 +46,12 @@ export function tokenImporter(authenticator: Authenticator): Importer<ImportedTo
   return {
     // A token that expires here may have been renewed there, and its children and leases end with it.
     isAlwaysStored: true,
-    exists: (c, accessor, { token }) =>
-      importedToken(c.storage, { namespace: c.namespace.path, accessor }) !== undefined ||
-      readToken(c.storage, locate(token)) !== undefined,
+    exists({ storage, namespace }, accessor, { token }) {
+      const here = readToken(storage, locate(token));
+      // A token that an earlier run has removed stays stored until the leader deletes it.
+      if (here !== undefined) return here.revoked === undefined || here.accessor !== accessor;
+      return importedToken(storage, { namespace: namespace.path, accessor }) !== undefined;
+    },
     put(c, accessor, { token, parent, method, record }) {
       const location = locate(token);
       if (!equalBytes(location.namespace, c.namespace.uuid))

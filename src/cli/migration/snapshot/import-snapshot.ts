@@ -62,6 +62,9 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   if (system.lacksGuard || lacksFactor) {
     for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
     await system.send(() => [NO_LOGINS]);
+    // What earlier runs have imported is less restricted, too, and may have been revoked since.
+    for (const mount of [...methods, builtIn('token'), builtIn('cubbyhole')])
+      await convert(mount, NOTHING);
   } else {
     for (const mount of methods) await convert(mount, converterOf(mount));
     await convert(builtIn('token'), tokenConverter);
@@ -75,12 +78,14 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   await system.removeMissed();
 }
 
+const NOTHING: Converter = { knows: [''], hasLeases: true, convert: () => [] };
+
 const NO_LOGINS: Item = {
   kind: 'left',
   what: '',
   path: 'auth',
   why: 'no auth method and no token of this namespace was imported, because they would be less restricted than in the old vault',
-  next: 'correct the policy or the rule for second factors above, and import again',
+  next: 'correct the policy, identity or rule above, and import again. Until then, disable LDAP and GitHub logins that an earlier import has configured',
 };
 
 async function importChild(

@@ -94,3 +94,28 @@ it('no login comes while its policy would be another one of the same name', asyn
   const { client_token } = await to.vault.login('people/login/ana', ANA);
   expect((await to.vault.as(client_token).send('GET apps/data/top')).status).toBe(403);
 });
+
+it('earlier logins go while the newer version of a policy is refused, and return with it', async () => {
+  await using to = await startMovingIn();
+  const [before, after] = [await realEntries(), await realEntries()];
+  const { role_id, secret_id } = held['a secret id'];
+  const token = [...before]
+    .filter(([path]) => path.startsWith('sys/token/id/'))
+    .map(([, value]) => JSON.parse(value.toString()))
+    .find(({ path }) => path === 'auth/approle/login').id;
+  const statuses = async () => [
+    (await to.vault.as(token).send('GET auth/token/lookup-self')).status,
+    (await to.vault.as('').send('POST auth/approle/login', { role_id, secret_id })).status,
+    (await to.vault.as('').send('POST auth/people/login/ana', ANA)).status,
+  ];
+  await to.bring(before);
+
+  change(after, /^sys\/policy\/reader$/, (policy) => {
+    policy.Raw = 'path "apps/*" { capabilities = ["deny"] future_rule = true }';
+  });
+  expect((await to.bring(after)).faults).toHaveLength(2);
+  expect(await statuses()).toEqual([403, 400, 400]);
+
+  expect((await to.bring(before)).faults).toEqual([]);
+  expect(await statuses()).toEqual([200, 200, 200]);
+});
