@@ -15,6 +15,8 @@ export interface Importer<Value = never> {
   exists?(c: ImportContext, name: string, value: Value): boolean;
   /** The item is stored again in each run, even if it hasn't changed in the old vault. */
   readonly isAlwaysStored?: true;
+  /** Whether an item that hasn't changed in the old vault must be stored again, because a part of it is gone here. */
+  isIncomplete?(c: ImportContext, name: string, value: Value): Promise<boolean>;
   /**
    * Stores the item, or replaces its earlier version. Only a holder of a root token can send one.
    * @param overwrite whether the caller wants to replace what was changed here.

@@ -52,6 +52,10 @@ type ImportedGroup = Omit<GroupRecord, 'id' | 'alias' | 'memberGroups' | 'parent
 
 const entity: Importer<ImportedEntity> = {
   exists: ({ storage, namespace }, id) => readEntity(storage, namespace.uuid, id) !== undefined,
+  async isIncomplete(c, id, { aliases }) {
+    const here = entityAt(c, id);
+    return here !== undefined && (await lacksAlias(c, here.aliases, aliases));
+  },
   async put(c, id, sent) {
     const { storage } = c;
     const { uuid } = c.namespace;
@@ -84,6 +88,11 @@ const entity: Importer<ImportedEntity> = {
 
 const group: Importer<ImportedGroup> = {
   exists: (c, id) => groupAt(c, id) !== undefined,
+  async isIncomplete(c, id, { alias }) {
+    const here = alias && groupAt(c, id);
+    if (alias === undefined || here === undefined) return false;
+    return await lacksAlias(c, here.alias === undefined ? [] : [here.alias], [alias]);
+  },
   async put(c, id, { alias: sentAlias, ...sent }) {
     const { storage } = c;
     const { uuid } = c.namespace;
@@ -179,6 +188,19 @@ async function located<Alias extends { readonly name: string; readonly accessor:
   const mount = known.get(accessor) ?? (await mountOfAccessor(storage, namespace, accessor));
   mounts.set(storage, known.set(accessor, mount));
   return { ...alias, name: aliasName(mount.type, alias.name), mount };
+}
+
+/** An auth method that was disabled here and imported again has its accessor as before, but none of its aliases. */
+async function lacksAlias(
+  c: ImportContext,
+  here: readonly GroupAlias[],
+  sent: readonly Sent<GroupAlias>[],
+): Promise<boolean> {
+  for (const alias of sent) {
+    const { id, mount } = await located(c, alias);
+    if (!here.some((one) => one.id === id && one.mount.uuid === mount.uuid)) return true;
+  }
+  return false;
 }
 
 /** Takes an alias from other entities, such as the one that a login has created during a rehearsal. */

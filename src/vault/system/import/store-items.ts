@@ -115,7 +115,8 @@ async function storeItem(
   }
   const isSame = note?.digest === digest;
   if (run !== 0) {
-    if (!isSame || overwrite || importer?.isAlwaysStored)
+    const isDue = !isSame || overwrite || importer?.isAlwaysStored;
+    if (isDue || (await importer?.isIncomplete?.(context, item.name, value as never)))
       await importer?.put(context, item.name, value as never, overwrite);
     notes.write(storage, { ...item, digest, run });
   }

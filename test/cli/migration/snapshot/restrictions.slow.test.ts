@@ -119,3 +119,18 @@ it('earlier logins go while the newer version of a policy is refused, and return
   expect((await to.bring(before)).faults).toEqual([]);
   expect(await statuses()).toEqual([200, 200, 200]);
 });
+
+it('an auth method that was disabled here returns with its aliases', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  await to.bring(entries);
+  for (const path of ['people', 'jwt']) await to.vault.ask(`DELETE sys/auth/${path}`);
+  await to.bring(entries);
+
+  const disabled = to.vault.login('people/login/gone', { password: 'left last year' });
+  await expect(disabled).rejects.toThrow(/: 40[03] /);
+  const { entity_id } = await to.vault.login('people/login/ana', ANA);
+  expect(entity_id).toBe(held['identities with their ids'].entity);
+  const job = await to.vault.login('jwt/login', { role: 'ci', jwt: held['a signed login'].jwt });
+  expect(job.identity_policies).toEqual(['reader']);
+});
