@@ -134,3 +134,16 @@ it('an auth method that was disabled here returns with its aliases', async () =>
   const job = await to.vault.login('jwt/login', { role: 'ci', jwt: held['a signed login'].jwt });
   expect(job.identity_policies).toEqual(['reader']);
 });
+
+it('a changed default policy comes whatever its version, and a built-in one does not', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  const textIn = async (namespace: string) =>
+    (await to.vault.in(namespace).read('sys/policies/acl/default')).policy;
+  const own = await textIn('');
+  change(entries, /^sys\/policy\/default$/, (policy) =>
+    Object.assign(policy, { DataVersion: 1, Raw: '# nothing' }),
+  );
+  await to.bring(entries);
+  expect([await textIn(''), await textIn('shop')]).toEqual(['# nothing', own]);
+});

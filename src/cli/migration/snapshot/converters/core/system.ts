@@ -1,10 +1,14 @@
 /** Converts what a namespace stores below "sys/", apart from tokens and leases. */
+import { hex, sha256 } from '../../../../../lib/index.ts';
 import { parsePolicy } from '../../../../../vault/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldNamespace } from '../../converter.ts';
 import { unknownEntries } from '../../unknown-entries.ts';
 
 /** Policies that each server has built in, and that nobody can change. */
 const FIXED = /^(?:root|response-wrapping|control-group)$/;
+
+/** The hash of the default policy that OpenBao 2.6 creates. */
+const BUILT_IN_DEFAULT = '1b6ea8e97975b572c64fcc41c30e1aa0560fb2c680687b5dbdc874bdbef823a9';
 
 const KNOWN = [
   // Keys, leader and other state of the old cluster. Its mount tables were read before.
@@ -55,8 +59,10 @@ export function* policyItems({ storage }: OldNamespace): Generator<Item> {
 
 function policyItem(name: string, policy: OldPolicy): readonly Item[] {
   const [what, path] = ['policies', `policies/acl/${name}`];
-  // The built-in default policy of this vault stays unless somebody has changed the old one.
-  if (name === 'default' && policy.DataVersion === 1) return [];
+  // This vault's default policy stays unless somebody has changed the old one. The version doesn't tell, because a
+  // policy that is older than versions gets the number 1 with its first change.
+  const isFirst = name === 'default' && policy.DataVersion === 1;
+  if (isFirst && hex(sha256(policy.Raw)) === BUILT_IN_DEFAULT) return [];
   if (msOfTime(policy.Expiration) > 0) {
     const why = 'it expires, which policies cannot do here';
     return [{ kind: 'left', what, path, why, next: 'remove its expiration, or delete it' }];
