@@ -147,3 +147,24 @@ it('a changed default policy comes whatever its version, and a built-in one does
   await to.bring(entries);
   expect([await textIn(''), await textIn('shop')]).toEqual(['# nothing', own]);
 });
+
+it('a token without a lease, and a token role whose new restriction is refused, do not stay', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  await to.bring(entries);
+  const tokens: string[] = [];
+  for (const path of entries.keys())
+    if (path.startsWith('sys/expire/id/auth/approle/')) entries.delete(path);
+  change(entries, /^sys\/token\/id\//, (token) => {
+    if (token.path !== 'auth/approle/login') return;
+    token.ttl = 0;
+    tokens.push(token.id);
+  });
+  change(entries, /^sys\/token\/roles\/jobs$/, (role) => {
+    role.token_strictly_bind_ip = true;
+  });
+  await to.bring(entries);
+  expect(tokens).toHaveLength(1);
+  expect((await to.vault.as(tokens.join()).send('GET auth/token/lookup-self')).status).toBe(403);
+  expect((await to.vault.send('GET auth/token/roles/jobs')).status).toBe(404);
+});

@@ -80,11 +80,11 @@ export function tokenOf(namespace: OldNamespace, name: string, entry: TokenEntry
 }
 
 export function fateOf(token: OldToken, nowMs: number, below = 0): Fate {
-  const { namespace, entry, lease, endsAtMs, method } = token;
+  const { namespace, entry, endsAtMs, method } = token;
   const policies = entry.policies ?? [];
-  // The old vault refuses a token that should have a lease and has none, or that it has begun to revoke.
-  const isOver = lease === undefined ? entry.ttl !== 0 : endsAtMs !== 0 && endsAtMs <= nowMs;
-  if (isOver || entry.num_uses < 0) return { kind: 'ended' };
+  // Only a root token is valid without a lease that ends in the future. Negative uses mean that its revocation has begun.
+  const isEndless = entry.ttl === 0 && policies.includes('root');
+  if ((!isEndless && endsAtMs <= nowMs) || entry.num_uses < 0) return { kind: 'ended' };
   const parent = entry.parent === '' ? undefined : findToken(namespace, entry.parent);
   if (below === DEPTH_MAX) return left('it has too many ancestors');
   const above = parent && fateOf(parent, nowMs, below + 1);

@@ -147,5 +147,5 @@ function roleItem(name: string, role: OldRole): Item {
     token_type: (typeof type === 'number' ? TOKEN_TYPES[type] : type) || 'default-service',
     ...(role.token_strictly_bind_ip === true && { token_strictly_bind_ip: true }),
   };
-  return { kind: 'write', what: 'roles', path: `roles/${name}`, body };
+  return { kind: 'write', what: 'roles', path: `roles/${name}`, body, grantsAccess: true };
 }
