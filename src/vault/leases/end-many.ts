@@ -1,6 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { LeaseContext } from '../plugin/lease-kind.ts';
+import { isHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
@@ -97,7 +98,12 @@ export async function revokeWherePossible(
 ): Promise<void> {
   for (const range of ranges) await markAll(c, deps.storage, range);
   deps.wake();
-  for (const range of ranges) await endAll(c, deps, range, 'with-engine', FAILURES_MAX);
+  for (const range of ranges) {
+    const { mount } = range;
+    // The hold ends with the engine, so no imported lease may remain.
+    const isOnHold = mount !== undefined && (await c.transact((tx) => isHeld(tx, mount)));
+    await endAll(c, deps, range, 'with-engine', isOnHold ? undefined : FAILURES_MAX);
+  }
 }
 
 /** Whether there are leases or tokens in the given ranges. */

@@ -253,3 +253,27 @@ it('forgets the leases of a mount on hold when it is disabled, and can import th
   expect((await to.vault.send('DELETE sys/mounts/database')).status).toBe(204);
   expect((await to.bring(entries)).count('leases in database/')).toMatchObject({ new: 1, left: 0 });
 });
+
+it.runIf(hasPostgres)(
+  'forgets imported leases with their mount even if many others fail',
+  async () => {
+    await using to = await startMovingIn();
+    await using postgres = await startPostgres();
+    const { id, login } = held['a lease'];
+    await postgres.query(`CREATE ROLE "${login.username}" LOGIN PASSWORD '${login.password}'`);
+    const entries = await withDatabaseAt(postgres.port);
+    // Leases end in the order of their ids.
+    entries.set('sys/expire/id/database/creds/last/a', entries.get(`sys/expire/id/${id}`) ?? '');
+    entries.delete(`sys/expire/id/${id}`);
+    await to.bring(entries);
+    await to.vault.write('database/roles/app', { revocation_statements: ['SELECT 1/0'] });
+    const failing = 64;
+    for (let count = 0; count < failing; count++) await to.vault.read('database/creds/app');
+
+    await to.vault.ask('DELETE sys/mounts/database');
+    await expect
+      .poll(async () => (await to.vault.read('sys/leases/count')).lease_count)
+      .toBe(failing);
+    await postgres.queryAs(login, 'SELECT 1');
+  },
+);
