@@ -13,11 +13,24 @@ const BUILT_IN_DEFAULT = '1b6ea8e97975b572c64fcc41c30e1aa0560fb2c680687b5dbdc874
 const KNOWN = [
   // Keys, leader and other state of the old cluster. Its mount tables were read before.
   'core/',
-  ...['auth/', 'logical/', 'namespaces/', 'sys/token/', 'sys/expire/', 'sys/counters/'],
-  ...['sys/policy/', 'sys/password_policy/', 'sys/quotas/rate-limit/', 'sys/quotas/lease-count/'],
-  ...['sys/quotas/config', 'sys/quotas/default_rate_limit_exempt_paths_toggle'],
+  'auth/',
+  'logical/',
+  'namespaces/',
+  'sys/token/',
+  'sys/expire/',
+  'sys/counters/',
+  'sys/policy/',
+  'sys/password_policy/',
+  'sys/quotas/rate-limit/',
+  'sys/quotas/lease-count/',
+  'sys/quotas/config',
+  'sys/quotas/default_rate_limit_exempt_paths_toggle',
   // Salts of audit devices, and the bookkeeping of background jobs.
-  ...['audit/', 'sys/audit/', 'index/', 'index-dr/', 'sys/census/'],
+  'audit/',
+  'sys/audit/',
+  'index/',
+  'index-dr/',
+  'sys/census/',
 ];
 
 interface OldPolicy {
