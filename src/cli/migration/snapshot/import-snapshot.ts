@@ -75,7 +75,12 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   for (const child of old.children) await importChild({ run, system, target, isAbsent }, child);
   // Quotas come last, because they name mounts and namespaces, and would slow the import down.
   await system.send(() => systemConverter(old, identityConverter?.knowsInNamespace ?? []));
-  await system.removeMissed();
+  const gone = (await system.removeMissed()).filter(({ importer }) => importer === 'import.mount');
+  const refused = old.mounts.filter((mount) => !isBuiltIn(mount) && !others.includes(mount));
+  // An auth method from an earlier run stays mounted, but its users and roles are no longer the old vault's.
+  for (const at of [...gone.map(({ name }) => name), ...refused.map((mount) => mount.at)])
+    if (at.startsWith('auth/') && !isAbsent && (await exists(target, `sys/mounts/${at}/tune`)))
+      await into(at, false).removeMissed();
 }
 
 const NOTHING: Converter = { knows: [''], hasLeases: true, convert: () => [] };

@@ -96,11 +96,14 @@ export class MountImport {
     await pending;
   }
 
-  /** Removes what earlier runs have stored and this one hasn't seen. Call it after all items were sent. */
-  async removeMissed(): Promise<void> {
+  /**
+   * Removes what earlier runs have stored and this one hasn't seen. Call it after all items were sent.
+   * @returns the items that could not be removed.
+   */
+  async removeMissed(): Promise<readonly Missed[]> {
     const { call, number: run, report, signal } = this.#run;
     const { namespace, at: mount, isAbsent } = this.#to;
-    if (isAbsent || !this.#isComplete || run === 1) return;
+    if (isAbsent || !this.#isComplete || run === 1) return [];
     const count = () => report.count(`deleted in ${this.#pathOf('')}`);
     let failed: Missed[] = [];
     let after = '';
@@ -124,6 +127,7 @@ export class MountImport {
         why: `it was not removed: ${item.why}`,
         isFault: true,
       });
+    return failed;
   }
 
   /** Turns the failure of a converter into an item that is left out. */

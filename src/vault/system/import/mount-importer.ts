@@ -16,6 +16,7 @@ import {
   systemArea,
   systemKind,
 } from '../../records/record-areas.ts';
+import { findMountOfAccessor } from '../identity/mount-of-accessor.ts';
 
 /** An engine or auth method of another vault. Its name is its path, such as "auth/approle". */
 interface ImportedMount {
@@ -53,6 +54,7 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
       const { plugin, isHere } = requireFit(c, path, mount, plugins());
       if (!isHere) {
         if (named.kind === 'secrets') refuseNameOfNamespace(storage, c.namespace, path);
+        else await requireFreeAccessor(c, mount);
         // An accessor ends with the start of the mount's id, so policies and clients can go on using the old one.
         const idStart = /_([\da-f]{8})$/.exec(mount.accessor)?.[1];
         const where = { namespace, nowMs, random, plugins: plugins() };
@@ -103,6 +105,13 @@ function requireFit(
   const isSame = SHARED_TYPES.includes(here.type) || heldFor(storage, here) === id;
   if (here.path === path && here.type === plugin.type && isSame) return { plugin, isHere: true };
   throw invalidRequest('another mount is at its path: move or remove that one, and import again');
+}
+
+/** Rejects a second auth method with the same accessor, because only one of them would have the aliases. */
+async function requireFreeAccessor(c: ImportContext, { accessor }: ImportedMount): Promise<void> {
+  const other = await findMountOfAccessor(c.storage, c.namespace, accessor);
+  if (other === undefined) return;
+  throw invalidRequest(`it was imported as ${other.path} before: disable that, and import again`);
 }
 
 function goneThere() {

@@ -168,3 +168,22 @@ it('a token without a lease, and a token role whose new restriction is refused, 
   expect((await to.vault.as(tokens.join()).send('GET auth/token/lookup-self')).status).toBe(403);
   expect((await to.vault.send('GET auth/token/roles/jobs')).status).toBe(404);
 });
+
+it('an auth method that was moved or replaced there admits nobody here until it is imported again', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  const { role_id, secret_id } = held['a secret id'];
+  await to.bring(entries);
+  change(entries, /^core\/auth\//, (method) => {
+    if (method.path === 'people/') method.path = 'staff/';
+    if (method.path === 'approle/') method.uuid = 'another';
+  });
+  expect((await to.bring(entries)).faults.join()).toContain('imported as auth/people before');
+  await expect(to.vault.login('people/login/ana', ANA)).rejects.toThrow('400');
+  await expect(to.vault.login('approle/login', { role_id, secret_id })).rejects.toThrow('400');
+
+  await to.vault.ask('DELETE sys/auth/people');
+  await to.bring(entries);
+  const { entity_id } = await to.vault.login('staff/login/ana', ANA);
+  expect(entity_id).toBe(held['identities with their ids'].entity);
+});
