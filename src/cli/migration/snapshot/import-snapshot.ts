@@ -57,11 +57,14 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   const others = old.mounts.filter((mount) => !isBuiltIn(mount) && old.arrived.has(mount.at));
   const methods = others.filter(({ at }) => at.startsWith('auth/'));
 
-  const lacksPolicy = !(await importPolicies(system, isAbsent ? undefined : target, old));
+  await system.send(() => policyItems(old));
   const lacksFactor = await convert(builtIn('identity'), identityConverter);
-  if (lacksPolicy || lacksFactor) {
+  if (system.lacksGuard || lacksFactor) {
     for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
     await system.send(() => [NO_LOGINS]);
+    // What earlier runs have imported is less restricted, too, and may have been revoked since.
+    for (const mount of [...methods, builtIn('token'), builtIn('cubbyhole')])
+      await convert(mount, NOTHING);
   } else {
     for (const mount of methods) await convert(mount, converterOf(mount));
     await convert(builtIn('token'), tokenConverter);
@@ -72,34 +75,23 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   for (const child of old.children) await importChild({ run, system, target, isAbsent }, child);
   // Quotas come last, because they name mounts and namespaces, and would slow the import down.
   await system.send(() => systemConverter(old, identityConverter?.knowsInNamespace ?? []));
-  await system.removeMissed();
+  const gone = (await system.removeMissed()).filter(({ importer }) => importer === 'import.mount');
+  const refused = old.mounts.filter((mount) => !isBuiltIn(mount) && !others.includes(mount));
+  // An auth method from an earlier run stays mounted, but its users and roles are no longer the old vault's.
+  for (const at of [...gone.map(({ name }) => name), ...refused.map((mount) => mount.at)])
+    if (at.startsWith('auth/') && !isAbsent && (await exists(target, `sys/mounts/${at}/tune`)))
+      await into(at, false).removeMissed();
 }
+
+const NOTHING: Converter = { knows: [''], hasLeases: true, convert: () => [] };
 
 const NO_LOGINS: Item = {
   kind: 'left',
   what: '',
   path: 'auth',
   why: 'no auth method and no token of this namespace was imported, because they would be less restricted than in the old vault',
-  next: 'correct the policy or the rule for second factors above, and import again',
+  next: 'correct the policy, identity or rule above, and import again. Until then, disable LDAP and GitHub logins that an earlier import has configured',
 };
-
-/** @returns whether every policy exists here. A missing one may have denied something that another one allows. */
-async function importPolicies(
-  system: MountImport,
-  target: TargetVault | undefined,
-  old: FoundNamespace,
-): Promise<boolean> {
-  const refused: string[] = [];
-  await system.send(
-    () => policyItems(old),
-    (item, outcome) => {
-      if (item.kind === 'write' && item.path.startsWith('policies/acl/') && outcome.startsWith('!'))
-        refused.push(`sys/${item.path}`);
-    },
-  );
-  for (const path of refused) if (!(await exists(target, path))) return false;
-  return !system.lacksGuard;
-}
 
 async function importChild(
   at: { run: SnapshotRun; system: MountImport; target: TargetVault; isAbsent: boolean },
@@ -144,9 +136,9 @@ async function isMounted(target: TargetVault, mount: FoundMount): Promise<boolea
   return isBuiltIn(mount) || (await exists(target, `sys/mounts/${mount.at}/tune`));
 }
 
-async function exists(target: TargetVault | undefined, path: string): Promise<boolean> {
+async function exists(target: TargetVault, path: string): Promise<boolean> {
   try {
-    return (await target?.read(path)) !== undefined;
+    return (await target.read(path)) !== undefined;
   } catch (error) {
     if (isItemFailure(error)) return false;
     throw error;

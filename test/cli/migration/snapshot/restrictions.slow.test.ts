@@ -80,3 +80,110 @@ it('an imported certificate can be revoked, and is tidied up after its end whate
     valid.replaceAll(':', ''),
   );
 });
+
+it('no login comes while its policy would be another one of the same name', async () => {
+  await using to = await startMovingIn();
+  await to.vault.write('sys/policies/acl/reader', {
+    policy: 'path "*" { capabilities = ["read"] }',
+  });
+  const entries = await realEntries();
+  expect((await to.bring(entries)).faults.join()).toContain('sys/auth: no auth method');
+  await expect(to.vault.login('people/login/ana', ANA)).rejects.toThrow('400');
+
+  expect((await to.bring(entries, '--overwrite')).faults).toEqual([]);
+  const { client_token } = await to.vault.login('people/login/ana', ANA);
+  expect((await to.vault.as(client_token).send('GET apps/data/top')).status).toBe(403);
+});
+
+it('earlier logins go while the newer version of a policy is refused, and return with it', async () => {
+  await using to = await startMovingIn();
+  const [before, after] = [await realEntries(), await realEntries()];
+  const { role_id, secret_id } = held['a secret id'];
+  const token = [...before]
+    .filter(([path]) => path.startsWith('sys/token/id/'))
+    .map(([, value]) => JSON.parse(value.toString()))
+    .find(({ path }) => path === 'auth/approle/login').id;
+  const statuses = async () => [
+    (await to.vault.as(token).send('GET auth/token/lookup-self')).status,
+    (await to.vault.as('').send('POST auth/approle/login', { role_id, secret_id })).status,
+    (await to.vault.as('').send('POST auth/people/login/ana', ANA)).status,
+  ];
+  await to.bring(before);
+
+  change(after, /^sys\/policy\/reader$/, (policy) => {
+    policy.Raw = 'path "apps/*" { capabilities = ["deny"] future_rule = true }';
+  });
+  expect((await to.bring(after)).faults).toHaveLength(2);
+  expect(await statuses()).toEqual([403, 400, 400]);
+
+  expect((await to.bring(before)).faults).toEqual([]);
+  expect(await statuses()).toEqual([200, 200, 200]);
+});
+
+it('an auth method that was disabled here returns with its aliases', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  await to.bring(entries);
+  for (const path of ['people', 'jwt']) await to.vault.ask(`DELETE sys/auth/${path}`);
+  await to.bring(entries);
+
+  const disabled = to.vault.login('people/login/gone', { password: 'left last year' });
+  await expect(disabled).rejects.toThrow(/: 40[03] /);
+  const { entity_id } = await to.vault.login('people/login/ana', ANA);
+  expect(entity_id).toBe(held['identities with their ids'].entity);
+  const job = await to.vault.login('jwt/login', { role: 'ci', jwt: held['a signed login'].jwt });
+  expect(job.identity_policies).toEqual(['reader']);
+});
+
+it('a changed default policy comes whatever its version, and a built-in one does not', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  const textIn = async (namespace: string) =>
+    (await to.vault.in(namespace).read('sys/policies/acl/default')).policy;
+  const own = await textIn('');
+  change(entries, /^sys\/policy\/default$/, (policy) =>
+    Object.assign(policy, { DataVersion: 1, Raw: '# nothing' }),
+  );
+  await to.bring(entries);
+  expect([await textIn(''), await textIn('shop')]).toEqual(['# nothing', own]);
+});
+
+it('a token without a lease, and a token role whose new restriction is refused, do not stay', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  await to.bring(entries);
+  const tokens: string[] = [];
+  for (const path of entries.keys())
+    if (path.startsWith('sys/expire/id/auth/approle/')) entries.delete(path);
+  change(entries, /^sys\/token\/id\//, (token) => {
+    if (token.path !== 'auth/approle/login') return;
+    token.ttl = 0;
+    tokens.push(token.id);
+  });
+  change(entries, /^sys\/token\/roles\/jobs$/, (role) => {
+    role.token_strictly_bind_ip = true;
+  });
+  await to.bring(entries);
+  expect(tokens).toHaveLength(1);
+  expect((await to.vault.as(tokens.join()).send('GET auth/token/lookup-self')).status).toBe(403);
+  expect((await to.vault.send('GET auth/token/roles/jobs')).status).toBe(404);
+});
+
+it('an auth method that was moved or replaced there admits nobody here until it is imported again', async () => {
+  await using to = await startMovingIn();
+  const entries = await realEntries();
+  const { role_id, secret_id } = held['a secret id'];
+  await to.bring(entries);
+  change(entries, /^core\/auth\//, (method) => {
+    if (method.path === 'people/') method.path = 'staff/';
+    if (method.path === 'approle/') method.uuid = 'another';
+  });
+  expect((await to.bring(entries)).faults.join()).toContain('imported as auth/people before');
+  await expect(to.vault.login('people/login/ana', ANA)).rejects.toThrow('400');
+  await expect(to.vault.login('approle/login', { role_id, secret_id })).rejects.toThrow('400');
+
+  await to.vault.ask('DELETE sys/auth/people');
+  await to.bring(entries);
+  const { entity_id } = await to.vault.login('staff/login/ana', ANA);
+  expect(entity_id).toBe(held['identities with their ids'].entity);
+});

@@ -1,10 +1,14 @@
 /** Converts what a namespace stores below "sys/", apart from tokens and leases. */
+import { hex, sha256 } from '../../../../../lib/index.ts';
 import { parsePolicy } from '../../../../../vault/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldNamespace } from '../../converter.ts';
 import { unknownEntries } from '../../unknown-entries.ts';
 
 /** Policies that each server has built in, and that nobody can change. */
 const FIXED = /^(?:root|response-wrapping|control-group)$/;
+
+/** The hash of the default policy that OpenBao 2.6 creates. */
+const BUILT_IN_DEFAULT = '1b6ea8e97975b572c64fcc41c30e1aa0560fb2c680687b5dbdc874bdbef823a9';
 
 const KNOWN = [
   // Keys, leader and other state of the old cluster. Its mount tables were read before.
@@ -61,14 +65,17 @@ export function* policyItems({ storage }: OldNamespace): Generator<Item> {
   const policies = eachEntry(system, 'policy/', 'policies', (entry) =>
     FIXED.test(entry.name) ? [] : policyItem(entry.name, entry.json()),
   );
+  // Without the old vault's version of a policy, tokens would get no rules for its name, or other ones.
   for (const item of policies)
-    yield item.kind === 'left' && item.isExpected !== true ? { ...item, guardsLogins: true } : item;
+    yield item.kind === 'left' && item.isExpected === true ? item : { ...item, guardsLogins: true };
 }
 
 function policyItem(name: string, policy: OldPolicy): readonly Item[] {
   const [what, path] = ['policies', `policies/acl/${name}`];
-  // The built-in default policy of this vault stays unless somebody has changed the old one.
-  if (name === 'default' && policy.DataVersion === 1) return [];
+  // This vault's default policy stays unless somebody has changed the old one. The version doesn't tell, because a
+  // policy that is older than versions gets the number 1 with its first change.
+  const isFirst = name === 'default' && policy.DataVersion === 1;
+  if (isFirst && hex(sha256(policy.Raw)) === BUILT_IN_DEFAULT) return [];
   if (msOfTime(policy.Expiration) > 0) {
     const why = 'it expires, which policies cannot do here';
     return [{ kind: 'left', what, path, why, next: 'remove its expiration, or delete it' }];
