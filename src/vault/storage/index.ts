@@ -1,3 +1,4 @@
+export type { KeyRange, Revision } from '../../store/index.ts';
 export { DAMAGED, unlessDamaged } from './damaged.ts';
 export { checkName, namespaceSegments, SEGMENT_BYTES_MAX } from './paths.ts';
 export { RecordCache } from './record-cache.ts';

@@ -18,7 +18,6 @@ import { SEALED_SPACE, sealedRange, type Uuid } from '../../../barrier/index.ts'
 import { type Cancellation, hasCode, hex, latin1Text } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter } from '../../../lib/telemetry/index.ts';
-import type { KeyRange, Revision } from '../../../store/index.ts';
 import { type NamespaceRef, ROOT_NAMESPACE, type VaultCore } from '../../../vault/index.ts';
 import {
   namespaceIds,
@@ -26,7 +25,12 @@ import {
   namespacesWithin,
   rootNamespace,
 } from '../../../vault/namespaces/index.ts';
-import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
+import type {
+  KeyRange,
+  Revision,
+  StorageTransaction,
+  StorageView,
+} from '../../../vault/storage/index.ts';
 import {
   addCounts,
   type Counts,
