@@ -6,7 +6,7 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 /** The id of the root namespace. It is fixed, because everything else is found from here. */
 export const ROOT_NAMESPACE: Uuid = new Uint8Array(16);
 
-/** Kinds of the vault's own records. On disk: never renumber. */
+/** Kinds of the vault's own records. On disk: never renumber. Identities and features use 30 to 73 in the same mount. */
 export const systemKind = {
   /** Namespaces by their path from the root. Stored in the root namespace only. */
   namespace: 1,
@@ -72,9 +72,9 @@ export const systemKind = {
   /** Requests for the custodians' consent to an export. In the root namespace only. */
   exportConsent: 92,
   /** What an import has stored in the built-in mounts. */
-  importNote: 40,
+  importNote: 93,
   /** Maps another vault's id of a namespace to its uuid here, for imported tokens. In the root namespace only. */
-  foreignNamespace: 41,
+  foreignNamespace: 94,
 } as const;
 
 /** An area of the vault's own records. */

@@ -14,7 +14,7 @@ const COVERED: Readonly<Record<string, string>> = {
   [OWN]: `namespace namespaceId deletion accessor child policy mount ownMount single tokenRole tokenAtPath tokenOfRole
     ofToken leftTokens openedAnswer exportConsent arrival movedNamespace entity entityName alias aliasName group groupName
     groupAlias groupAliasName member factorRules identityTokenRole scope applicationId client inventory ruleUses
-    managedKeyId agentName oauthIssuer waitingLogin loginCode`,
+    managedKeyId agentName oauthIssuer waitingLogin loginCode dueWork foreignNamespace`,
   kv: 'config metadata data loose origin linkRefresh rotationState rotationFollowers secret closing',
   transit: 'key version setting',
   totp: 'key',
@@ -28,7 +28,7 @@ const COVERED: Readonly<Record<string, string>> = {
   'auth/approle': 'role roleId accessor',
   'auth/aws': 'client role identity account',
   auth: 'config role user group team spent',
-  any: 'deliveries receipt guessedNames awayServer',
+  any: 'deliveries receipt guessedNames awayServer importNote',
 };
 const IN_ARCHIVE = 'staticRole set certificate application assignment provider';
 
@@ -49,6 +49,7 @@ const WHAT: Readonly<Record<string, string>> = {
   policyHistory: 'earlier versions of policies',
   linkPermissions: 'permissions for links; linked fields are exported as ordinary values',
   rotation: 'rotations of secrets',
+  hold: 'the hold of an import: the old vault still manages its accounts, so rotate none of them elsewhere',
   managedKey: 'registrations of keys in an HSM',
 };
 

@@ -3,6 +3,7 @@ import { systemKind, type VaultCore } from '../../../vault/index.ts';
 import { USES } from '../../../vault/policy-store/index.ts';
 import { mountedKind } from '../../../vault/records/index.ts';
 import { DELIVERIES } from '../drift/stored-deliveries.ts';
+import { DUE_WORK } from '../indexing/due-records.ts';
 import { INVENTORY } from '../inventory/stored-endings.ts';
 import { syncKinds } from '../secret-sync/sync-records.ts';
 
@@ -14,6 +15,7 @@ const own = {
   ...syncKinds,
   inventory: INVENTORY,
   ruleUses: USES,
+  dueWork: DUE_WORK,
 };
 
 /** The name of a kind of records, for people. @param type of the mount; undefined for a namespace's own records. */

@@ -9,7 +9,7 @@ import {
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** The kind of these records, and the first parts of their paths. They are on disk, so never change them. */
-const DUE_WORK = 73;
+export const DUE_WORK = 73;
 const [UP_TO, MARK, RESULT, TOTALS, VISITED] = ['up-to', 'mark', 'result', 'totals', 'visited'];
 const area: RecordArea = { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind: DUE_WORK };
 
