@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import {
   createBarrier,
+  type Location,
   isSealWrapped,
   loadSodium,
   openKeyring,
@@ -10,6 +11,8 @@ import {
 import {
   type Cancellation,
   concatBytes,
+  equalBytes,
+  fromHex,
   hasCode,
   hex,
   SecretBytes,
@@ -19,7 +22,13 @@ import {
 import { quietLogger, quietMetrics } from '../../lib/telemetry/index.ts';
 import { decodeLayout, LAYOUT_RECORD } from '../../seal/index.ts';
 import { openStore, type Store } from '../../store/index.ts';
-import { KEYRING_RECORD } from '../../vault/index.ts';
+import {
+  decodeRecord,
+  KEYRING_RECORD,
+  ROOT_NAMESPACE,
+  SYSTEM_MOUNT,
+  systemKind,
+} from '../../vault/index.ts';
 import { contextOf } from '../keys/keyring-keeper.ts';
 import { openBackupStorage } from './open-backup-storage.ts';
 import { readBackup } from './pieces/read-backup.ts';
@@ -113,8 +122,8 @@ function differenceOf(expected: Compared, found: Compared): string | undefined {
 }
 
 /**
- * Decrypts all records. Those of a namespace whose key was destroyed are not damage. Seal-wrapped mounts need an HSM,
- * which this process does not use, so their records are compared but not decrypted.
+ * Decrypts all records. A namespace may lack its key only once it is marked as being deleted. Seal-wrapped mounts need
+ * an HSM, which this process does not use, so their records are compared but not decrypted.
  */
 async function openAll(
   order: ProofOrder,
@@ -137,6 +146,7 @@ async function openAll(
     random: new SystemRandom(),
     namesCachedMax: PAGE,
   });
+  if (!barrier.hasNamespace(ROOT_NAMESPACE)) return keyless(hex(ROOT_NAMESPACE));
   let opened = 0;
   let start: Uint8Array = Uint8Array.of(SEALED_SPACE);
   for (;;) {
@@ -146,11 +156,27 @@ async function openAll(
       if (!barrier.hasNamespace(key.subarray(...NAMESPACE))) continue;
       const place = barrier.openLocation(key);
       if (isSealWrapped(place.mount)) continue;
-      barrier.readValue(place, value, () => undefined);
+      const live = barrier.readValue(place, value, (bytes) => liveNamespaceIn(place, bytes));
+      if (live !== undefined && !barrier.hasNamespace(fromHex(live))) return keyless(live);
       opened++;
     }
     const last = page.at(-1);
     if (last === undefined || page.length < PAGE) return { kind: 'proved', opened };
     start = concatBytes(last.key, Uint8Array.of(0));
   }
+}
+
+/** The id of the namespace that a record declares, unless that is being deleted. */
+function liveNamespaceIn({ namespace, mount, kind }: Location, bytes: Uint8Array) {
+  const isOwn = equalBytes(namespace, ROOT_NAMESPACE) && equalBytes(mount, SYSTEM_MOUNT);
+  if (!isOwn || kind !== systemKind.namespace) return undefined;
+  const { uuid, deleting } = decodeRecord<{ readonly uuid: string; readonly deleting?: true }>(
+    bytes,
+  );
+  return deleting === true ? undefined : uuid;
+}
+
+/** The reason is stored unencrypted beside the backup, so it has the namespace's id and not its path. */
+function keyless(id: string): ProofResponse {
+  return { kind: 'damaged', reason: `it has no key for the namespace with the id ${id}` };
 }

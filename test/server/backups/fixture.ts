@@ -9,6 +9,7 @@ import {
   newNamespaceKeyRecord,
   sealKeyring,
   systemKey,
+  type Location,
   type Uuid,
 } from '../../../src/barrier/index.ts';
 import {
@@ -39,26 +40,27 @@ export async function backedUpState(records: number, namespace: Uuid = ROOT_NAME
   const root = random.bytes(32);
   using empty = newKeyring(random);
   using first = addNamespaceKey(empty, ROOT_NAMESPACE, random);
-  using keyring = addWrappingKey(first, random);
+  const keyring = addWrappingKey(first, random);
   using key = SecretBytes.copy(root);
   const context = lengthPrefixed(utf8Bytes(CLUSTER_ID), utf8Bytes(ROOT_ID));
   const blob = sealKeyring(key, keyring, context, random);
   const keyRecord = newNamespaceKeyRecord(keyring, namespace, random);
-  using barrier = createBarrier({ keyring, readKeyRecord: () => keyRecord, random });
+  const barrier = createBarrier({ keyring, readKeyRecord: () => keyRecord, random });
   const put = (key: Uint8Array, value: Uint8Array) =>
     commit(store, { reads: [], writes: [{ kind: 'put', key, value }] });
   put(systemKey(KEYRING_RECORD), blob);
   if (namespace !== ROOT_NAMESPACE) put(systemKey(namespaceKeyRecord(namespace)), keyRecord);
-  for (let at = 0; at < records; at++) {
-    const place = { ...locationOf(`secret-${at}`), namespace };
-    put(barrier.sealLocation(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
-  }
+  const putSealed = (place: Location, value: Uint8Array) =>
+    put(barrier.sealLocation(place), barrier.sealValue(place, value));
+  for (let at = 0; at < records; at++)
+    putSealed({ ...locationOf(`secret-${at}`), namespace }, utf8Bytes(`value ${at}`));
   const depot = new DirectoryStorage(join(folder, 'depot'));
   return {
     folder,
     store,
     depot,
     put,
+    putSealed,
     async take({ incremental = false, clock = systemClock } = {}): Promise<ProofOrder> {
       const options = { store, clusterId: CLUSTER_ID, storage: depot, recordsPerSecondMax: 1e6 };
       const taken = await takeBackup({ ...options, incremental, clock }, new CancelSource());
@@ -74,6 +76,10 @@ export async function backedUpState(records: number, namespace: Uuid = ROOT_NAME
         root: Uint8Array.from(root),
       };
     },
-    [Symbol.asyncDispose]: () => store[Symbol.asyncDispose](),
+    async [Symbol.asyncDispose]() {
+      barrier[Symbol.dispose]();
+      keyring[Symbol.dispose]();
+      await store[Symbol.asyncDispose]();
+    },
   };
 }

@@ -2,10 +2,17 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { namespaceKeyRecord, systemKey } from '../../../src/barrier/index.ts';
-import { CancelSource } from '../../../src/lib/index.ts';
+import { CancelSource, hex } from '../../../src/lib/index.ts';
 import { proveInProcess } from '../../../src/server/backups/proof-process.ts';
 import { prove } from '../../../src/server/backups/prove.ts';
+import {
+  encodeRecord,
+  ROOT_NAMESPACE,
+  SYSTEM_MOUNT,
+  systemKind,
+} from '../../../src/vault/index.ts';
 import { tenant } from '../../barrier/fixture.ts';
+import { commit } from '../../store/harness.ts';
 import { backedUpState } from './fixture.ts';
 
 const RECORDS = 2_000;
@@ -25,6 +32,29 @@ it("a proof decrypts a tenant's secrets, and reports a damaged record of its key
   expect(await proveInProcess(await state.take(), signal)).toEqual({ kind: 'proved', opened: 5 });
   state.put(systemKey(namespaceKeyRecord(tenant)), Uint8Array.of(1));
   expect(await proveInProcess(await state.take(), signal)).toMatchObject({ kind: 'damaged' });
+});
+
+it('a namespace without its key is damage, unless it is being deleted', async () => {
+  await using state = await backedUpState(5, tenant);
+  const place = {
+    namespace: ROOT_NAMESPACE,
+    mount: SYSTEM_MOUNT,
+    kind: systemKind.namespace,
+    path: ['shop'],
+  };
+  const proof = async () => await proveInProcess(await state.take(), signal);
+  state.putSealed(place, encodeRecord({ uuid: hex(tenant) }));
+  expect(await proof()).toEqual({ kind: 'proved', opened: 6 });
+  commit(state.store, {
+    reads: [],
+    writes: [{ kind: 'delete', key: systemKey(namespaceKeyRecord(tenant)) }],
+  });
+  expect(await proof()).toEqual({
+    kind: 'damaged',
+    reason: `it has no key for the namespace with the id ${hex(tenant)}`,
+  });
+  state.putSealed(place, encodeRecord({ uuid: hex(tenant), deleting: true }));
+  expect(await proof()).toEqual({ kind: 'proved', opened: 1 });
 });
 
 it('any changed, added or lost byte counts as damage, and so does a swapped backup', async () => {
