@@ -82,6 +82,9 @@ export class FollowedRecords<Area> implements Disposable {
   readonly #namespaces = new Map<string, Range>();
   /** The indexed areas, by the prefix of their store keys. Undefined for records that are ignored. */
   readonly #areas = new Map<string, Area | undefined>();
+  /** The ignored areas that have no mount. One that is arriving from another cluster gets it after its records. */
+  readonly #unmounted = new Set<string>();
+  #mountChanges = 0;
   /** Store keys of changed records. */
   #pending = new Set<string>();
   /** Changes that the current step has taken from `#pending`. They count as waiting until they are in the index. */
@@ -165,6 +168,7 @@ export class FollowedRecords<Area> implements Disposable {
     const prefix = prefixOf(namespace);
     this.#namespaces.delete(prefix);
     for (const head of this.#areas.keys()) if (head.startsWith(prefix)) this.#areas.delete(head);
+    for (const head of this.#unmounted) if (head.startsWith(prefix)) this.#unmounted.delete(head);
   }
 
   /** Whether all records of a namespace were read, so that only recent changes are missing. */
@@ -223,6 +227,7 @@ export class FollowedRecords<Area> implements Disposable {
   /** Drops everything, because the node was sealed or all records may have changed. */
   forget(): void {
     this.#areas.clear();
+    this.#unmounted.clear();
     this.#passedOver = undefined;
     this.#pending = new Set();
     this.#unread = [...this.#namespaces.values()];
@@ -254,6 +259,7 @@ export class FollowedRecords<Area> implements Disposable {
     const head = areaOfKey(key);
     if (head === undefined) return;
     if (isInMount(key, SYSTEM_MOUNT)) {
+      if (kindOfKey(key) === systemKind.mount) this.#mountChanged(latin1Text(key));
       // If too many changes wait, this one is skipped. The next change of the same record makes up for it.
       if (kindOfKey(key) !== this.#follower.own?.kind || this.#pending.size >= PENDING_MAX / 2)
         return;
@@ -273,6 +279,14 @@ export class FollowedRecords<Area> implements Disposable {
     else this.forget();
   }
 
+  /** Reads the areas again that had no mount in the namespace of this key. */
+  #mountChanged(key: string): void {
+    if (!this.#isFollowed(key)) return;
+    this.#mountChanges++;
+    for (const head of this.#unmounted)
+      if (head.startsWith(key.slice(0, PREFIX_BYTES))) this.#reread(areaRange(head));
+  }
+
   #isFollowed(key: string): boolean {
     return this.#namespaces.has(key.slice(0, PREFIX_BYTES));
   }
@@ -285,6 +299,7 @@ export class FollowedRecords<Area> implements Disposable {
       const area = areaRange(head);
       if (latin1Text(area.end) <= start || head >= end) continue;
       this.#areas.delete(head);
+      this.#unmounted.delete(head);
       if (left !== undefined) this.#follower.left?.(left);
       this.#passedOver = undefined;
       this.#unread.push(area);
@@ -371,13 +386,16 @@ export class FollowedRecords<Area> implements Disposable {
     if (isSystem(place)) return place.kind === own?.kind ? own.area : undefined;
     const head = latin1Text(sealedRange(place.namespace, place.mount, place.kind).start);
     if (this.#areas.has(head)) return this.#areas.get(head);
+    const mountChanges = this.#mountChanges;
     const type = await this.#typeOf(place);
+    if (type === undefined && mountChanges !== this.#mountChanges) return await this.#areaOf(place);
+    if (type === undefined && !this.#areas.has(head)) this.#unmounted.add(head);
     const area = type === undefined ? undefined : this.#follower.areaOf(type, place);
     if (!this.#areas.has(head)) this.#areas.set(head, area);
     return this.#areas.get(head);
   }
 
-  /** Returns the engine type of a mount, or undefined if the mount was removed. */
+  /** Returns the engine type of a mount, or undefined if the mount was removed or has not arrived yet. */
   async #typeOf({ namespace, mount }: Location): Promise<string | undefined> {
     using storage = this.#storage.view();
     for await (const { value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
