@@ -38,7 +38,7 @@ import {
   totpEngine,
   transitEngine,
 } from '../plugins/engines/index.ts';
-import { ExternalPlugins, hostingPlugins } from '../plugins/external/index.ts';
+import { ExternalPlugins, exportedHosts, hostingPlugins } from '../plugins/external/index.ts';
 import {
   bookmarkPlugin,
   brokerPlugin,
@@ -163,7 +163,7 @@ export function features(
   exportControls?: ExportControls,
 ): Features {
   const deps = openFeatureParts(core, allowAddresses);
-  const exports = exportsOf(core, exportControls);
+  const exports = exportsOf(deps, exportControls);
   return {
     ...deps,
     plugins: [...featurePlugins(deps), exports],
@@ -178,10 +178,12 @@ export function features(
   };
 }
 
-function exportsOf(core: VaultCore, given?: ExportControls) {
+function exportsOf({ core, due, copier }: FeatureDeps, given?: ExportControls) {
   return exportPlugin({
     core,
-    exported: { ...exportedEngines, ...exportedMethods },
+    due,
+    wakeSync: () => copier.settingsChanged(),
+    exported: { ...exportedEngines, ...exportedMethods, ...exportedHosts },
     controls() {
       if (given !== undefined) return given;
       throw new StrongroomError('request.unknown-operation', 'This process cannot export keys');
@@ -218,7 +220,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
 /** Every plug-in of a node, for its declarations only, such as the rights that an operation needs. They can't run. */
 export function allPlugins(): readonly Plugin[] {
   const idle = { core: { backend: {} } } as FeatureDeps;
-  return declaredPlugins([...featurePlugins(idle), exportsOf(idle.core), ...plugins()]);
+  return declaredPlugins([...featurePlugins(idle), exportsOf(idle), ...plugins()]);
 }
 
 /** Every operation by name, for its declaration only. */

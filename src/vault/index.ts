@@ -121,6 +121,7 @@ export {
 } from './storage/index.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
+export { awaitsCutOver } from './system/import/awaits-cut-over.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
 export {
   type ApprovableRequest,

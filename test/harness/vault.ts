@@ -153,6 +153,7 @@ export async function startVault(
     readonly kv?: KvOptions;
     /** Networks of this machine that its features may contact. */
     readonly allowAddresses?: Networks;
+    readonly exportControls?: Parameters<typeof features>[2];
     /** Additional plugins besides KV. */
     readonly plugins?: readonly Plugin[];
     readonly approvalOutlet?: VaultOptions['approvalOutlet'];
@@ -293,7 +294,7 @@ export async function startVault(
     },
     sinks: Array.from({ length: options.sinks ?? 1 }, (_, at) => sink(at, audit, set)),
     engines: [kvEngine(options.kv), ...(options.plugins ?? [])],
-    features: (core) => features(core, options.allowAddresses),
+    features: (core) => features(core, options.allowAddresses, options.exportControls),
     signedTokens: signedTokenVerifier(options.allowAddresses),
     ...(options.namespacesBelowMax === undefined
       ? {}

@@ -7,8 +7,8 @@ import {
   type ReadProtected,
 } from '../../vault/index.ts';
 import { rootKeys as awsKeys } from './aws/accounts.ts';
-import { connections } from './database/connections.ts';
-import { roots as databaseRoots } from './database/records.ts';
+import { type Connection, connections } from './database/connections.ts';
+import { kinds as databaseKinds, roots as databaseRoots } from './database/records.ts';
 import { CONFIG_KEY, readRoot } from './directory/config/config.ts';
 import { kinds as directoryKinds } from './directory/records.ts';
 import { kinds as kvKinds } from './kv/secret.ts';
@@ -91,15 +91,25 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
       },
     },
   },
+  acme: { actsOutside: 'this engine orders certificates and changes DNS records' },
   database: {
+    pluginOf(kind, value) {
+      if (kind !== databaseKinds.connection && kind !== databaseKinds.retired) return undefined;
+      const { plugin: name, details } = decodeRecord<Connection>(value);
+      return details.external && { kind: 'database', name, version: details.external.version };
+    },
     protectedItems: {
       'config/{name}'(c, name) {
         const connection = connections.read(c, name);
         if (connection === undefined) return undefined;
         return present({
+          // Only an external plug-in knows which of its settings are secret, so no read returns them.
+          ...connection.details.external?.settings,
           password: databaseRoots.read(c, connection.id)?.login.password,
-          private_key: connection.details.privateKey,
-          tls_certificate_key: connection.details.tlsCertificateKey,
+          ...present({
+            private_key: connection.details.privateKey,
+            tls_certificate_key: connection.details.tlsCertificateKey,
+          }),
         });
       },
     },

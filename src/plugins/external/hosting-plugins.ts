@@ -2,6 +2,7 @@ import { jsonObjectIn } from '../../lib/index.ts';
 import {
   defineOperation,
   encodeRecord,
+  type Exported,
   type LeaseKind,
   type Operation,
   type Plugin,
@@ -24,6 +25,16 @@ const ENGINE = 'plugin';
 const AUTH = 'pluginauth';
 /** How often a plug-in does its periodic work, as in Vault. */
 const TICK_MS = 60_000;
+
+const unknownEffects = {
+  isCopyable: false,
+  actsOutside: 'an external plug-in may manage accounts on other servers',
+};
+/** How the mounts of external plug-ins are exported, by their type. */
+export const exportedHosts: Readonly<Record<string, Exported>> = {
+  [ENGINE]: unknownEffects,
+  [AUTH]: unknownEffects,
+};
 
 /** Declares the catalogue, and the engine and the auth method that pass each request on to an external plug-in. */
 export function hostingPlugins(external: ExternalPlugins): readonly Plugin[] {

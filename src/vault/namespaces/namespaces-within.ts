@@ -42,5 +42,6 @@ export function namespaceOfId(storage: StorageView, id: string): NamespaceRef | 
 function refOf(path: readonly string[], record?: NamespaceRecord): NamespaceRef | undefined {
   // The keys of a namespace that is being deleted may be gone already.
   if (record === undefined || record.deleting === true) return undefined;
-  return { uuid: fromHex(record.uuid), path: path.join('/') };
+  const ref = { uuid: fromHex(record.uuid), path: path.join('/') };
+  return record.leaving === undefined ? ref : { ...ref, isLeaving: true };
 }

@@ -1,6 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
+import type { KnownExternal } from './external-catalogue.ts';
 import type { FieldSpec } from './operation.ts';
 
 /**
@@ -24,10 +25,17 @@ export interface Exported {
    * because two copies would rotate the same passwords.
    */
   readonly isCopyable?: boolean;
+  /** What a plug-in that isn't copyable does at other servers, if it doesn't simply manage accounts. */
+  readonly actsOutside?: string;
   /** The kinds of records that a copy leaves out. */
   readonly uncopiedKinds?: readonly number[];
   /** The id of the key in an HSM that a record uses. */
   managedKeyOf?(kind: number, value: Uint8Array): string | undefined;
+  /** The external plug-in that a record uses. */
+  pluginOf?(
+    kind: number,
+    value: Uint8Array,
+  ): Pick<KnownExternal, 'kind' | 'name' | 'version'> | undefined;
   /** The secret that a record belongs to, and the path below the mount at which policies allow reading it. */
   secretOf?(
     kind: number,

@@ -20,8 +20,10 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 
-/** The length of the default policy with which all namespaces were last compared. */
-const renewed = new Setting<{ readonly length: number }>('default-policy-renewed');
+/** The length of the default policy with which all namespaces were last compared, and when it was reset to 0. */
+const renewed = new Setting<{ readonly length: number; readonly resetAt?: number }>(
+  'default-policy-renewed',
+);
 
 let ceiling: PolicyRecord | undefined;
 
@@ -42,6 +44,11 @@ export function putDefaultPolicy(storage: StorageTransaction, namespace: Uuid): 
   if ((renewed.read(storage)?.length ?? 0) > DEFAULT_POLICY.length) renewed.delete(storage);
 }
 
+/** Lets the leader compare all namespaces again. Call this when one arrives, or stays after it was leaving. */
+export function renewDefaultPoliciesAgain(storage: StorageTransaction): void {
+  renewed.put(storage, { length: 0, resetAt: storage.revision });
+}
+
 /**
  * Updates the default policy in each namespace that has an unchanged earlier version. New versions only add text at the
  * end, so the current text begins with every earlier version.
@@ -56,16 +63,23 @@ export async function renewDefaultPolicies(
 ): Promise<void> {
   using view = storage.aside().view();
   const { length } = DEFAULT_POLICY;
-  if ((renewed.read(view)?.length ?? 0) >= length) return;
+  const before = renewed.read(view);
+  if ((before?.length ?? 0) >= length) return;
   const write = (work: (tx: StorageTransaction) => void) =>
     runner.run(work, { signal: AbortSignal.timeout(RENEW_MS) });
   for await (const namespace of namespacesIn(view)) {
     if (!isOutdated(view, namespace)) continue;
     await write((tx) => {
       if (isOutdated(tx, namespace)) putDefaultPolicy(tx, namespace);
+    }).catch((error: unknown) => {
+      if (!hasCode(error, 'namespace.moving')) throw error;
     });
   }
-  if (isFinal) await write((tx) => renewed.put(tx, { length }));
+  if (!isFinal) return;
+  await write((tx) => {
+    // A reset since the view was opened is for a namespace that this pass may have missed.
+    if (renewed.read(tx)?.resetAt === before?.resetAt) renewed.put(tx, { length });
+  });
 }
 
 const RENEW_MS = 60_000;

@@ -1,4 +1,5 @@
 export { AclSource } from './acl-source.ts';
+export { renewDefaultPoliciesAgain } from './default-policy.ts';
 export {
   name as policyNameField,
   policy as policyTextField,

@@ -1,9 +1,18 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sealPage } from '../../../src/plugins/features/export/transfer-page.ts';
 import { systemKind } from '../../../src/vault/index.ts';
 import { engines } from '../../harness/everything/engines.ts';
 import { logins } from '../../harness/everything/logins.ts';
 import type { Json } from '../../harness/everything/vault-api.ts';
+import {
+  fixtureFile,
+  ONLY_SHARE,
+  packed,
+  realEntries,
+  snapshotFiles,
+} from '../../harness/written-snapshot.ts';
 import { type Node, rule, startNode } from './export-node.ts';
 
 let [here, there]: [Node, Node] = [undefined as never, undefined as never];
@@ -201,6 +210,64 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     expect((await here.run(command('secret/team --as part'))).status).toBe(0);
     expect((await there.api.read('part/data/team/a')).data).toEqual({ path: 'team/a' });
     expect((await there.api.ask('LIST part/metadata')).data.keys).toEqual(['team/']);
+  });
+
+  it('sends nothing of an import before its cut-over, and then moves a tenant with the tokens of the old vault', async () => {
+    await using from = await startNode();
+    const [snapshot, shares] = [join(from.home, 'snapshot'), join(from.home, 'shares')];
+    const entries = await realEntries();
+    // After the cut-over, these engines would contact their servers.
+    for (const [path, value] of entries)
+      if (
+        path.includes('core/mounts/') &&
+        /"type":"(?:database|rabbitmq|(?:open)?ldap|kubernetes|aws)"/.test(`${value}`)
+      )
+        entries.delete(path);
+    writeFileSync(snapshot, packed(await snapshotFiles(entries)));
+    writeFileSync(shares, ONLY_SHARE);
+    await from.run(`import snapshot ${snapshot} --shares @${shares}`);
+    expect((await from.api.read('sys/import/status')).phase).toBe('imported');
+    const types = Object.values<Json>(await from.api.read('sys/mounts')).map(({ type }) => type);
+    expect(
+      types.filter((type) => !/^(?:kv|transit|pki|ssh|totp|system|identity|cubbyhole)$/.test(type)),
+    ).toEqual([]);
+    for (const rest of ['shop --move', 'shop --as held', 'transit --as held'])
+      expect((await from.runAgreed(command(rest))).err).toContain('import cut-over');
+    expect((await from.api.send('GET sys/export/move/shop')).status).toBe(404);
+
+    const enforcements = async () =>
+      (await from.api.ask('LIST identity/mfa/login-enforcement')).data.keys;
+    const before = await enforcements();
+    expect(await from.run('import cut-over --yes')).toMatchObject({ status: 0 });
+    expect(await enforcements()).toEqual(before);
+    expect(await from.run(command('shop --move'))).toMatchObject({ status: 0 });
+    const { token } = JSON.parse(readFileSync(fixtureFile('credentials.json'), 'utf8')).namespaces;
+    expect(await there.api.in('shop/eu').as(token).read('plain/key')).toEqual({ of: 'eu' });
+  });
+
+  it('moves an ML-DSA key and a MongoDB connection, and copies no ACME engine', async () => {
+    const api = await tenant('recent');
+    for (const type of ['transit', 'database', 'acme'])
+      await api.write(`sys/mounts/${type}`, { type });
+    await api.write('transit/keys/k', { type: 'mldsa-65' });
+    const { signature } = await api.write('transit/sign/k', { input: 'YQ==' });
+    await api.write('database/config/m', {
+      plugin_name: 'mongodb-database-plugin',
+      connection_url: 'mongodb://{{username}}:{{password}}@db.example/admin',
+      username: 'vault',
+      password: 'canary',
+      verify_connection: false,
+    });
+    const connection = await api.read('database/config/m');
+    const copied = await here.runAgreed(command('recent --as recent-copy'));
+    expect(copied.out).toContain('recent/acme/: this engine orders certificates');
+    expect(await here.runAgreed(command('recent --move'))).toMatchObject({ status: 0 });
+    for (const at of ['recent', 'recent-copy'])
+      expect(
+        (await there.api.in(at).write('transit/verify/k', { input: 'YQ==', signature })).valid,
+      ).toBe(true);
+    expect(await there.api.in('recent').read('database/config/m')).toEqual(connection);
+    expect(await there.api.in('recent').read('sys/mounts')).toHaveProperty(['acme/']);
   });
 
   it('copies everything into a namespace', async () => {

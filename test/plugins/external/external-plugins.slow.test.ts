@@ -365,6 +365,17 @@ describe.runIf(hasGo)('an auth method', () => {
     );
   });
 
+  it('serves "login", which runs from the bundle of the everyday commands', async () => {
+    await enable('typed');
+    // The command sends to PATH/login, and this plug-in takes the name from the end of the path.
+    await ok('POST auth/typed/people/login', { word: 'right' });
+    const line = 'login --method words --path typed/login word=right';
+    expect(await node.run(line)).toMatchObject({
+      status: 0,
+      out: expect.stringContaining('Logged in'),
+    });
+  });
+
   it('does not say why a login is refused, and needs a token for its other paths', async () => {
     await enable('quiet');
     await ok('POST auth/quiet/people/ada', { word: 'right' });
@@ -431,6 +442,24 @@ describe.runIf(hasGo)('a database plug-in', () => {
     await ok('DELETE dynamic/config/db');
     await ok('PUT sys/leases/revoke', { lease_id: login.lease_id, sync: true });
     expect(accountOf(login)).toBeUndefined();
+  });
+
+  it('gives an export the settings that only it knows, with the consent of the custodians', async () => {
+    await connect('leaving', { prefix: 'canary-' });
+    const { data } = await ok('POST sys/export/consent', {
+      path: 'leaving',
+      to: 'archive',
+      recipient: 'age1',
+    });
+    await ok(`POST sys/export/consent/${data['id']}`, { share: node.share }, '');
+    const part = await ok(
+      `GET sys/export/protected?consent=${data['id']}&at=leaving&item=config/db`,
+    );
+    expect(part.data['fields']).toMatchObject({
+      prefix: 'canary-',
+      url: node.server.settings.url,
+      password: 'first',
+    });
   });
 
   it('tests a connection before it is stored, and says what the plug-in found', async () => {

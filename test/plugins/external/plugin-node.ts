@@ -56,6 +56,7 @@ export async function startPluginNode() {
     home,
     folder,
     sha256,
+    share: Buffer.from(node.unsealKey, 'base64').toString(),
     server,
     send,
     ok,

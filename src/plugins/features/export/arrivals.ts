@@ -29,9 +29,11 @@ import {
   rootNamespace,
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
+import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
 import { systemArea } from '../../../vault/records/index.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { innermost } from './export-scope.ts';
+import { meetNeeds } from './move-needs.ts';
 import { moveField, receiptField } from './move-operations.ts';
 import {
   interrupted,
@@ -243,7 +245,7 @@ function checkedPlan({ exported }: ExportDeps, sent: TransferPlan): TransferPlan
 }
 
 async function receive(
-  { core }: ExportDeps,
+  deps: ExportDeps,
   c: ProcedureContext,
   arrival: Arrival,
   page: Exclude<TransferPage, { kind: 'plan' }>,
@@ -261,7 +263,7 @@ async function receive(
     const { result: found } = await c.transact(expected);
     const uuid = found?.staged.namespaces[page.part]?.record.uuid;
     if (uuid !== undefined && found?.next.part !== page.part)
-      await core.backend.namespaceKeys.create(fromHex(uuid));
+      await deps.core.backend.namespaceKeys.create(fromHex(uuid));
   }
   await c.transact(async (storage) => {
     const found = expected(storage);
@@ -276,11 +278,14 @@ async function receive(
       throw refused(
         `it uses keys that never leave their HSM, and this cluster has no managed keys with the ids ${absent.join(', ')}`,
       );
-    await activate(storage, arrival, found.staged);
+    const unmet = meetNeeds(deps, storage, found.staged, page);
+    if (unmet !== undefined) throw refused(unmet);
+    await activate(deps, storage, arrival, found.staged);
     arrival.put(storage, 'staged');
     const namespace = found.staged.move && found.staged.namespaces[0]?.record.uuid;
     arrival.put(storage, 'progress', { ...found.next, receipt: page.receipt, namespace });
   });
+  if (page.kind === 'end') deps.wakeSync();
 }
 
 function store(
@@ -301,18 +306,25 @@ function store(
   }
 }
 
-async function activate(storage: StorageTransaction, arrival: Arrival, staged: Staged) {
+async function activate(
+  { due }: ExportDeps,
+  storage: StorageTransaction,
+  arrival: Arrival,
+  staged: Staged,
+) {
   await requireFree(storage, arrival, staged);
   const { mount, into, namespaces } = staged;
   if (mount !== undefined && into !== undefined) {
     const mounts = systemArea(fromHex(into.namespace), systemKind.mount);
     storage.put(mounts, into.path.split('/'), encodeRecord(mount));
-  }
+    due.arrives(storage, fromHex(into.namespace));
+  } else renewDefaultPoliciesAgain(storage);
   for (const { below, record } of namespaces) {
     const full = pathOf(arrival, below);
     storage.put(namespaceRecords, full, encodeRecord(record));
     storage.put(ids, [record.uuid], encodeRecord({ path: full.join('/') }));
     storage.delete(forwardings, full);
+    due.arrives(storage, fromHex(record.uuid));
   }
 }
 

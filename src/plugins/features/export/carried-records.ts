@@ -107,7 +107,7 @@ export class Copy {
   }
 
   isCopyable({ path, type }: Pick<MountRef, 'path' | 'type'>): boolean {
-    return path.startsWith('auth/') || this.#deps.exported[type]?.isCopyable === true;
+    return this.#deps.exported[type]?.isCopyable ?? path.startsWith('auth/');
   }
 
   /** The record of a mount's copy. An engine gets a new id. An auth method keeps its own, because aliases name it. */
@@ -134,7 +134,7 @@ export class Copy {
       const [at, mount] = [path.join('/'), decodeRecord<MountRecord>(record.value)];
       if (this.isCopyable({ path: at, type: mount.type }))
         return { ...record, value: encodeRecord(this.mountRecord(at, mount)) };
-      this.#report(`${namespace.path}/${at}`, MANAGES_ACCOUNTS);
+      this.#report(`${namespace.path}/${at}`, whyUncopied(this.#deps, mount.type));
       return undefined;
     }
     if (COPIED.has(kind) || (kind === systemKind.single && path[0] === 'password-policies'))
@@ -156,5 +156,7 @@ export class Copy {
   }
 }
 
-export const MANAGES_ACCOUNTS =
-  'this engine manages accounts on other servers, which two clusters must not do; it only moves with its namespace';
+export function whyUncopied({ exported }: ExportDeps, type: string): string {
+  const { actsOutside = 'this engine manages accounts on other servers' } = exported[type] ?? {};
+  return `${actsOutside}, which two clusters must not do; it only moves with its namespace`;
+}

@@ -1,5 +1,6 @@
 import type { Cancellation } from '../../../lib/index.ts';
 import type { Exported, VaultCore } from '../../../vault/index.ts';
+import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 
 /** Collects key shares until there are enough. */
 export interface ShareAgreement extends Disposable {
@@ -22,6 +23,9 @@ export interface ExportControls {
 
 export interface ExportDeps {
   readonly core: VaultCore;
+  readonly due: Pick<DueNamespaces, 'arrives' | 'ends'>;
+  /** Lets secret sync look for copies soon, because it doesn't follow a namespace that was staged or leaving. */
+  readonly wakeSync: () => void;
   /** How each plug-in is exported, by its type. */
   readonly exported: Readonly<Record<string, Exported>>;
   /** @throws StrongroomError `request.unknown-operation` in a vault without a node. */

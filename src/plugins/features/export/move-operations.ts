@@ -5,7 +5,7 @@
  * or node is killed.
  */
 import { createHmac } from 'node:crypto';
-import { hex, invalidRequest } from '../../../lib/index.ts';
+import { fromHex, hex, invalidRequest } from '../../../lib/index.ts';
 import {
   CallerRights,
   decodeRecord,
@@ -28,11 +28,12 @@ import {
   readNamespace,
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
+import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
 import type { NamespaceRecord } from '../../../vault/records/index.ts';
 import type { Consent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
 import type { ExportScope } from './export-scope.ts';
-import { namespacesOf } from './outgoing-pages.ts';
+import { namespacesOf, requireCutOver } from './outgoing-pages.ts';
 
 const PATH = 'sys/export/move/{path}';
 const path = { type: 'string', max: 1024, about: "The namespace, below the request's" } as const;
@@ -57,6 +58,11 @@ export async function beginMove(
     );
   const below = namespace.path.slice(c.namespace.path.length).replace(/^\//, '');
   new CallerRights(c).demand(`sys/namespaces/${below}`, 'delete');
+  {
+    // The pages check this too, but by then the namespace is read-only.
+    using view = deps.core.storage.view();
+    for (const one of await namespacesOf(view, namespace)) await requireCutOver(view, one);
+  }
   await deps.controls().prepareTransfers(c.signal);
   const fresh = { id: hex(c.random.bytes(16)), top: namespace.path, recipient, address };
   const { result: id } = await c.transact(async (storage) => {
@@ -132,6 +138,8 @@ export function moveOperations(deps: ExportDeps): readonly Operation[] {
             const { leaving: _, ...rest } = one;
             return rest;
           });
+          renewDefaultPoliciesAgain(c.storage);
+          c.afterCommit(deps.wakeSync);
           return {};
         },
       },
@@ -153,6 +161,7 @@ async function finish(
   // Its leases and synced copies belong to the other cluster now, so nothing is revoked or removed outside.
   await changeAll(storage, ref, (one, at) => {
     scheduleErasure(storage, one.uuid, at);
+    deps.due.ends(storage, fromHex(one.uuid));
     return { ...one, deleting: true };
   });
   storage.put(forwardings, full, encodeRecord({ address: leaving.address }));

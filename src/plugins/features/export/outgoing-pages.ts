@@ -1,11 +1,13 @@
 import { isSealWrapped, sealedRange } from '../../../barrier/index.ts';
 import { concatBytes, fromHex, hex, invalidRequest } from '../../../lib/index.ts';
 import {
+  awaitsCutOver,
   CallerRights,
   decodeRecord,
   type MountRef,
   mountsOf,
   type NamespaceRef,
+  pluginError,
   ROOT_NAMESPACE,
   type StorageView,
   SYSTEM_MOUNT,
@@ -24,13 +26,14 @@ import {
   type Carry,
   Copy,
   carryMoved,
-  MANAGES_ACCOUNTS,
   type PlainRecord,
   type Report,
   type SentNamespace,
+  whyUncopied,
 } from './carried-records.ts';
 import type { ExportDeps } from './export-deps.ts';
 import type { Asking, ExportScope } from './export-scope.ts';
+import { MoveNeeds } from './move-needs.ts';
 import {
   type CarriedRecord,
   interrupted,
@@ -72,9 +75,11 @@ export async function* outgoingPages(
   for (const namespace of sent) {
     requireReadable(outgoing, namespace);
     requireUnlocked(deps.core.namespaces.find(namespace.ref.path));
+    await requireCutOver(storage, namespace.ref, scope.mount);
   }
   yield { kind: 'plan', plan: planOf(deps, storage, { ...outgoing, sent, copy }) };
   const managedKeys = new Set<string>();
+  const needs = new MoveNeeds(deps, move === undefined ? [] : sent);
   for (const [part, from] of sent.entries()) {
     let page: CarriedRecord[] = move === undefined ? [] : tokenKeyOf(storage, from.ref);
     let bytes = 0;
@@ -87,6 +92,7 @@ export async function* outgoingPages(
       const inHsm = mount && deps.exported[mount.type]?.managedKeyOf?.(record.kind, value);
       if (inHsm !== undefined && move !== undefined) managedKeys.add(inHsm);
       else if (inHsm !== undefined) report(`${from.ref.path}/${mount?.path}`, IN_HSM);
+      if (mount !== undefined) needs.note(mount, record);
       value.fill(0);
       if (carried === undefined) continue;
       const size = stored.key.length + carried[3].length;
@@ -104,7 +110,8 @@ export async function* outgoingPages(
     using now = deps.core.storage.view();
     if (readNamespace(now, move.path.split('/'))?.leaving?.id !== move.id) throw interrupted();
   }
-  yield { kind: 'end', receipt: move?.receipt ?? '', managedKeys: [...managedKeys] };
+  const receipt = move?.receipt ?? '';
+  yield { kind: 'end', receipt, managedKeys: [...managedKeys], ...(await needs.all(storage)) };
 }
 
 async function sentNamespaces(storage: StorageView, { namespace, mount }: ExportScope) {
@@ -130,6 +137,19 @@ export async function namespacesOf(storage: StorageView, outer: NamespaceRef) {
   return all.sort((a, b) => a.path.length - b.path.length);
 }
 
+/** The other cluster's cut-over wouldn't end a hold, and the next snapshot couldn't update what has left. */
+export async function requireCutOver(
+  storage: StorageView,
+  namespace: NamespaceRef,
+  mount?: MountRef,
+) {
+  if (!(await awaitsCutOver(storage, namespace, mount))) return;
+  throw pluginError(
+    'export.refused',
+    'Cannot send what an import has brought while the old vault still manages it: send it after "strongroom import cut-over"',
+  );
+}
+
 function rightsIn({ asking }: Outgoing, namespace: NamespaceRef): CallerRights {
   const { caller, wrapMs } = asking();
   return new CallerRights({ caller, wrapMs, namespace });
@@ -145,10 +165,11 @@ function requireReadable(outgoing: Outgoing, { ref, mounts }: SentNamespace): vo
 }
 
 function planOf(
-  { core, controls }: ExportDeps,
+  deps: ExportDeps,
   storage: StorageView,
   parts: Outgoing & { readonly sent: readonly SentNamespace[]; readonly copy: Copy | undefined },
 ): TransferPlan {
+  const { core, controls } = deps;
   const { scope, move, sent, copy } = parts;
   const mounts = sent
     .flatMap((one) => [...one.mounts.values()])
@@ -166,7 +187,7 @@ function planOf(
       );
     const bytes = storage.get(systemArea(scope.namespace.uuid, systemKind.mount), path.split('/'));
     if (copy === undefined || bytes === undefined || mounts.length === 0)
-      throw invalidRequest(`Cannot send the mount: ${MANAGES_ACCOUNTS}`);
+      throw invalidRequest(`Cannot send the mount: ${whyUncopied(deps, scope.mount.type)}`);
     return {
       ...common,
       namespaces: [],

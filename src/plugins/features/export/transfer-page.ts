@@ -7,6 +7,7 @@ import { webcrypto } from 'node:crypto';
 import type { Barrier } from '../../../barrier/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import { decodeRecord, encodeRecord, pluginError } from '../../../vault/index.ts';
+import type { KnownExternal } from '../../../vault/plugin/index.ts';
 import type { MountRecord, NamespaceRecord } from '../../../vault/records/index.ts';
 
 /** The format of pages. A cluster refuses any other. */
@@ -36,6 +37,14 @@ export interface TransferPlan {
   readonly isSealWrapped: boolean;
 }
 
+/** What namespaces that move need in the receiver's root namespace. */
+export interface Needs {
+  /** The external plug-ins of their mounts and database connections. */
+  readonly plugins: readonly Pick<KnownExternal, 'kind' | 'name' | 'version'>[];
+  /** Their ids in the vault that they were imported from. Tokens of that vault end with these. */
+  readonly oldIds: readonly (readonly [oldId: string, uuidHex: string])[];
+}
+
 export type PageContent =
   | { readonly kind: 'plan'; readonly plan: TransferPlan }
   /** `part` is the index of the records' namespace in the plan. */
@@ -44,7 +53,11 @@ export type PageContent =
    * The receiver reveals `receipt` once it serves everything, and the sender erases nothing without it. A move needs the
    * `managedKeys` there, by their ids.
    */
-  | { readonly kind: 'end'; readonly receipt: string; readonly managedKeys: readonly string[] };
+  | ({
+      readonly kind: 'end';
+      readonly receipt: string;
+      readonly managedKeys: readonly string[];
+    } & Needs);
 
 export type TransferPage = PageContent & {
   readonly format: number;

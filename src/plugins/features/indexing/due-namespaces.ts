@@ -12,6 +12,7 @@
  * - A replaced leader or a lost disk: marks, revision and history are replicated, so the next leader continues.
  * - A wrong clock: no mark is removed while a jump of the clock is in doubt. If the clock goes back behind the time of
  *   a visit, that visit may have taken for past what is still to come, so every namespace gets its marks.
+ * - A move to another cluster: a leaving namespace isn't visited, and keeps its marks and counts in case it stays.
  * - Nodes of an earlier release: nothing is stored until all are updated. Until then, every namespace is always due.
  */
 import { SEALED_SPACE, sealedRange, type Uuid } from '../../../barrier/index.ts';
@@ -57,6 +58,8 @@ const ROOT_ID = hex(ROOT_NAMESPACE);
 
 type Deps = Pick<VaultCore, 'backend' | 'storage' | 'runner' | 'clock' | 'log' | 'metrics'>;
 type Visitor = (view: StorageView, namespace: NamespaceRef) => Promise<Visit>;
+/** Returns undefined for a namespace that it has skipped. */
+type TenantVisitor = (...visited: Parameters<Visitor>) => Promise<Visit | undefined>;
 
 export class DueNamespaces implements Disposable {
   readonly #deps: Deps;
@@ -109,8 +112,17 @@ export class DueNamespaces implements Disposable {
 
   /** Call this in the transaction that begins to delete a namespace, so that its counts leave the totals. */
   ends(tx: StorageTransaction, namespace: Uuid): void {
-    if (!this.#deps.backend.allowsManyNamespaces()) return;
-    for (const { name } of this.#jobs) putMark(tx, name, hex(namespace), `deleted ${tx.revision}`);
+    this.#markForAll(tx, hex(namespace), 'deleted');
+  }
+
+  /** Call this in the transaction that makes staged records visible, because visits have dropped their marks. */
+  arrives(tx: StorageTransaction, namespace: Uuid): void {
+    this.#markForAll(tx, hex(namespace), 'arrived');
+  }
+
+  #markForAll(tx: StorageTransaction, id: string, cause: string): void {
+    if (id === ROOT_ID || !this.#deps.backend.allowsManyNamespaces()) return;
+    for (const { name } of this.#jobs) putMark(tx, name, id, `${cause} ${tx.revision}`);
   }
 
   /**
@@ -119,10 +131,11 @@ export class DueNamespaces implements Disposable {
    */
   async visit({ name }: DueJob, signal: Cancellation, visitor: Visitor): Promise<Counts> {
     const startMs = this.#deps.clock.wallMs();
-    const ofTenant: Visitor = (view, namespace) => {
+    const ofTenant: TenantVisitor = async (view, namespace) => {
       signal.throwIfAborted();
+      if (namespace.isLeaving === true) return undefined;
       this.#visits.add(1, { job: name });
-      return unlessDeleted(visitor(view, namespace));
+      return await unlessGone(visitor(view, namespace));
     };
     const totals = (await this.#mark(signal))
       ? await this.#visitMarked(name, startMs, signal, ofTenant)
@@ -131,12 +144,12 @@ export class DueNamespaces implements Disposable {
     return addCounts(totals, (await visitor(view, rootNamespace)).counts);
   }
 
-  async #visitAll(visitor: Visitor): Promise<Counts> {
+  async #visitAll(visitor: TenantVisitor): Promise<Counts> {
     let totals: Counts = {};
     using view = this.#deps.storage.view();
     for await (const namespace of namespacesWithin(view, rootNamespace))
       if (namespace.path !== '')
-        totals = addCounts(totals, (await visitor(view, namespace)).counts);
+        totals = addCounts(totals, (await visitor(view, namespace))?.counts);
     return totals;
   }
 
@@ -144,7 +157,7 @@ export class DueNamespaces implements Disposable {
     job: string,
     startMs: number,
     signal: Cancellation,
-    visitor: Visitor,
+    visitor: TenantVisitor,
   ): Promise<Counts> {
     const { storage, runner, clock } = this.#deps;
     for (let after: string | undefined; ; ) {
@@ -153,11 +166,12 @@ export class DueNamespaces implements Disposable {
       if (marks.length === 0) return totalsOf(view, job);
       const visits: SettledVisit[] = [];
       for (const { id, mark } of marks) {
+        after = id;
         const namespace = namespaceOfId(view, id);
         const visit = namespace === undefined ? {} : await visitor(view, namespace);
+        if (visit === undefined) continue;
         const isDue = visit.isDue === true || clock.jump?.() !== undefined;
         visits.push({ ...visit, isDue, id, mark });
-        after = id;
       }
       const atMs = Math.max(startMs, clock.wallMs());
       await runner.run((tx) => settleVisits(tx, job, visits, atMs), { signal });
@@ -247,12 +261,13 @@ function spansNamespaces({ start, end }: KeyRange): boolean {
   return to > latin1Text(sealedRange(start.subarray(1, HEAD_BYTES)).end);
 }
 
-/** A namespace may lose its key during a visit. */
-async function unlessDeleted(visit: Promise<Visit>): Promise<Visit> {
+/** A namespace may lose its key, or begin to leave, during a visit. */
+async function unlessGone(visit: Promise<Visit>): Promise<Visit | undefined> {
   try {
     return await visit;
   } catch (error) {
     if (hasCode(error, 'barrier.no-namespace-key')) return { isDue: true };
+    if (hasCode(error, 'namespace.moving')) return undefined;
     throw error;
   }
 }

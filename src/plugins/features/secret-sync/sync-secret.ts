@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, equalBytes, fromHex } from '../../../lib/index.ts';
-import { mountsOf, type Plugin, throwIfAborted } from '../../../vault/index.ts';
+import { mountsOf, type Plugin, throwIfAborted, type VaultCore } from '../../../vault/index.ts';
 import type {
   StorageAccess,
   StorageTransaction,
@@ -26,6 +26,7 @@ import type { StoreKind, SyncStore } from './sync-store.ts';
 import { type KeyedSync, wantedSyncs } from './wanted-syncs.ts';
 
 const CHANGING_MS = 1_000;
+const LEAVING_MS = 10_000;
 /** Limit for the writes of one pass, so that the next leader waits for at most this many of the previous one. */
 const WRITES_MAX = 6;
 /** No pass takes this long. */
@@ -44,6 +45,7 @@ export class SyncPostponed extends Error {
 export interface SyncDeps {
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
+  readonly namespaces: Pick<VaultCore['namespaces'], 'leavingState'>;
   readonly engines: readonly Plugin[];
   readonly clock: Clock;
   /** Distinguishes this leadership from earlier ones. */
@@ -115,6 +117,9 @@ async function planOf(deps: SyncDeps, c: Syncing): Promise<Plan | undefined> {
   const association = syncsOf(view, location)[at];
   const destination = destinationAt(view, location.namespace, at);
   if (association === undefined || destination === undefined) return undefined;
+  // The copies may belong to the other cluster by now.
+  if (deps.namespaces.leavingState(location.namespace) !== undefined)
+    throw new SyncPostponed(LEAVING_MS);
   const { writing } = association;
   const leftMs = (writing?.untilMs ?? 0) - clock.wallMs();
   // A request of the previous leader may still be on its way, and would replace what is written now.

@@ -47,7 +47,7 @@ export interface CubbyholeDeps {
 
 /** The plug-in `cubbyhole.*`: private storage for each token. Not even a root token can read another's. */
 export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
-  let renewed: 'for-now' | 'finally' | undefined;
+  let isRenewedForNow = false;
   return {
     kind: 'system',
     type: 'cubbyhole',
@@ -58,10 +58,11 @@ export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
       {
         name: 'default-policies',
         async run() {
-          const wanted = deps.backend.allowsManyNamespaces() ? 'finally' : 'for-now';
-          if (renewed === wanted) return;
-          await renewDefaultPolicies(deps.storage, deps.runner, wanted === 'finally');
-          renewed = wanted;
+          // A final renewal is noted in a record, which an arrival resets.
+          const isFinal = deps.backend.allowsManyNamespaces();
+          if (isRenewedForNow && !isFinal) return;
+          await renewDefaultPolicies(deps.storage, deps.runner, isFinal);
+          isRenewedForNow = true;
         },
       },
     ],

@@ -7,6 +7,7 @@ import { mountedKind } from '../../records/lease-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { RecordArea, StorageTransaction } from '../../storage/storage.ts';
+import { awaitsCutOver } from './awaits-cut-over.ts';
 import { readState, writeState } from './import-state.ts';
 
 const RECORDS_AT_ONCE = 500;
@@ -35,7 +36,14 @@ export async function cutOver(c: ProcedureContext): Promise<void> {
   });
 }
 
-async function release(c: ProcedureContext, { uuid }: NamespaceRef): Promise<void> {
+async function release(c: ProcedureContext, namespace: NamespaceRef): Promise<void> {
+  const { uuid, isLeaving } = namespace;
+  // A namespace that is moving to another cluster refuses even the writes that would change nothing.
+  if (
+    isLeaving === true &&
+    !(await c.transact((storage) => awaitsCutOver(storage, namespace))).result
+  )
+    return;
   const { result: mounts } = await c.transact((storage) => all(mountsOf(storage, uuid)));
   for (const mount of mounts) {
     const step = async (storage: StorageTransaction) => {
