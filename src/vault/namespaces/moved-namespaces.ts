@@ -32,7 +32,14 @@ export function withoutWritesToLeaving(
     }
     return backend.commit(transaction, signal);
   };
-  return Object.create(backend, { commit: { value: commit } }) as VaultBackend;
+  // Methods are called on the backend itself, because it may have private fields.
+  return Object.assign(Object.create(backend) as VaultBackend, {
+    commit,
+    barrier: () => backend.barrier(),
+    isLeader: () => backend.isLeader(),
+    freshen: (consistency, signal) => backend.freshen(consistency, signal),
+    forward: (request) => backend.forward(request),
+  } satisfies Partial<VaultBackend>);
 }
 
 /** @throws StrongroomError `namespace.moved`; `namespace.moving` for a write */
