@@ -51,6 +51,21 @@ const requireFunction =
 const ownRequire =
   "import{createRequire as $of}from'node:module';const $require=$of(process.execPath),require=$require;";
 
+/** MongoDB's driver would find the clouds' libraries, and with them the node's own identity. It works without them. */
+const withoutCloudLogins = {
+  name: 'without-cloud-logins',
+  setup({ onResolve, onLoad }) {
+    onResolve(
+      { filter: /^(?:@aws-sdk\/credential-providers|gcp-metadata)$/ },
+      ({ path, importer }) =>
+        /node_modules.mongodb\b/.test(importer) ? { path, namespace: 'absent' } : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'absent' }, () => ({
+      contents: 'throw new Error("Not included");',
+    }));
+  },
+};
+
 /** Makes a program load quickly that starts often. */
 const quickToLoad = {
   name: 'quick-to-load',
@@ -262,7 +277,7 @@ async function bundle(outdir, entryPoints, inNodeModules = external, options = {
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
-    plugins: [ownNativeCode, packedCodecs, httpAlone],
+    plugins: [ownNativeCode, packedCodecs, httpAlone, withoutCloudLogins],
     ...options,
   });
   return Object.keys(metafile.inputs);
