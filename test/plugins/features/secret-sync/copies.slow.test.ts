@@ -174,11 +174,12 @@ describe('the copies of a secret', () => {
     gitlab.variables.clear();
     vault.other.start();
     vault.other.lead();
+    // The new leader counts the time to a check from its first scan. A leap of the clock ends a running request.
     const checked = () => {
-      waitForCheck();
+      if (valueOf('a') === undefined) waitForCheck();
       return valueOf('a');
     };
-    await expect.poll(checked).toBe('b');
+    await expect.poll(checked, { interval: 2_000 }).toBe('b');
     const secret = { mount: 'kv', path: 'db', data: utf8Bytes('{"a":"changed"}') };
     await vault.callOther('kv.put', secret, { namespace: 'team' });
     await expect.poll(() => valueOf('a')).toBe('changed');
