@@ -56,6 +56,7 @@ const ANSWER = {
     keys: ['a'], key_info: { a: KNOWN }, path: 'secret/', options: { version: '2' },
     data: { k: 'v', x: 'here' }, metadata: { version: 7 }, versions: { 7: { version: 7 } },
     policy: 'path "a" {}', capabilities: ['read'], x: 'there', nodes: [NODE],
+    detailed: [{ name: 'kv', type: 'secret', version: 'v1', deprecation_status: 'supported' }],
     config: { servers: [{ node_id: 'a', address: 'a:1', leader: true, voter: true }] },
   },
 };
@@ -312,7 +313,9 @@ describe('shell completion', () => {
     expect(await completed('vault kv me')).toEqual(['metadata']);
     expect(await completed('vault kv metadata p')).toEqual(['patch', 'put']);
     expect(await completed('vault kv patch -rem')).toEqual(['-remove-data']);
-    expect(await completed('vault plu')).toEqual(['']);
+    expect(await completed('vault plu')).toEqual(['plugin']);
+    // Unsupported commands aren't offered.
+    expect(await completed('vault plugin ru')).toEqual(['']);
   });
 });
 
@@ -328,6 +331,19 @@ it('sends the whole snapshot to the leader after a redirect', async () => {
   expect(run).toMatchObject({ status: 0, err: '' });
   expect(run.requests).toEqual([expect.stringContaining('path "a" {}')]);
 });
+
+it.each(['secrets', 'auth'])(
+  '"%s enable" takes -plugin-name only for the type "plugin"',
+  async (group) => {
+    const { requests } = await vault(group, 'enable', '-plugin-name=theirs', 'plugin');
+    expect(requests).toEqual([expect.stringMatching(/^POST \S+\/theirs .*"type":"theirs"/)]);
+    expect(await vault(group, 'enable', '-plugin-name=theirs', 'kv')).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('-plugin-name'),
+      requests: [],
+    });
+  },
+);
 
 it('ends a log quietly with Ctrl-C', async () => {
   const { status, out, err } = await vault('monitor', '-header=goes-on=1');

@@ -1,4 +1,5 @@
 import type { http } from '../../lib/wire/index.ts';
+import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { required } from '../vault-compat/failures.ts';
@@ -77,7 +78,9 @@ export function mountForms(group: 'secrets' | 'auth') {
       flags: { ...settingFlags, ...newMountFlags, ...tokenType, ...pluginVersion },
       failure: group === 'auth' ? 'enabling $1 auth' : 'enabling',
       async run(c, given) {
-        const type = (given === 'plugin' && c.options.text('plugin-name')) || given;
+        const type = c.options.text('plugin-name') || given;
+        if (given !== 'plugin' && given !== type)
+          throw usageError(`The flag -plugin-name needs the type "plugin", not "${given}"`);
         const path = trimSlashes(c.options.text('path') || type);
         await c.api.send('POST', `${base}/${path}`, {
           type,

@@ -27,7 +27,12 @@ const pathOf = ({ options }: VaultCall<'version'>, kind: string, name: string) =
   `${CATALOGUE}/${kind}/${name}?version=${encodeURIComponent(options.text('version') ?? '')}`;
 
 interface Listed {
-  readonly detailed: readonly { name: string; type: string; version: string }[];
+  readonly detailed: readonly {
+    name: string;
+    type: string;
+    version: string;
+    deprecation_status?: string;
+  }[];
 }
 
 export const pluginCommands: CommandTable = {
@@ -81,13 +86,19 @@ export const pluginCommands: CommandTable = {
     ),
     vault: vaultForm({
       args: ['[type]'],
-      flags: { format: printed.format, detailed: flag.switch('no effect') },
+      flags: { format: printed.format, detailed: flag.switch('also show the deprecation status') },
       failure: 'listing available plugins',
       request: () => ['GET', CATALOGUE],
-      async print({ args: [kind], out }, { data }: http.Envelope<Listed>) {
+      async print({ args: [kind], options, out }, { data }: http.Envelope<Listed>) {
         const listed = required(data).detailed.filter(({ type }) => type === (kind ?? type));
-        const rows = listed.map((one) => [one.name, one.type, one.version || 'n/a']);
-        await out.rows({ details: listed }, ['Name', 'Type', 'Version'], rows);
+        const more = options.flag('detailed') ? ['Deprecation Status'] : [];
+        const rows = listed.map((one) => [
+          one.name,
+          one.type,
+          one.version || 'n/a',
+          ...more.map(() => one.deprecation_status ?? 'n/a'),
+        ]);
+        await out.rows({ details: listed }, ['Name', 'Type', 'Version', ...more], rows);
       },
     }),
   },
@@ -128,14 +139,19 @@ export const pluginCommands: CommandTable = {
       flags: {
         plugin: flag.text('the name of the plug-in'),
         mounts: flag.list('a mount to reload, instead of a name'),
-        type: flag.text('no effect'),
-        scope: flag.text('no effect: only the leader runs plug-ins'),
+        type: flag.text('the type of the plug-in', {
+          refused: 'a reload restarts the plug-ins of all types with this name',
+        }),
+        scope: flag.text(
+          '"global" is the same as the default, because only the leader runs plug-ins',
+        ),
       },
       failure: 'reloading plugin/mounts',
       async run({ api, options, out }) {
         const plugin = options.text('plugin');
         const mounts = options.list('mounts').flatMap((paths) => paths.split(','));
-        await api.send('PUT', 'sys/plugins/reload/backend', { plugin, mounts });
+        const scope = options.text('scope');
+        await api.send('PUT', 'sys/plugins/reload/backend', { plugin, mounts, scope });
         const what = plugin === undefined ? `mounts: [${mounts.join(' ')}]` : `plugin: ${plugin}`;
         out.line(`Success! Reloaded ${what}`);
       },
