@@ -34,6 +34,7 @@ import { startGithub } from '../harness/servers/github.ts';
 import { startGoogleIam } from '../harness/servers/google-iam.ts';
 import { hasMariadb, startMariadb } from '../harness/servers/mariadb.ts';
 import { startMicrosoftGraph } from '../harness/servers/microsoft-graph.ts';
+import { hasMongodb, startMongodb } from '../harness/servers/mongodb.ts';
 import { hasMoto, type Moto, startMoto } from '../harness/servers/moto.ts';
 import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
 import { hasRedis, startRedis } from '../harness/servers/redis.ts';
@@ -408,6 +409,32 @@ const SERVERS: Readonly<Record<string, readonly [boolean, ServerRow]>> = {
         },
       );
       return (login) => db.queryAs(login, 'SELECT 1');
+    },
+  ],
+  'database mongodb': [
+    hasMongodb,
+    async (servers, path) => {
+      const db = servers.use(await startMongodb());
+      const own = { username: 'vault', password: 'any' };
+      // The vault may drop users only in "archive", where MongoDB truly answers that this one doesn't exist.
+      const privileges = [
+        { resource: { db: 'shop', collection: '' }, actions: ['createUser', 'grantRole'] },
+        { resource: { db: '', collection: '' }, actions: ['viewUser'] },
+        { resource: { db: 'archive', collection: '' }, actions: ['dropUser'] },
+      ];
+      await db.run('admin', { createRole: 'issuer', privileges, roles: [] });
+      await db.run('admin', { createUser: own.username, pwd: own.password, roles: ['issuer'] });
+      const connection_url = `mongodb://{{username}}:{{password}}@${db.hosts}/admin`;
+      await mountDatabase(
+        path,
+        own,
+        { plugin_name: 'mongodb-database-plugin', connection_url },
+        {
+          creation_statements: ['{"db": "shop", "roles": [{"role": "read"}]}'],
+          revocation_statements: ['{"db": "archive"}'],
+        },
+      );
+      return (login) => db.runAs(login, 'shop', { find: 'orders' });
     },
   ],
   'database redis': [
