@@ -62,6 +62,8 @@ const NOT_TO_BE_DONE = new Set([
   'database.login',
   'database.putRole',
   'emergency.review',
+  // It needs the receipt of another cluster, as in test/plugins/features/export/.
+  'export.finishMove',
   // A static account or roleset issues either keys or tokens.
   'gcpcredentials.issueKey',
   'gcpcredentials.postKey',
