@@ -40,7 +40,7 @@ const root = resolve(flags.root);
  * Packages that stay in `node_modules/`. The licence of `openpgp` requires a library that people can replace. The others
  * are only loaded if a program requests them, and ours doesn't.
  */
-const external = ['openpgp', 'pg-native', '@grpc/proto-loader', 'supports-color'];
+const external = ['openpgp', 'aws4', 'pg-native', '@grpc/proto-loader', 'supports-color'];
 /** Only the chaos suite starts containers. The packages for that have machine code, too. */
 const externalOfChaos = [...external, 'testcontainers'];
 /** Some packages are CommonJS and load Node's own modules with `require`, which an ES module lacks. */
