@@ -55,10 +55,10 @@ const ownRequire =
 const withoutCloudLogins = {
   name: 'without-cloud-logins',
   setup({ onResolve, onLoad }) {
-    onResolve(
-      { filter: /^(?:@aws-sdk\/credential-providers|gcp-metadata)$/ },
-      ({ path, importer }) =>
-        /node_modules.mongodb\b/.test(importer) ? { path, namespace: 'absent' } : undefined,
+    onResolve({ filter: /^(?:@aws-sdk\/credential-providers|gcp-metadata)$/ }, ({ importer }) =>
+      /node_modules.mongodb\b/.test(importer)
+        ? { path: 'library', namespace: 'absent' }
+        : undefined,
     );
     onLoad({ filter: /./, namespace: 'absent' }, () => ({
       contents: 'throw new Error("Not included");',

@@ -20,7 +20,7 @@ const IDLE_MS = 120_000;
 const REMARKS_MAX = 2_000;
 
 const remark = message('ExportRemark', {
-  path: { type: 'string', about: 'The namespace or mount' },
+  path: { type: 'string', sensitive: true, about: 'The namespace or mount' },
   why: { type: 'string', about: 'What does not arrive as it was, and why' },
   count: { type: 'uint64', about: 'The number of such records' },
 });

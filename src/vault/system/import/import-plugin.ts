@@ -150,7 +150,12 @@ function missed(): Operation {
     importer: { type: 'string', about: 'Its kind' },
     name: { type: 'string', sensitive: true, about: 'Its name' },
   });
-  const after = { type: 'string', max: 64, about: 'Where to continue; "": no more' } as const;
+  const after = {
+    type: 'string',
+    sensitive: true,
+    max: 64,
+    about: 'Where to continue; "": no more',
+  } as const;
   return defineOperation({
     name: 'import.missed',
     summary: 'Lists imported items that the latest snapshot does not have',

@@ -167,19 +167,18 @@ describe('the copies of a secret', () => {
     const { vault } = v.http;
     const inTeam = { 'x-vault-namespace': 'team' };
     await addTenant(vault, 'team');
-    await connect({}, AT, inTeam);
+    await connect({ restore_copies: true }, AT, inTeam);
     await v.ask(`POST ${AT}/associations/set`, { mount: 'kv', secret_name: 'db' }, inTeam);
     await expect.poll(() => valueOf('a')).toBe('b');
     await vault.vault.stop();
     gitlab.variables.clear();
     vault.other.start();
     vault.other.lead();
-    // The new leader counts the time to a check from its first scan. A leap of the clock ends a running request.
     const checked = () => {
-      if (valueOf('a') === undefined) waitForCheck();
+      waitForCheck();
       return valueOf('a');
     };
-    await expect.poll(checked, { interval: 2_000 }).toBe('b');
+    await expect.poll(checked).toBe('b');
     const secret = { mount: 'kv', path: 'db', data: utf8Bytes('{"a":"changed"}') };
     await vault.callOther('kv.put', secret, { namespace: 'team' });
     await expect.poll(() => valueOf('a')).toBe('changed');

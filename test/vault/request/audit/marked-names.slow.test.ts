@@ -18,6 +18,9 @@ const OTHER_THINGS = [
   // Namespaces and mounts.
   /^namespace\.(?:create|get|delete|patch|lock|unlock|(?:un|re|get|tune)?mount(?:ed|tuning)?|\w+Auth\w*) /i,
   /^(?:namespace\.\w+|counter\.activity|provider\.describeLogin) response\.(?!rules)/,
+  /^export\.\w+Move (?:request\.)?path$/,
+  // The kind of an export's destination.
+  /^export\.\w+ \w+\.to$/,
   // The login that issued a token, a file on the node, and addresses at servers.
   /^token\.lookup\w* response\.path$/,
   /^(?:audit\.enable|broker\.\w+|pki\.\w+Cluster) .*\.paths?$/,
