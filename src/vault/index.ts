@@ -121,7 +121,6 @@ export {
 } from './storage/index.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
-export { awaitsCutOver } from './system/import/awaits-cut-over.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
 export {
   type ApprovableRequest,
@@ -150,6 +149,7 @@ export type {
 } from './system/cluster/backup-operations.ts';
 export type { ClusterControls } from './system/cluster/cluster-controls.ts';
 export { bringsForeignRights } from './system/cluster/cluster-operations.ts';
+export { awaitsCutOver } from './system/import/awaits-cut-over.ts';
 export { declaredPlugins, operationsOf } from './system/own-plugins.ts';
 export type { RecoveryControls } from './system/recovery/recovery-operations.ts';
 export type { SealControls } from './system/seal/seal-controls.ts';

@@ -24,12 +24,15 @@ it("no two kinds of a namespace's own records share a number, and all that featu
   expect(repeated(numbers)).toEqual([]);
   for (const { kind, type, records = {} } of allPlugins())
     for (const { number } of kind === 'system' ? Object.values(records) : [])
-      expect(numbers, type).toContain(number);
+      expect([type, numbers]).toEqual([type, expect.arrayContaining([number])]);
 });
 
 it('no two kinds of records in a mount share a number', () => {
   for (const { type, records = {} } of allPlugins().filter(({ kind }) => kind !== 'system')) {
     const own = Object.values(records).map(({ number }) => number);
-    expect(repeated([...own, ...Object.values(mountedKind), DELIVERIES]), type).toEqual([]);
+    expect([type, repeated([...own, ...Object.values(mountedKind), DELIVERIES])]).toEqual([
+      type,
+      [],
+    ]);
   }
 });

@@ -1,8 +1,8 @@
 import { jsonObjectIn } from '../../lib/index.ts';
 import {
   defineOperation,
-  encodeRecord,
   type Exported,
+  encodeRecord,
   type LeaseKind,
   type Operation,
   type Plugin,

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import {
   createBarrier,
-  type Location,
   isSealWrapped,
+  type Location,
   loadSodium,
   openKeyring,
   SEALED_SPACE,

@@ -220,7 +220,7 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     for (const [path, value] of entries)
       if (
         path.includes('core/mounts/') &&
-        /"type":"(?:database|rabbitmq|(?:open)?ldap|kubernetes|aws)"/.test(`${value}`)
+        /"type":"(?:database|rabbitmq|(?:open)?ldap|kubernetes|aws)"/.test(value.toString())
       )
         entries.delete(path);
     writeFileSync(snapshot, packed(await snapshotFiles(entries)));

@@ -451,9 +451,9 @@ describe.runIf(hasGo)('a database plug-in', () => {
       to: 'archive',
       recipient: 'age1',
     });
-    await ok(`POST sys/export/consent/${data['id']}`, { share: node.share }, '');
+    await ok(`POST sys/export/consent/${String(data['id'])}`, { share: node.share }, '');
     const part = await ok(
-      `GET sys/export/protected?consent=${data['id']}&at=leaving&item=config/db`,
+      `GET sys/export/protected?consent=${String(data['id'])}&at=leaving&item=config/db`,
     );
     expect(part.data['fields']).toMatchObject({
       prefix: 'canary-',

@@ -3,13 +3,13 @@ import {
   addNamespaceKey,
   addWrappingKey,
   createBarrier,
+  type Location,
   loadSodium,
   namespaceKeyRecord,
   newKeyring,
   newNamespaceKeyRecord,
   sealKeyring,
   systemKey,
-  type Location,
   type Uuid,
 } from '../../../src/barrier/index.ts';
 import {
