@@ -1,7 +1,7 @@
 /** Measured figures that the README repeats, in its order, and their place in docs/performance.md. */
 const sources = [
-  { name: 'writes', pattern: /^\| Writes and reads over HTTPS.*?\| ([\d.]+) and [\d.]+ times/m },
-  { name: 'reads', pattern: /^\| Writes and reads over HTTPS.*?\| [\d.]+ and ([\d.]+) times/m },
+  { name: 'writes', pattern: /^\| Writes a second.*?\(([\d.]+) times\)/m },
+  { name: 'reads', pattern: /^\| Reads a second.*?\(([\d.]+) times\)/m },
   { name: 'encrypted messages', pattern: /^\| Encrypt a message +\| ([\d.]+) /m },
 ] as const;
 

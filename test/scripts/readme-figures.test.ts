@@ -10,7 +10,7 @@ test('the README has the measured figures of the page about performance', () => 
 });
 
 test('a figure that was measured again is reported until the README has it too', () => {
-  const measuredAgain = performance.replace(/[\d.]+(?= times the rate of OpenBao)/, '99.9');
+  const measuredAgain = performance.replace(/(?<=Reads a second.*\()[\d.]+/, '99.9');
   expect(wrongFigures(readme, measuredAgain)).toEqual([
     expect.stringMatching(/^README.md: [\d.]+ times for reads, but docs\/performance.md has 99.9$/),
   ]);
