@@ -23,8 +23,8 @@ const rounds = Math.round((Number(flags.minutes) * 60_000) / ROUND_MS);
 if (!(rounds >= 3)) throw new Error('--minutes needs a positive number');
 
 /**
- * What must stay flat, and by how much it may rise. A node remembers the ids of its last 100,000 writes, which is more
- * than an hour has.
+ * The measures that must stay flat, each with its allowed rise. Some rise is normal, because a node remembers the ids of
+ * its last 100,000 writes, and an hour has fewer.
  */
 const GAUGES = [
   { name: 'memory, MB', riseMax: 6, of: ({ pid }: NodeProcess) => privateMegabytes(pid) },

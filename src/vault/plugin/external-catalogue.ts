@@ -9,7 +9,7 @@ export interface KnownExternal extends ExternalRef {
   readonly sha256: string;
 }
 
-/** What the operations on mounts need to know about external plug-ins. */
+/** The catalogue of external plug-ins, as the operations on mounts use it. */
 export interface ExternalCatalogue {
   list(storage: StorageView): readonly KnownExternal[];
   /**

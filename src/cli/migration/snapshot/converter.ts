@@ -46,7 +46,7 @@ export interface OldNamespace {
   readonly parent: OldNamespace | undefined;
   /** The paths of the mounts that exist here by now, or would in a check. */
   readonly arrived: Set<string>;
-  /** Whose snapshot it is. Some numbers and paths differ. */
+  /** The product that wrote the snapshot. Some numbers and paths differ between the two. */
   readonly product: 'openbao' | 'vault';
   /** The accessor that an auth method has here, which is nearly always its old one; undefined if it isn't imported. */
   accessorHere(accessor: string): string | undefined;

@@ -1,6 +1,6 @@
 import { Findings, type Remark } from '../findings.ts';
 
-/** What happens to one kind of items, or would happen in a check. */
+/** The number of items of one kind, by result. With `--check`, the results are predicted. */
 export interface Count {
   new: number;
   changed: number;

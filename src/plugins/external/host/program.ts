@@ -108,7 +108,7 @@ interface Launch {
   /** A private folder for the sockets of both sides. */
   readonly sockets: string;
   readonly certificatePem: string;
-  /** What else the sandbox may read; undefined: there is no sandbox. */
+  /** Further paths that the sandboxed plug-in may read; undefined if there is no sandbox. */
   readonly readable: readonly string[] | undefined;
 }
 

@@ -10,7 +10,7 @@ export interface ShareAgreement extends Disposable {
   ): Promise<{ readonly needed: number; readonly given: number; readonly isReached: boolean }>;
 }
 
-/** What exports need from the leader's node. */
+/** The functions of the leader's node that exports call. */
 export interface ExportControls {
   newAgreement(): ShareAgreement;
   /** Whether this is a timely answer to the challenge of `recovery.begin`, by a holder of the root key. */

@@ -82,7 +82,7 @@ export class FollowedRecords<Area> implements Disposable {
   readonly #namespaces = new Map<string, Range>();
   /** The indexed areas, by the prefix of their store keys. Undefined for records that are ignored. */
   readonly #areas = new Map<string, Area | undefined>();
-  /** The ignored areas that have no mount. One that is arriving from another cluster gets it after its records. */
+  /** Areas that are ignored because they have no mount yet. A transfer stores a mount's records before the mount. */
   readonly #unmounted = new Set<string>();
   #mountChanges = 0;
   /** Store keys of changed records. */
