@@ -11,7 +11,8 @@ import type { Count, SnapshotReport } from './snapshot-report.ts';
 
 /** A batch is one transaction, which must stay well below the size of a Raft entry. */
 const BATCH = { itemsMax: 256, bytesMax: 1024 * 1024 };
-const ITEM_BYTES_MAX = 3 * 1024 * 1024;
+/** An item must fit into a request of 2 MiB, because a refused request ends the whole import. */
+const ITEM_BYTES_MAX = 2 * 1024 * 1024 - 16 * 1024;
 const WRITES_AT_ONCE = 8;
 /** The value of a note for a write that may have happened. It makes the next run repeat the write. */
 const BEGUN = {};

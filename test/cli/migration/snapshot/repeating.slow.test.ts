@@ -81,6 +81,18 @@ describe('secrets', () => {
     }
   });
 
+  it('are left out singly if they are too large for a request', async () => {
+    await using to = await startMovingIn();
+    const sizes = [1, 1_500_000, 2_500_000, 4_000_000];
+    const entries = kvEntries(sizes.map((size) => [`s${size}`, [`{"a":"${'x'.repeat(size)}"}`]]));
+    const { faults, count } = await to.bring(entries);
+    expect(faults.map((fault) => fault.split(':')[0]).sort()).toEqual(
+      sizes.slice(2).map((size) => `many/s${size}`),
+    );
+    expect(count('secrets in many/')).toMatchObject({ new: 2, left: 2 });
+    expect((await to.vault.send('GET many/data/s1500000')).status).toBe(200);
+  });
+
   it('are all there after an import was killed and repeated, and no plain text is left', async () => {
     await using to = await startMovingIn();
     const names = Array.from({ length: 5000 }, (_, at) => `app/${at}`);
