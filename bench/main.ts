@@ -29,6 +29,7 @@ const about = {
   logins: 'logins of a PostgreSQL beside the same statements',
   openbao: 'memory, requests, a command and tenants beside a running OpenBao',
   memory: 'the memory of nodes: empty, under load and after it',
+  'move-in': 'an import from a snapshot of another vault',
   processes: 'one node with as many processes as there are cores',
   restore: 'secrets back from a snapshot',
   search: 'searching names',

@@ -60,7 +60,8 @@ export function spread(values: readonly number[]): string {
 /** The memory of a process without mapped files, which the system can reclaim. */
 export function privateMegabytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-  return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
+  // The line is missing for a process that has just exited.
+  return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1024;
 }
 
 const PEAK_LOOK_MS = 50;

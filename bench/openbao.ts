@@ -1,5 +1,6 @@
 // Compares three of our voters with three running nodes of OpenBao, both with TLS and an audit log: memory, requests,
 // the time of a command, and tenants. It prints the table of `docs/performance.md`, and takes a quarter of an hour.
+// The floor is a bare Node process with the same I/O, but without peers, encryption or policies.
 //
 //   OPENBAO_TOKEN=... npm run bench -- openbao --url https://127.0.0.1:8200 --ca ca.pem --pid PID --program bao
 //
@@ -15,6 +16,7 @@ import { commandTimes } from './command-time.ts';
 import { untilOnlyReads } from './first-reads.ts';
 import type { HttpCall } from './load/http1-requests.ts';
 import { median, PeakMemory, privateMegabytes } from './measure.ts';
+import { startFloor } from './peers/echo.ts';
 import { startStrongroom } from './peers/strongroom.ts';
 import { renderTable, type Sample } from './report.ts';
 import { runLoad } from './run-load.ts';
@@ -54,7 +56,7 @@ if (token === undefined || !flags.url || !flags.ca || !flags.pid)
 const theirs: Side = { url: flags.url, caFile: flags.ca, token, pid: Number(flags.pid) };
 const dist = resolve(flags.dist);
 const seconds = Number(flags.seconds);
-const rows = [['', 'Strongroom', 'OpenBao', 'ratio']];
+const rows = [['', 'Strongroom', 'OpenBao', 'ratio', 'floor']];
 
 await using cluster = await startStrongroom({
   basePort: await freePortRow(PORTS),
@@ -63,6 +65,9 @@ await using cluster = await startStrongroom({
   dist,
 });
 let ours = await ourLeader();
+const { dataDir } = await cluster.leader();
+await using bare = await startFloor(join(dataDir, 'tls', 'node.pem'), join(dataDir, '..'));
+const floor: Side = { ...ours, url: bare.url, pid: bare.pid };
 await sleep(seconds * 500);
 await compare('MB of an empty leader', async ({ pid }) => privateMegabytes(pid));
 await compare('MB under load, at most', peakUnderLoad);
@@ -85,11 +90,12 @@ await compareInRounds(
   IN_FLIGHT,
   'perSecond',
 );
-await compare(`MB with ${flags.tenants} tenants, after a rest`, async (side) => {
-  await addTenants(side);
-  await sleep(seconds * 1000);
-  return privateMegabytes(side.pid);
-});
+for (const side of [theirs, ours]) await addTenants(side);
+await sleep(seconds * 1000);
+addRow(
+  `MB with ${flags.tenants} tenants, after a rest`,
+  [ours, theirs].map(({ pid }) => privateMegabytes(pid)),
+);
 process.stdout.write(renderTable(rows));
 
 async function ourLeader(): Promise<Side> {
@@ -98,15 +104,16 @@ async function ourLeader(): Promise<Side> {
   return { url: cluster.urlOf(leader), caFile, token, pid: leader.pid };
 }
 
-function addRow(name: string, own: number, other: number): void {
+function addRow(name: string, [own = 0, other = 0, ...ofFloor]: readonly number[]): void {
   const shown = (figure: number) => figure.toFixed(figure < 10 ? 2 : 0);
-  rows.push([name, ...[own, other, own / other].map(shown)]);
+  rows.push([name, ...[own, other, own / other, ...ofFloor].map(shown)]);
   process.stderr.write(`${rows.at(-1)?.join('  ')}\n`);
 }
 
 async function compare(name: string, measure: (side: Side) => Promise<number>): Promise<void> {
-  const other = await measure(theirs);
-  addRow(name, await measure(ours), other);
+  // Ours comes last, so that its rest is no longer than stated.
+  const [ofFloor, other] = [await measure(floor), await measure(theirs)];
+  addRow(name, [await measure(ours), other, ofFloor]);
 }
 
 async function compareInRounds(
@@ -115,12 +122,11 @@ async function compareInRounds(
   inFlight: number,
   figure: keyof Sample,
 ): Promise<void> {
-  const [own, other]: [number[], number[]] = [[], []];
-  for (let round = 0; round < Number(flags.rounds); round++) {
-    other.push((await load(theirs, call, inFlight, ROUND_SECONDS))[figure]);
-    own.push((await load(ours, call, inFlight, ROUND_SECONDS))[figure]);
-  }
-  addRow(name, median(own), median(other));
+  const figures = new Map<Side, number[]>([ours, theirs, floor].map((side) => [side, []]));
+  for (let round = 0; round < Number(flags.rounds); round++)
+    for (const [side, own] of figures)
+      own.push((await load(side, call, inFlight, ROUND_SECONDS))[figure]);
+  addRow(name, [...figures.values()].map(median));
 }
 
 async function load(side: Side, call: HttpCall, inFlight: number, time: number): Promise<Sample> {
@@ -152,16 +158,19 @@ async function compareCommands(): Promise<void> {
     [`${prefix}_TOKEN`]: token,
   });
   const main = join(dist, 'cli/main.js');
-  const [own = 0, other = 0, empty = 0] = await commandTimes(
+  const bareCommand = join(import.meta.dirname, 'peers/floor-command.cjs');
+  const times = await commandTimes(
     [
       { words: [process.execPath, main, 'kv', 'get', SECRET], env: envOf('STRONGROOM', ours) },
       { words: [flags.program, 'kv', 'get', SECRET], env: envOf('BAO', theirs) },
-      { words: [process.execPath, '--eval', ''], env: {} },
+      {
+        words: [process.execPath, bareCommand, SECRET.replace('/', '/data/')],
+        env: envOf('STRONGROOM', ours),
+      },
     ],
     COMMAND_RUNS,
   );
-  addRow('ms of "kv get"', own, other);
-  addRow('ms of an empty Node, beside that', empty, other);
+  addRow('ms of "kv get"', times);
 }
 
 /** Each has a KV mount, an auth method, a policy and a secret. */
