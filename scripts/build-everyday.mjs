@@ -80,11 +80,12 @@ function onlyWhatRuns(root, apart) {
     onResolve({ filter: /^\.\/[\w-]+\.js$/ }, ({ path, namespace }) =>
       namespace === 'late' || path === `./${fileOf(CODECS)}` ? { path, external: true } : undefined,
     );
-    // esbuild copies the members of a module, but keeps its prototype.
+    // esbuild copies the members of a module, but keeps its prototype. It also reads `__esModule` of every import, which
+    // must not load one of Node's modules.
     onLoad({ filter: /./, namespace: 'late' }, ({ path }) => ({
       contents: `let loaded;
         const get = (_, name) => (loaded ??= require("${isBuiltin(path) ? path : `./${fileOf(path)}`}"))[name];
-        module.exports = Object.create(new Proxy({}, { get }));`,
+        module.exports = Object.create(new Proxy({}, { get }), ${isBuiltin(path) ? '{ __esModule: {} }' : '{}'});`,
     }));
   };
   return { name: 'only-what-runs', setup };

@@ -54,21 +54,27 @@ function methodEntry(service, method, repeats) {
   };
 }
 
+/** The rows are data and share their getters, because every command and node would load two functions for each. */
 function tableSource(methods) {
-  const rows = methods.map(
-    (one) =>
-      `  '${one.operation}': { operation: '${one.operation}', path: '${one.path}', kind: '${one.kind}', ` +
-      `repeat: '${one.repeat}', ` +
-      `get request() { return v1.${one.request}; }, get response() { return v1.${one.response}; } },`,
+  const rows = methods.map((one) =>
+    ['operation', 'path', 'kind', 'repeat', 'request', 'response'].map((name) => one[name]),
   );
-  return [
-    "import root from './api.js';",
-    'const { v1 } = root.strongroom;',
-    'export const methods = {',
-    ...rows,
-    '};',
-    '',
-  ].join('\n');
+  return `import root from './api.js';
+const { v1 } = root.strongroom;
+class Method {
+  constructor(row) {
+    this.operation = row[0];
+    this.path = row[1];
+    this.kind = row[2];
+    this.repeat = row[3];
+    this.row = row;
+  }
+  get request() { return v1[this.row[4]]; }
+  get response() { return v1[this.row[5]]; }
+}
+export const methods = /* @__PURE__ */ (() =>
+  Object.fromEntries(JSON.parse('${JSON.stringify(rows)}').map((row) => [row[0], new Method(row)])))();
+`;
 }
 
 function typesSource(methods, messages) {

@@ -23,11 +23,16 @@ export function packSchema(root: string): string {
         protocol.lookupType(`.strongroom.v1.${name}`).toJSON(),
       ]),
     ),
-    methods: [...anyMethods.values()].map((method) => ({
-      ...method,
-      request: names.get(method.request) ?? '',
-      response: names.get(method.response) ?? '',
-    })),
+    methods: [...anyMethods.values()].map(
+      ({ operation, path, kind, repeat, request, response }) => ({
+        operation,
+        path,
+        kind,
+        repeat,
+        request: names.get(request) ?? '',
+        response: names.get(response) ?? '',
+      }),
+    ),
   };
   return brotliCompressSync(JSON.stringify(schema)).toString('base64');
 }

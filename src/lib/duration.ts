@@ -10,7 +10,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
   d: 86_400_000,
 };
-const PART = String.raw`(\d{1,12}(?:\.\d{1,9})?)(ns|us|µs|μs|ms|s|m|h|d)`;
+// The two letters for "micro" are escaped, because V8 would store the whole bundle with two bytes for each character.
+const PART = String.raw`(\d{1,12}(?:\.\d{1,9})?)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)`;
 const WHOLE = new RegExp(`^(?:${PART})+$`);
 
 /**

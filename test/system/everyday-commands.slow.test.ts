@@ -107,6 +107,12 @@ test(
   START_MS,
 );
 
+test('the bundle is ASCII, which V8 stores with one byte for each character', () => {
+  expect(
+    readFileSync(join(release, 'everyday/main.js'), 'utf8').match(/.{20}\P{ASCII}/gu),
+  ).toBeNull();
+});
+
 test('a command works without a cache', () => {
   expect(getPassword({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe(PASSWORD);
 });

@@ -4,16 +4,17 @@
  *
  * Node's compile cache holds only the top level of a module, so each start would compile every function that it calls
  * again. This cache is written when the command exits, and so has those functions, too. It holds bytecode, and none of
- * the command's data. V8 trusts the bytes of a cache, so each begins with a hash of them and of the source.
+ * the command's data. V8 trusts the bytes of a cache, so each begins with a checksum of them and of the source, as in
+ * Node's cache. It only has to notice damage, because no other user can write to the folder.
  */
-import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
+import { crc32 } from 'node:zlib';
 
-const HASH_BYTES = 32;
+const CHECKSUM_BYTES = 8;
 
 export interface EverydayBundle {
   /** The path of `dist/everyday`. */
@@ -47,21 +48,22 @@ function compile(command: string, name: string, bundle: EverydayBundle): Script 
   const text = source.toString();
   const filename = join(bundle.folder, name);
   if (bundle.cacheFolder === undefined) return new Script(text, { filename });
-  const ofSource = createHash('sha256').update(source);
-  const hashOf = (code: Buffer) => ofSource.copy().update(code).digest();
+  const ofSource = crc32(source);
+  const checksumOf = (code: Buffer | string) =>
+    crc32(code, ofSource).toString(16).padStart(CHECKSUM_BYTES, '0');
   // Several builds, and the executable with its own flags for V8, may share the folder.
-  const key = hashOf(Buffer.from(`${command} ${process.execArgv.join()}`)).toString('hex', 0, 8);
+  const key = checksumOf(`${command} ${process.execArgv.join()}`);
   const file = join(bundle.cacheFolder, `everyday-${key}`);
   const stored = readIfPossible(file);
-  const code = stored.subarray(HASH_BYTES);
-  const isIntact = hashOf(code).equals(stored.subarray(0, HASH_BYTES));
+  const code = stored.subarray(CHECKSUM_BYTES);
+  const isIntact = checksumOf(code) === stored.toString('latin1', 0, CHECKSUM_BYTES);
   const script = new Script(text, { filename, ...(isIntact && { cachedData: code }) });
   if (script.cachedDataRejected !== false)
     process.once('exit', (status) => {
       // A command that failed may have ended before it ran most of its code.
       if (status !== 0) return;
       const compiled = script.createCachedData();
-      writeIfPossible(file, Buffer.concat([hashOf(compiled), compiled]));
+      writeIfPossible(file, Buffer.concat([Buffer.from(checksumOf(compiled)), compiled]));
     });
   return script;
 }
