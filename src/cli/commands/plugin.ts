@@ -139,9 +139,7 @@ export const pluginCommands: CommandTable = {
       flags: {
         plugin: flag.text('the name of the plug-in'),
         mounts: flag.list('a mount to reload, instead of a name'),
-        type: flag.text('the type of the plug-in', {
-          refused: 'a reload restarts the plug-ins of all types with this name',
-        }),
+        type: flag.text('its type; plug-ins of other types with this name restart too'),
         scope: flag.text(
           '"global" is the same as the default, because only the leader runs plug-ins',
         ),

@@ -176,10 +176,13 @@ function reloadOperation(plugins: readonly Plugin[]): Operation {
     name: 'namespace.reloadPlugins',
     summary: 'Restarts the processes of an external plug-in, or of some mounts',
     pathTemplate: 'sys/plugins/reload/backend',
+    alsoAt: ['secret', 'auth', 'database', 'unknown'].map(
+      (kind) => `sys/plugins/reload/${kind}/{plugin}`,
+    ),
     capability: 'update',
     needsSudo: () => true,
     repeat: 'always',
-    http: { responseForm: 'nothing' },
+    http: { hasOwnRoute: true },
     request: {
       plugin: { type: 'string', max: 128, about: 'A type of engine or auth method' },
       mounts: { type: { list: 'string' }, max: 1000, about: 'Paths of mounts, instead of a type' },

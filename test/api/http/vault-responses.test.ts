@@ -42,6 +42,6 @@ it('plug-ins can be reloaded, which changes nothing', async () => {
   const reload = async (body: object) =>
     (await http.ask('PUT /v1/sys/plugins/reload/backend', body)).status;
   expect(await reload({ plugin: 'kv' })).toBe(204);
-  expect(await reload({ mounts: ['secret/'], scope: 'global' })).toBe(204);
+  expect(await reload({ mounts: ['secret/'], scope: 'global' })).toBe(200);
   expect(await reload({})).toBe(400);
 });

@@ -245,7 +245,7 @@ export function mountOf(mount: Mount): MountJson {
       ...(lockout === undefined ? {} : { user_lockout_config: lockout }),
     },
     plugin_version: textOf(mount.pluginVersion),
-    running_plugin_version: '',
+    running_plugin_version: textOf(mount.pluginVersion),
     running_sha256: '',
     deprecation_status: 'supported',
   };

@@ -1,7 +1,7 @@
 import { invalidRequest, VAULT_SPOKEN } from '../../../lib/index.ts';
 import type { Input, messages } from '../../../lib/wire/index.ts';
 import type { Json } from '../fields/json.ts';
-import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
+import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
 
 type PluginName = Input<messages.KnownPlugin>;
 /** Our kinds of plug-ins, by their names in Vault's plugin catalogue. Built-in database drivers aren't listed. */
@@ -29,7 +29,24 @@ export const pluginRoutes: readonly Route[] = [
     const { revision: _, ...registered } = await c.invoke('catalog.get', { kind, name, version });
     return { data: { ...registered, builtin: false } };
   }),
+  route('write', 'sys/plugins/reload/backend', reload),
+  // Vault's command line sends the type "unknown" if it was given none.
+  ...[...Object.keys(KINDS), 'unknown'].map((kind) =>
+    aliasRoute('namespace.reloadPlugins', 'write', `sys/plugins/reload/${kind}/{plugin}`, reload),
+  ),
 ];
+
+async function reload(c: RouteCall): Promise<Reply | undefined> {
+  const plugin = c.path['plugin'] ?? c.fields.text('plugin') ?? '';
+  const scope = c.fields.text('scope') ?? '';
+  await c.invoke('namespace.reloadPlugins', {
+    plugin,
+    mounts: c.fields.list('mounts') ?? [],
+    scope,
+  });
+  // The Go clients crash if a global reload has no body. It is already complete, so there is no id to poll.
+  return scope === 'global' ? { data: { reload_id: '' } } : undefined;
+}
 
 async function all(c: RouteCall): Promise<readonly PluginName[]> {
   return (await c.invoke('namespace.listPlugins')).plugins ?? [];
