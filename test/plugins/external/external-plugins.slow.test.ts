@@ -106,6 +106,34 @@ describe.runIf(hasGo)('the catalogue', () => {
     expect((await send('GET versioned/self')).text).toContain('it is not in the catalogue');
   });
 
+  it('reloads the new version of a mount that got no request since it was tuned', async () => {
+    await node.register('secret', 'idle', { version: 'v1.0.0' });
+    await mountEngine('idle', 'idle');
+    await node.register('secret', 'idle', { version: 'v2.0.0' });
+    await ok('POST sys/mounts/idle/tune', { plugin_version: 'v2.0.0' });
+    await ok('DELETE sys/plugins/catalog/secret/idle?version=v1.0.0');
+    await ok('PUT sys/plugins/reload/backend', { plugin: 'idle' });
+    expect((await ok('GET sys/plugins/status')).text).not.toContain('idle');
+    expect((await ok('GET sys/mounts/idle')).data['running_plugin_version']).toBe('v2.0.0');
+  });
+
+  it.each(['secret', 'unknown'])(
+    'reloads at sys/plugins/reload/%s/NAME, with sudo',
+    async (kind) => {
+      await mountEngine(`reloaded-${kind}`);
+      const started = async () => (await ok(`GET reloaded-${kind}/self`)).data['started'];
+      const path = `sys/plugins/reload/${kind}/notes`;
+      const reload = async (...capabilities: string[]) => {
+        const policy = JSON.stringify({ path: { [path]: { capabilities } } });
+        return send(`PUT ${path}`, { scope: 'global' }, await node.tokenWith('reload', policy));
+      };
+      const before = await started();
+      expect((await reload('update')).status).toBe(403);
+      expect((await reload('update', 'sudo')).data).toEqual({ reload_id: '' });
+      expect(await started()).not.toBe(before);
+    },
+  );
+
   it('verifies the checksum at each start', async () => {
     const file = join(node.folder, 'changing');
     copyFileSync(join(node.folder, PLUGIN_FILE), file);
@@ -158,7 +186,7 @@ describe.runIf(hasGo)('the catalogue', () => {
     expect(await vault('plugin info -version=v2.0.0 secret theirs')).toContain(node.sha256);
     await vault('secrets enable -path=theirs -plugin-name=theirs -plugin-version=v2.0.0 plugin');
     const before = await vault('read -field=started theirs/self');
-    await vault('plugin reload -plugin=theirs');
+    await vault('plugin reload -type=secret -plugin=theirs');
     expect(await vault('read -field=started theirs/self')).not.toBe(before);
     expect(await vault('path-help theirs')).toContain('Notes and accounts.');
     await vault('plugin deregister -version=v2.0.0 secret theirs');

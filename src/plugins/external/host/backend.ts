@@ -44,13 +44,12 @@ type PathPatterns = Received<hosted.v1.PathPatterns.$Properties>;
 
 /** Runs the plug-ins of mounts. */
 export interface MountHost {
-  readonly core: VaultCore;
   withMount<T>(
     mount: MountRef,
     signal: Cancellation,
     work: (backend: Backend) => Promise<T>,
   ): Promise<T>;
-  knownMount(uuid: Uint8Array): MountRef | undefined;
+  currentMount(mount: MountRef): MountRef;
 }
 
 /** Serves one mount with a secrets engine or an auth method. */

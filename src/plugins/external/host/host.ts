@@ -15,9 +15,10 @@ import {
   StrongroomError,
   type Timer,
 } from '../../../lib/index.ts';
-import type { MountRef, NamespaceRef, VaultCore } from '../../../vault/index.ts';
+import { type MountRef, mountAt, type NamespaceRef, type VaultCore } from '../../../vault/index.ts';
 import { catalogue, isSamePlugin, nameOf, type PluginId, type Registered } from '../catalogue.ts';
 import type { DatabaseTarget, ExternalDatabase } from '../external-database.ts';
+import { kinds } from '../mount-messages.ts';
 import type { PluginSettings } from '../plugin-settings.ts';
 import { type Backend, MountJob } from './backend.ts';
 import { databaseJob, externalDatabase } from './database.ts';
@@ -79,9 +80,13 @@ export class Host implements Supervisor {
     return await known.supervised.use(work);
   }
 
-  /** The mount as the last request saw it. */
-  knownMount(uuid: Uint8Array): MountRef | undefined {
-    return this.#mounts.get(hex(uuid))?.job.mount;
+  /** A remembered mount with the version and options that it has now, because it may have been tuned since. */
+  currentMount(mount: MountRef): MountRef {
+    using storage = this.core.storage.view();
+    const known = this.#mounts.get(hex(mount.uuid))?.job.mount ?? mount;
+    const stored = mountAt(storage, known.area(kinds.tick).namespace, known.path)?.mount;
+    if (stored === undefined || !equalBytes(stored.uuid, mount.uuid)) return known;
+    return { ...known, plugin: stored.plugin, options: stored.options };
   }
 
   database(target: DatabaseTarget): ExternalDatabase {
@@ -95,6 +100,7 @@ export class Host implements Supervisor {
 
   /** Restarts the processes of a plug-in or of some mounts. A tenant reaches only the mounts of its own namespace. */
   async reload(namespace: NamespaceRef, name: string, paths: readonly string[]): Promise<void> {
+    this.#updateMounts();
     const isEverywhere = namespace.path === '' && name !== '';
     const wanted = paths.map((path) => path.replace(/^\/|\/$/g, ''));
     const mounts = [...this.#mounts.values()].filter(
@@ -214,16 +220,23 @@ export class Host implements Supervisor {
     throw new PluginFault('plugins.sandbox is "required", but bubblewrap cannot run');
   }
 
+  /** Takes in the mounts that were tuned or removed since their last request. */
+  #updateMounts(): void {
+    for (const [id, { job, supervised }] of this.#mounts) {
+      if (job.isMounted()) job.mount = this.currentMount(job.mount);
+      else if (this.#mounts.delete(id)) void supervised.retire();
+    }
+  }
+
   /** Finds processes that hang or are no longer needed, and restarts those of mounts, which may have work of their own. */
   #look(): void {
     for (const process of this.#processes) void process.ping();
     try {
       this.term();
       for (const supervised of this.#databases) supervised.retireIfOutdated();
-      for (const [id, { job, supervised }] of this.#mounts) {
-        if (job.isMounted()) supervised.use(async () => {}).catch(() => {});
-        else if (this.#mounts.delete(id)) void supervised.retire();
-      }
+      this.#updateMounts();
+      for (const { supervised } of this.#mounts.values())
+        supervised.use(async () => {}).catch(() => {});
     } catch {
       // This node was sealed, or doesn't lead.
       this.reset();

@@ -3,8 +3,6 @@ import {
   type IssuedLease,
   type LeaseContext,
   leaseCreated,
-  type MountRef,
-  mountAt,
   type ProcedureContext,
   pluginError,
 } from '../../../vault/index.ts';
@@ -141,16 +139,7 @@ export class Requests {
   }
 
   #duty<T>(c: LeaseContext, work: (backend: Backend) => Promise<T>): Promise<T> {
-    return this.#host.withMount(this.#current(c), c.signal, work);
-  }
-
-  /** Background jobs remember a mount for a while, so theirs may have an earlier version of the plug-in. */
-  #current({ namespace, mount }: LeaseContext): MountRef {
-    using storage = this.#host.core.storage.view();
-    const known = this.#host.knownMount(mount.uuid) ?? mount;
-    const stored = mountAt(storage, namespace, known.path)?.mount;
-    if (stored === undefined || hex(stored.uuid) !== hex(mount.uuid)) return known;
-    return { ...known, plugin: stored.plugin, options: stored.options };
+    return this.#host.withMount(this.#host.currentMount(c.mount), c.signal, work);
   }
 }
 
