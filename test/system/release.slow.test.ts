@@ -136,6 +136,8 @@ test(
     expect(packages.filter((name) => late.includes(name))).toEqual([]);
     const acme = /engines\/acme\/(acme-engine|authority|renewal|dns)\b/;
     expect(loadedIn(environment.NODE_V8_COVERAGE, acme).folders).toEqual(['acme-engine']);
+    const hosting = /plugins\/external\/(hosting-plugins|host)\b/;
+    expect(loadedIn(environment.NODE_V8_COVERAGE, hosting).folders).toEqual(['hosting-plugins']);
   },
   START_MS,
 );
