@@ -34,6 +34,7 @@ const FIELDS: Payload = {
   version: 'latest',
   issuerName: 'new',
   sink: 'file',
+  plugin: 'kv',
   accessor: 'x',
   token: 'x',
   paths: ['a'],
