@@ -141,3 +141,8 @@ export function msOfNs(ns: number | undefined): number {
 export function msOfTime(text: string | undefined): number {
   return Math.max(0, Date.parse(text ?? '') || 0);
 }
+
+/** The lower of two limits; 0 means no limit. */
+export function lesser(a: number, b: number): number {
+  return Math.min(a || b, b || a);
+}

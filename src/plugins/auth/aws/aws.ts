@@ -113,9 +113,12 @@ function login(): Operation {
             alias,
           });
       },
-      renew(c, token) {
+      async renew(c, token) {
         const { role, caller, fullArn } = JSON.parse(token.subject) as Subject;
-        if (!isBound(boundOf(roleOf(c, role)), caller, fullArn)) throw notBound();
+        // The caller's path is unknown if the token was imported, or if its login didn't need it.
+        if (fullArn === undefined)
+          await requireBound(c, clientConfigOf(c.storage, c.mount), roleOf(c, role), caller);
+        else if (!isBound(boundOf(roleOf(c, role)), caller, fullArn)) throw notBound();
       },
     },
   });

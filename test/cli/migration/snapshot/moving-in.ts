@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -22,11 +22,17 @@ const PROGRAM = fileURLToPath(new URL('../../../../dist/cli/main.js', import.met
 export type MovingIn = Awaited<ReturnType<typeof startMovingIn>>;
 
 /** An empty vault, and the command line that imports snapshots into it. */
-export async function startMovingIn() {
+export async function startMovingIn({ hasTls = false } = {}) {
   const home = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
-  const node = await startDevelopmentNode([PROGRAM], home);
-  const address = `http://${node.address}`;
-  const http = new VaultHttp({ addresses: [address], token: rootToken });
+  const tls = hasTls ? ['--dev-tls', `--dev-tls-cert-dir=${home}`] : [];
+  const node = await startDevelopmentNode([PROGRAM], home, {}, tls);
+  const address = `${hasTls ? 'https' : 'http'}://${node.address}`;
+  const caFile = join(home, 'vault-ca.pem');
+  const ca = hasTls ? readFileSync(caFile, 'utf8') : undefined;
+  const connect = (more: object = {}) =>
+    new VaultHttp({ addresses: [address], token: rootToken, ca, ...more });
+  const http = connect();
+  const trust = hasTls ? `--ca-cert=${caFile}` : '--insecure-plaintext';
   let files = 0;
   const file = (content: Buffer | string) => {
     const path = join(home, `file-${++files}`);
@@ -36,7 +42,7 @@ export async function startMovingIn() {
   const start = (args: readonly string[], input = ONLY_SHARE, variables = {}) => {
     const own = { HOME: home, TMPDIR: home, STRONGROOM_ADDR: address, STRONGROOM_TOKEN: rootToken };
     const env = { PATH: process.env['PATH'], ...own, ...variables };
-    const child = spawn(process.execPath, [PROGRAM, ...args, '--insecure-plaintext'], { env });
+    const child = spawn(process.execPath, [PROGRAM, ...args, trust], { env });
     child.stdin.on('error', () => {}).end(input);
     const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]).then(
       ([out, err]) => ({ status: child.exitCode, out, err }),
@@ -49,6 +55,7 @@ export async function startMovingIn() {
   return {
     home,
     vault: new VaultApi(http),
+    connect,
     file,
     snapshot,
     start,
@@ -70,6 +77,7 @@ export async function startMovingIn() {
       return {
         status: ran.status,
         faults: remarks.filter(({ isFault }) => isFault).map(({ path, why }) => `${path}: ${why}`),
+        notes: remarks.filter(({ isFault }) => !isFault).map(({ path, why }) => `${path}: ${why}`),
         count: (what: string) => counts.find((count) => count.what === what),
       };
     },
@@ -90,4 +98,34 @@ export function change(entries: Entries, paths: RegExp, edit: (entry: Json) => v
     edit(entry);
     entries.set(path, JSON.stringify(entry));
   }
+}
+
+/** A vault with these entries in each mount. A mount's path is its type, which a dash and any text may follow. */
+export function entriesOf(mounts: Record<string, Record<string, object>>): Entries {
+  const entries: Entries = new Map([
+    ['core/cluster/local/info', '{"id":"vault"}'],
+    ['core/master', '{}'],
+  ]);
+  const tables = { mounts: [] as object[], auth: [] as object[] };
+  for (const [at, stored] of Object.entries(mounts)) {
+    const name = at.replace('auth/', '');
+    const table = name === at ? 'mounts' : 'auth';
+    tables[table].push({
+      table,
+      path: `${name}/`,
+      type: name.split('-')[0],
+      uuid: name,
+      accessor: at,
+      description: '',
+      config: {},
+    });
+    for (const [path, value] of Object.entries(stored))
+      entries.set(
+        `${table === 'auth' ? 'auth' : 'logical'}/${name}/${path}`,
+        Buffer.isBuffer(value) ? value : JSON.stringify(value),
+      );
+  }
+  for (const [table, all] of Object.entries(tables))
+    entries.set(`core/${table}`, JSON.stringify({ entries: all }));
+  return entries;
 }

@@ -4,8 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Entries } from '../../../harness/written-snapshot.ts';
-import { type MovingIn, startMovingIn } from './moving-in.ts';
+import { entriesOf, type MovingIn, startMovingIn } from './moving-in.ts';
 
 const SECOND = 1e9;
 const ARN = 'arn:aws:iam::123456789012:role/web';
@@ -204,35 +203,6 @@ const mountsWith = (url: string): Record<string, Record<string, object>> => ({
     }),
   ),
 });
-
-function entriesOf(mounts: ReturnType<typeof mountsWith>): Entries {
-  const entries: Entries = new Map([
-    ['core/cluster/local/info', '{"id":"vault"}'],
-    ['core/master', '{}'],
-  ]);
-  const tables = { mounts: [] as object[], auth: [] as object[] };
-  for (const [at, stored] of Object.entries(mounts)) {
-    const type = at.replace('auth/', '');
-    const table = type === at ? 'mounts' : 'auth';
-    tables[table].push({
-      table,
-      path: `${type}/`,
-      type,
-      uuid: type,
-      accessor: at,
-      description: '',
-      config: {},
-    });
-    for (const [path, value] of Object.entries(stored))
-      entries.set(
-        `${table === 'auth' ? 'auth' : 'logical'}/${type}/${path}`,
-        JSON.stringify(value),
-      );
-  }
-  for (const [table, all] of Object.entries(tables))
-    entries.set(`core/${table}`, JSON.stringify({ entries: all }));
-  return entries;
-}
 
 const actions: string[] = [];
 const outside = createServer((request, response) => {

@@ -1,6 +1,7 @@
 /** Finds the tokens of the old vault, and decides which of them can be imported. */
 import { createHash, createHmac } from 'node:crypto';
 import { msOfTime, type OldMount, type OldNamespace } from '../../converter.ts';
+import type { OldLogin } from './renewal-subject.ts';
 
 /** More ancestors than a token can have here. */
 const DEPTH_MAX = 33;
@@ -31,7 +32,7 @@ export interface TokenEntry {
 interface TokenLease {
   readonly expire_time: string;
   readonly last_renewal_time: string;
-  readonly auth: {
+  readonly auth: OldLogin & {
     readonly renewable: boolean;
     readonly max_ttl?: number;
     readonly period?: number;

@@ -2,16 +2,16 @@ import {
   type Converter,
   eachEntry,
   type Item,
+  lesser,
   msOfNs,
   msOfTime,
   type OldMount,
 } from '../../converter.ts';
 import { TOKEN_TYPES } from './mounts.ts';
 import { type Fate, fateOf, type OldToken, type TokenEntry, tokenOf } from './old-tokens.ts';
+import { renewalSubject } from './renewal-subject.ts';
 
 const what = 'tokens';
-/** A renewal repeats the checks of the login. For these methods, the old vault has stored all that the checks need. */
-const RENEWABLE: readonly string[] = ['token', 'userpass', 'approle'];
 
 interface OldRole {
   readonly allowed_policies: readonly string[] | null;
@@ -40,17 +40,19 @@ export const tokenConverter: Converter = {
   *convert({ storage, namespace }) {
     yield* eachEntry(storage, 'roles/', 'roles', (entry) => roleItem(entry.name, entry.json()));
     const nowMs = Date.now();
-    const unrenewable = new Set<string>();
+    const unrenewable = new Map<string, number>();
     yield* eachEntry(storage, 'id/', what, (entry) => {
       const token = tokenOf(namespace, entry.name, entry.json());
       const fate = fateOf(token, nowMs);
-      const { method } = token;
-      if (fate.kind === 'comes' && method !== undefined && !RENEWABLE.includes(method.type))
-        unrenewable.add(method.at);
-      return tokenItem(token, fate);
+      const { method, lease } = token;
+      if (fate.kind !== 'comes' || method === undefined || lease?.auth.renewable !== true)
+        return tokenItem(token, fate);
+      const subject = renewalSubject(method, lease.auth);
+      if (subject === undefined) unrenewable.set(method.at, (unrenewable.get(method.at) ?? 0) + 1);
+      return tokenItem(token, fate, subject);
     });
-    for (const at of unrenewable) {
-      const why = `the tokens of ${at} work until they expire, but their clients must then log in again`;
+    for (const [at, count] of unrenewable) {
+      const why = `${count} of the tokens of ${at} cannot be renewed, because the snapshot lacks what a renewal checks. They expire with their leases, and their clients must then log in again`;
       yield { kind: 'left', what: '', path: 'renew', why, isExpected: true };
     }
     const why =
@@ -82,7 +84,12 @@ export const cubbyholeConverter: Converter = {
   },
 };
 
-function tokenItem({ entry, lease, endsAtMs, method }: OldToken, fate: Fate): Item | undefined {
+/** @param subject absent if the token cannot be renewed. */
+function tokenItem(
+  { entry, lease, endsAtMs, method }: OldToken,
+  fate: Fate,
+  subject?: string,
+): Item | undefined {
   const path = `accessors/${entry.accessor}`;
   if (fate.kind === 'ended') return undefined;
   if (fate.kind === 'root')
@@ -105,7 +112,8 @@ function tokenItem({ entry, lease, endsAtMs, method }: OldToken, fate: Fate): It
     explicitMaxTtlMs: lesser(explicitMs, limitMs),
     periodMs: msOfNs(entry.period || lease?.auth.period),
     maxTtlMs: msOfNs(lease?.auth.max_ttl),
-    renewable: lease?.auth.renewable === true && RENEWABLE.includes(method?.type ?? ''),
+    renewable: subject !== undefined,
+    subject: subject || undefined,
     lastRenewedAtMs: msOfTime(lease?.last_renewal_time),
     loginName: isLogin ? /\/login\/([^/]+)$/.exec(entry.path)?.[1] : undefined,
     boundCidrs: entry.bound_cidrs?.length ? entry.bound_cidrs : undefined,
@@ -119,11 +127,6 @@ function tokenItem({ entry, lease, endsAtMs, method }: OldToken, fate: Fate): It
     record,
   };
   return { kind: 'record', what, importer: 'token.token', name: entry.accessor, value };
-}
-
-/** The lower of two limits; 0 means no limit. */
-function lesser(a: number, b: number): number {
-  return Math.min(a || b, b || a);
 }
 
 function roleItem(name: string, role: OldRole): Item {
