@@ -20,21 +20,32 @@ interface ImportedLease<Old>
 /**
  * Builds the importer for one kind of an engine's leases. Removing a lease revokes nothing, because the old vault has
  * done that.
+ * @param kindName the key of `kind` in the engine's `leases`.
+ * @param dataOf returns the data for `revoke` and `renew`, and writes what the engine notes about a lease. It throws if
+ *   the lease could not be revoked here.
  */
-export function leaseImporter<Old>(options: {
-  readonly kind: string;
-  readonly forgotten?: LeaseKind['forgotten'];
-  /** Returns the data for `revoke` and `renew`, and writes what the engine notes about a lease. */
-  dataOf(c: ImportContext, old: Old, id: string): object;
-}): Importer<ImportedLease<Old>> {
+export function leaseImporter<Old>(
+  kindName: string,
+  kind: LeaseKind,
+  dataOf: (c: ImportContext, old: Old, id: string) => object,
+): Importer<ImportedLease<Old>> {
   const locationOf = ({ mount }: ImportContext, name: string) => ({
     mount,
     path: pathSegments(name, 'lease'),
   });
+  const remove = async (c: ImportContext, name: string) => {
+    const at = locationOf(c, name);
+    const record = readLease(c.storage, at);
+    if (record === undefined) return;
+    dropLease(c.storage, at, record);
+    const lease: IssuedLease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
+    await kind.forgotten?.(c.storage, c.mount, lease);
+  };
   return {
     // The lease may have been marked as ending here, together with a token that the old vault has renewed.
     isAlwaysStored: true,
-    put(c, name, { token: tokenName, data, maxTtlMs, ...times }) {
+    async put(c, name, { token: tokenName, data, maxTtlMs, ...times }) {
+      await remove(c, name);
       const { storage, mount } = c;
       const at = locationOf(c, name);
       const holder = tokenName && importedToken(storage, tokenName);
@@ -42,26 +53,17 @@ export function leaseImporter<Old>(options: {
       const { maxMs } = lifeTimesOf(storage, mount);
       const record: LeaseRecord = {
         ...times,
-        kind: options.kind,
-        data: options.dataOf(c, data, idOf(at)),
+        kind: kindName,
+        data: dataOf(c, data, idOf(at)),
         state: 'live',
         // A renewal never ends a lease earlier than the old vault has promised.
         maxTtlMs: Math.max(Math.min(maxTtlMs || maxMs, maxMs), times.endsAtMs - times.issuedAtMs),
         isImported: true,
         ...(token && { token }),
       };
-      const before = readLease(storage, at);
-      if (before !== undefined) dropLease(storage, at, before);
       putLease(storage, at, record, record.endsAtMs > c.nowMs ? record.endsAtMs : 1);
       if (token !== undefined) enterUnderToken(storage, at, token);
     },
-    async remove(c, name) {
-      const at = locationOf(c, name);
-      const record = readLease(c.storage, at);
-      if (record === undefined) return;
-      dropLease(c.storage, at, record);
-      const lease: IssuedLease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
-      await options.forgotten?.(c.storage, c.mount, lease);
-    },
+    remove,
   };
 }

@@ -8,7 +8,7 @@ import { ownUserKey } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
 import { rootOperations } from './config-root.ts';
-import { issuingOperations, sessionLease, userLease } from './credentials.ts';
+import { issuingOperations, sessionLease, userImporter, userLease } from './credentials.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { staticKeyRecords } from './static-keys.ts';
@@ -36,6 +36,7 @@ export function awsEngine({
       staticKey: staticKeyRecords(deps, rotator),
     }),
     errors: { 'awscredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: { lease: userImporter(deps) },
     leases: { user: userLease(deps), session: sessionLease },
     operations: [
       ...rootOperations(deps, random),

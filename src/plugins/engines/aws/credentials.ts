@@ -3,6 +3,7 @@ import {
   defineOperation,
   issueLease,
   type LeaseKind,
+  leaseImporter,
   leaseResponse,
   lifeTimes,
   type MessageOf,
@@ -53,6 +54,14 @@ export function userLease(deps: AwsDeps): TypedLeaseKind<UserLease> {
       userLeases.delete({ storage, mount }, data.username);
     },
   };
+}
+
+export function userImporter(deps: AwsDeps) {
+  return leaseImporter('user', userLease(deps), (c, user: UserLease, lease) => {
+    knownRoot(c);
+    userLeases.write(c, [user.username], { lease });
+    return user;
+  });
 }
 
 const request = {

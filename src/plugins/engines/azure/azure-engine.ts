@@ -7,7 +7,7 @@ import { recordKinds } from '../record-kinds.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
 import { configOperations, type KnownAzure, kinds, knownAzure, ownSecrets } from './config.ts';
 import { roleOperations } from './roles.ts';
-import { issueSecret, principalLease, secretLease } from './secrets.ts';
+import { azureImporters, issueSecret, principalLease, secretLease } from './secrets.ts';
 import { sweepApplications } from './sweep.ts';
 
 /** Issues secrets of applications in Azure. */
@@ -25,6 +25,7 @@ export function azureEngine({
     about: 'Short-lived credentials for Azure.',
     records: recordKinds(kinds, { ownSecret: ownSecretRecords }),
     errors: { 'azurecredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: azureImporters(deps),
     leases: { secret: secretLease(deps), application: principalLease(deps) },
     operations: [
       ...configOperations(),

@@ -103,7 +103,9 @@ export async function removePrincipal(
   application: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const found = await directory.graph('GET', `${at(name)}?$select=id,appId`, signal, {
+  // An imported application has no unique name.
+  const own = name === application ? `/applications/${application}` : at(name);
+  const found = await directory.graph('GET', `${own}?$select=id,appId`, signal, {
     accepts: isAbsent,
   });
   const id = typeof found['id'] === 'string' ? found['id'] : application;

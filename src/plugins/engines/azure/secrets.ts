@@ -3,12 +3,14 @@ import {
   defineOperation,
   issueLease,
   type LeaseKind,
+  leaseImporter,
   leaseResponse,
   lifeTimes,
   type Operation,
   type ProcedureContext,
   revision,
   type StorageTransaction,
+  type WritesMount,
 } from '../../../vault/index.ts';
 import {
   requireSettled,
@@ -66,6 +68,19 @@ export function principalLease(deps: AzureDeps): LeaseKind {
     if (!wasThere)
       requireSettled(`Cannot delete the application ${lease.name}`, nowMs, lease.madeAtMs);
   });
+}
+
+/** The name in an imported lease is Azure's id of the secret or application, because it has no name of ours. */
+export function azureImporters(deps: AzureDeps) {
+  const dataOf = (c: WritesMount, data: SecretLease | PrincipalLease) => {
+    knownAzure(c);
+    secretIds.write(c, [data.name], { id: data.name });
+    return data;
+  };
+  return {
+    secret: leaseImporter('secret', secretLease(deps), dataOf),
+    application: leaseImporter('application', principalLease(deps), dataOf),
+  };
 }
 
 function leaseOf<Data extends { readonly name: string }>(

@@ -1,4 +1,4 @@
-import { type IssuedLease, leaseImporter } from '../../../vault/index.ts';
+import { leaseImporter } from '../../../vault/index.ts';
 import { passwordImporter } from '../../account-rotation/index.ts';
 import { requireConnection } from './connections.ts';
 import type { Databases } from './databases.ts';
@@ -15,12 +15,11 @@ interface OldLogin {
 
 /** What the engine takes from another vault's snapshot, apart from ordinary writes. */
 export function databaseImporters(databases: Databases) {
-  const login = loginLease(databases);
-  const lease = leaseImporter<OldLogin>({
-    kind: 'login',
-    forgotten: (storage, mount, ended) =>
-      login.forgotten?.(storage, mount, ended as IssuedLease<LoginLease>),
-    dataOf(c, { connection, username, revocationStatements, renewStatements }, id): LoginLease {
+  const lease = leaseImporter(
+    'login',
+    loginLease(databases),
+    (c, old: OldLogin, id): LoginLease => {
+      const { connection, username, revocationStatements, renewStatements } = old;
       const connectionId = requireConnection(c, connection).id;
       loginLeases.write(c, [connectionId, username], { lease: id });
       return {
@@ -31,6 +30,6 @@ export function databaseImporters(databases: Databases) {
         renewalId: storeStatements(c, renewStatements),
       };
     },
-  });
+  );
   return { password: passwordImporter(staticRoles), lease };
 }

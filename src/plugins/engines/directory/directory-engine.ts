@@ -9,7 +9,7 @@ import { putConfig } from './config/put-config.ts';
 import { directoryRootRotation } from './config/root-login.ts';
 import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { accountLease, makeAccount } from './dynamic/make-account.ts';
+import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
 import { checkOutLease } from './library/check-out.ts';
 import { libraryOperations } from './library/library.ts';
@@ -53,7 +53,7 @@ export function directoryEngine({
       'directory.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'directory.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
     },
-    importers: { password: passwordImporter(staticRoles) },
+    importers: { password: passwordImporter(staticRoles), lease: accountImporter(parts) },
     inventory,
     inForce,
     leases: { account: accountLease(parts), lent: checkOutLease(parts) },

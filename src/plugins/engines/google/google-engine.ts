@@ -7,7 +7,7 @@ import { recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
-import { keyLease, keyOperations } from './keys.ts';
+import { keyImporter, keyLease, keyOperations } from './keys.ts';
 import { accountLease, rolesetOperations } from './rolesets.ts';
 import { sweepAccounts } from './sweep.ts';
 import { tokenLease, tokenOperations } from './tokens.ts';
@@ -27,6 +27,7 @@ export function googleEngine({
     about: 'Short-lived credentials for Google Cloud.',
     records: recordKinds(kinds, { ownKey: ownKeyRecords }),
     errors: { 'gcpcredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: { lease: keyImporter(deps) },
     leases: { token: tokenLease, key: keyLease(deps), account: accountLease(deps) },
     operations: [
       ...configOperations(),

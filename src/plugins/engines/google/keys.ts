@@ -5,6 +5,7 @@ import { hex, invalidRequest, type Random } from '../../../lib/index.ts';
 import {
   defineOperation,
   issueLease,
+  leaseImporter,
   leaseResponse,
   lifeTimes,
   MountRecords,
@@ -57,6 +58,16 @@ export function keyLease(deps: GoogleDeps): TypedLeaseKind<KeyLease> {
     },
     forgotten: (storage, mount, { data }) => ids.delete({ storage, mount }, data.fingerprint),
   };
+}
+
+/** The id of an imported key is known, so it also stands in for the fingerprint. */
+export function keyImporter(deps: GoogleDeps) {
+  type OldKey = { readonly email: string; readonly id: string };
+  return leaseImporter('key', keyLease(deps), (c, { email, id }: OldKey): KeyLease => {
+    knownGoogle(c);
+    ids.write(c, [id], { id });
+    return { email, fingerprint: id };
+  });
 }
 
 /** Finds a service account key by its fingerprint, for when a failure has lost its id. */

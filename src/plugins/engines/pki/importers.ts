@@ -2,7 +2,8 @@
 import { softwareKey } from '../../../formats/key-pairs/index.ts';
 import { type ReadCertificate, readCertificate } from '../../../formats/x509/index.ts';
 import { equalBytes } from '../../../lib/index.ts';
-import type { ImportContext, Importer } from '../../../vault/index.ts';
+import { type ImportContext, type Importer, leaseImporter } from '../../../vault/index.ts';
+import { certificateLease } from './certificate-lease.ts';
 import { continueCrlAfter } from './crl/crl-job.ts';
 import { TIDIED } from './crl/crl-state.ts';
 import { scheduleCrl } from './crl/schedule-crl.ts';
@@ -91,7 +92,7 @@ const revocation: Importer<{ readonly der: string; readonly revokedAtMs: number 
   },
 };
 
-/** The last item of a mount. It sets the defaults, and has the revocation lists built with all that has come. */
+/** Follows the certificates of a mount. It sets the defaults, and has the revocation lists built with all that has come. */
 const authority: Importer<{ readonly issuers: IssuersConfig; readonly keys: KeysConfig }> = {
   async put(c, _, { issuers, keys }) {
     writeRecord(c, 'config', ['issuers'], issuers);
@@ -102,7 +103,13 @@ const authority: Importer<{ readonly issuers: IssuersConfig; readonly keys: Keys
   remove() {},
 };
 
-export const importers = { key, issuer, certificate, revocation, authority };
+const lease = leaseImporter('certificate', certificateLease, (c, serial: string) => {
+  if (readRecord(c, 'certificate', pathOfSerial(serial)) === undefined)
+    throw refused('Cannot import the lease: its certificate is not stored');
+  return { serial };
+});
+
+export const importers = { key, issuer, certificate, revocation, authority, lease };
 
 async function store(c: ImportContext, der: string) {
   let read: ReadCertificate;

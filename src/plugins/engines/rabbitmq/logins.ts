@@ -3,6 +3,7 @@ import {
   defineOperation,
   type IssuedLease,
   issueLease,
+  leaseImporter,
   newPassword,
   type Operation,
   type ProcedureContext,
@@ -52,6 +53,15 @@ export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
       await deletePreviousBroker({ storage, mount }, brokerId);
     },
   };
+}
+
+export function loginImporter(brokers: Brokers) {
+  return leaseImporter('login', loginLease(brokers), (c, username: string, lease): LoginLease => {
+    const brokerId = knownBroker(c)?.broker.id;
+    if (brokerId === undefined) throw notConfigured();
+    loginLeases.write(c, [brokerId, username], { lease });
+    return { brokerId, username };
+  });
 }
 
 export function issueLogin(brokers: Brokers, random: Random): Operation {

@@ -11,7 +11,7 @@ import { lifetimeFields, mountField, warningsField } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { Brokers } from './brokers.ts';
-import { issueLogin, loginLease } from './logins.ts';
+import { issueLogin, loginImporter, loginLease } from './logins.ts';
 import { CONNECTION_PATH, connectionFields, putConnection } from './put-connection.ts';
 import { kinds, knownBroker, TIMES, times } from './records.ts';
 import { roleOperations } from './roles.ts';
@@ -30,6 +30,7 @@ export function rabbitmqEngine({
     about: 'Dynamic credentials for RabbitMQ.',
     records: recordKinds(kinds, { root: root.job }),
     errors: { 'rabbitmq.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: { lease: loginImporter(brokers) },
     leases: { login: loginLease(brokers) },
     operations: [
       putConnection(brokers),

@@ -6,7 +6,7 @@ import { checkEnvironment } from './check.ts';
 import { configOperations } from './config.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
-import { makeToken, tokenLease } from './tokens.ts';
+import { makeToken, tokenImporter, tokenLease } from './tokens.ts';
 
 /** Issues tokens for Kubernetes clusters, with temporary service accounts and roles. */
 export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin {
@@ -20,6 +20,7 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
     about: 'Short-lived tokens for Kubernetes clusters.',
     records: recordKinds(kinds),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    importers: { lease: tokenImporter(outside) },
     leases: { token: tokenLease(outside) },
     operations: [
       ...configOperations(),

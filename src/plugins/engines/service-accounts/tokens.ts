@@ -3,6 +3,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
   issueLease,
+  leaseImporter,
   leaseResponse,
   lifeTimes,
   type Operation,
@@ -14,7 +15,7 @@ import { mountField, warningsField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { type CreatedObjects, folderOf, type ObjectKind, objectOf } from './cluster-objects.ts';
-import { clusterOf, forgetObjects, idOf, recordObjects, taken } from './clusters.ts';
+import { clusterOf, configOf, forgetObjects, idOf, recordObjects, taken } from './clusters.ts';
 import { roleField } from './names.ts';
 import { kinds as recordKinds } from './records.ts';
 import { namesOf, type Role, roles, rulesOf } from './roles.ts';
@@ -49,6 +50,17 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
     if (objects.kinds.length > 0) await forgetObjects({ storage, mount }, objects);
   },
 });
+
+export function tokenImporter(outside: Reach) {
+  return leaseImporter('token', tokenLease(outside), (c, old: CreatedObjects) => {
+    const config = configOf(c);
+    // The default is the node's own cluster, where missing objects would count as revoked.
+    if (config === undefined) throw invalidRequest('the Kubernetes cluster is not configured');
+    const objects = { ...old, cluster: idOf(config) };
+    recordObjects(c, objects);
+    return objects;
+  });
+}
 
 export function makeToken(random: Random, outside: Reach): Operation {
   return defineOperation({

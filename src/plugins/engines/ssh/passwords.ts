@@ -5,7 +5,9 @@ import {
   decodeRecord,
   defineOperation,
   encodeRecord,
+  type Importer,
   issueLease,
+  leaseImporter,
   leaseResponse,
   type MessageSpec,
   type Operation,
@@ -39,6 +41,16 @@ export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
     const { hash } = data;
     await transact((storage) => storage.delete(at.area(kinds.password), [hash]));
   },
+};
+
+/** One-time passwords, by their hashes. Unlike its lease, a password is stored once, so no later import undoes its use. */
+export const passwordImporters = {
+  lease: leaseImporter('password', passwordLease, (_, hash: string) => ({ hash })),
+  password: {
+    put: (c, hash, password) =>
+      c.storage.put(c.mount.area(kinds.password), [hash], encodeRecord(password)),
+    remove: (c, hash) => c.storage.delete(c.mount.area(kinds.password), [hash]),
+  } satisfies Importer<Password>,
 };
 
 const ip = { type: 'string', max: 64, about: 'IP address of the host' } as const;

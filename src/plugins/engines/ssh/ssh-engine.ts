@@ -2,7 +2,7 @@ import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { issuerImporter } from './importers.ts';
 import { issuerOperations } from './issuer-operations.ts';
-import { passwordLease, passwordOperations } from './passwords.ts';
+import { passwordImporters, passwordLease, passwordOperations } from './passwords.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { signOperations } from './sign-operations.ts';
@@ -19,7 +19,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     about: 'Certificates and one-time passwords for OpenSSH.',
     records: recordKinds(kinds, { password: { survives: () => true } }),
     errors: { 'ssh.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    importers: { issuer: issuerImporter },
+    importers: { issuer: issuerImporter, ...passwordImporters },
     leases: { password: passwordLease },
     operations: [
       ...roleOperations(),

@@ -1,6 +1,8 @@
 import type { Converter } from '../converter.ts';
 import { approleConverter } from './approle.ts';
 import { certConverter } from './cert.ts';
+import { withLeases } from './core/leases.ts';
+import { engineLeases as leases } from './engine-leases.ts';
 import { engineSettings as engines } from './engine-settings.ts';
 import { identitiesConverter } from './identity.ts';
 import { methodSettings as methods } from './method-settings.ts';
@@ -9,21 +11,24 @@ import { sshConverter } from './ssh.ts';
 import { settingsConverter } from './stored-setting.ts';
 import { transitConverter } from './transit.ts';
 
-const directory = settingsConverter(engines.ldap, ['checkout/', 'password/']);
+const directory = withLeases(
+  settingsConverter(engines.ldap, ['checkout/', 'password/']),
+  leases.ldap,
+);
 
 /** The converters of secrets engines, by the old vault's name of the type. Other engines are left out. */
 export const engineConverters: Readonly<Record<string, Converter>> = {
   transit: transitConverter,
-  pki: pkiConverter,
-  ssh: sshConverter,
+  pki: withLeases(pkiConverter, leases.pki),
+  ssh: withLeases(sshConverter, leases.ssh),
   totp: settingsConverter(engines.totp),
-  rabbitmq: settingsConverter(engines.rabbitmq),
+  rabbitmq: withLeases(settingsConverter(engines.rabbitmq), leases.rabbitmq),
   ldap: directory,
   openldap: directory,
-  kubernetes: settingsConverter(engines.kubernetes),
-  aws: settingsConverter(engines.aws, ['static-creds/']),
-  azure: settingsConverter(engines.azure),
-  gcp: settingsConverter(engines.gcp),
+  kubernetes: withLeases(settingsConverter(engines.kubernetes), leases.kubernetes),
+  aws: withLeases(settingsConverter(engines.aws, ['static-creds/']), leases.aws),
+  azure: withLeases(settingsConverter(engines.azure), leases.azure),
+  gcp: withLeases(settingsConverter(engines.gcp), leases.gcp),
 };
 
 /** The converters of auth methods, by type. */

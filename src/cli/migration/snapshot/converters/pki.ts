@@ -147,7 +147,7 @@ function issuerOf(old: OldIssuer) {
   };
 }
 
-const serialOf = (name: string) => name.replace(/[:-]/g, '').toLowerCase();
+export const serialOf = (name: string) => name.replace(/[:-]/g, '').toLowerCase();
 
 function revocation(serial: string, der: string, seconds: number): Item {
   return record('revocation', 'revocations', serialOf(serial), {

@@ -23,6 +23,8 @@ export const sshConverter: Converter = {
     ONLY.secret,
     ONLY.published,
     'salt',
+    // One-time passwords come with their leases.
+    'otp/',
   ],
   *convert({ storage }) {
     yield* eachEntry(storage, 'config/issuer/', what, ({ name: id, json }) => {

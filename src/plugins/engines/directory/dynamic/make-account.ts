@@ -3,6 +3,7 @@ import {
   defineOperation,
   type IssuedLease,
   issueLease,
+  leaseImporter,
   newPassword,
   type Operation,
   pluginError,
@@ -22,7 +23,7 @@ import { type LdifData, LdifTemplate } from '../ldif/ldif-template.ts';
 import { roleField } from '../names.ts';
 import { accountLeases, kinds } from '../records.ts';
 import { unreachableIfLockedOut } from '../server/failures.ts';
-import { accountNames, deletionOf, roles } from './roles.ts';
+import { accountNames, deletionOf, roles, storeDeletion } from './roles.ts';
 
 /** The timeout for creating or removing one account. A slower directory counts as unreachable. */
 const TIMEOUT_MS = 20_000;
@@ -69,6 +70,32 @@ export function accountLease({ directories, random }: Parts): TypedLeaseKind<Acc
     forgotten: (storage, mount, { data }) =>
       accountLeases.delete({ storage, mount }, data.username),
   };
+}
+
+interface OldAccount extends Omit<LdifData, 'password'> {
+  readonly deletionLdif: string;
+}
+
+export function accountImporter(parts: Parts) {
+  return leaseImporter(
+    'account',
+    accountLease(parts),
+    (c, old: OldAccount, lease): AccountLease => {
+      const { deletionLdif, ...account } = old;
+      const template = (field: string, text: string) =>
+        new LdifTemplate(field, text, parts.random, () => account.issuedAtMs);
+      requireAccess(c);
+      template('deletion_ldif', deletionLdif).fill(account);
+      // The account's entry comes from the role, because the old vault drops it from a lease at the first renewal.
+      const role = roles.read(c, account.roleName);
+      const creation =
+        role &&
+        template('creation_ldif', role.creationLdif).fill({ ...account, password: 'unused' });
+      const own = creation?.find(({ kind }) => kind === 'add');
+      accountLeases.write(c, [account.username], { lease, ...(own && { dn: own.dn }) });
+      return { ...account, deletionId: storeDeletion(c, deletionLdif) };
+    },
+  );
 }
 
 /**

@@ -124,7 +124,7 @@ const deletions = new MountRecords<{ readonly ldif: string }>(kinds.deletion);
  * Stores LDIF for as long as the mount exists, each text once. Accounts are removed as their role said when they were
  * created.
  */
-function storeDeletion(c: WritesMount, text: string): string {
+export function storeDeletion(c: WritesMount, text: string): string {
   const id = createHash('sha256').update(text).digest('hex').slice(0, 32);
   if (deletions.read(c, id) === undefined) deletions.write(c, [id], { ldif: text });
   return id;

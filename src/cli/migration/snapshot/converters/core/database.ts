@@ -1,11 +1,12 @@
 import type { Payload } from '../../../../../lib/index.ts';
 import { type Converter, eachEntry, type Item, msOfNs, msOfTime } from '../../converter.ts';
-import { leaseItems } from './leases.ts';
+import { type LeaseConverter, leaseItems } from './leases.ts';
 
 type Statements = readonly string[] | null | undefined;
 
 interface OldConnection {
   readonly plugin_name: string;
+  readonly plugin_version?: string;
   readonly connection_details: Payload;
   readonly allowed_roles: readonly string[] | null;
   readonly root_credentials_rotate_statements: Statements;
@@ -65,24 +66,27 @@ export const databaseConverter: Converter = {
       const value = { password, rotatedAtMs: msOfTime(rotated) };
       return { kind: 'record', what: '', importer: 'database.password', name: entry.name, value };
     });
-    // The old vault uses the present statements of a lease's role, and those in the lease if the role is gone.
-    yield* leaseItems<OldLease>(mount, 'database.lease', (lease) => {
-      const role = storage.json<OldRole>(`role/${lease.role}`);
-      return {
-        connection: role?.db_name ?? lease.db_name,
-        username: lease.username,
-        revocationStatements:
-          (role ? role.statements.revocation : lease.revocation_statements) ?? [],
-        renewStatements: role?.statements.renewal ?? [],
-      };
-    });
+    yield* leaseItems(mount, { creds: login });
   },
+};
+
+/** The old vault uses the present statements of a lease's role, and those in the lease if the role is gone. */
+const login: LeaseConverter<OldLease> = (lease, { storage }) => {
+  const role = storage.json<OldRole>(`role/${lease.role}`);
+  const data = {
+    connection: role?.db_name ?? lease.db_name,
+    username: lease.username,
+    revocationStatements: (role ? role.statements.revocation : lease.revocation_statements) ?? [],
+    renewStatements: role?.statements.renewal ?? [],
+  };
+  return { importer: 'database.lease', data };
 };
 
 function connectionOf(old: OldConnection): Payload {
   return {
     ...old.connection_details,
     plugin_name: old.plugin_name,
+    plugin_version: old.plugin_version ?? '',
     allowed_roles: old.allowed_roles ?? [],
     root_rotation_statements: old.root_credentials_rotate_statements ?? [],
     password_policy: old.password_policy ?? '',
