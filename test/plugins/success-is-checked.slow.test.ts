@@ -38,6 +38,7 @@ import { hasMongodb, startMongodb } from '../harness/servers/mongodb.ts';
 import { hasMoto, type Moto, startMoto } from '../harness/servers/moto.ts';
 import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
 import { hasRedis, startRedis } from '../harness/servers/redis.ts';
+import { StartedServers } from '../harness/servers/started-servers.ts';
 import { startStoreServer } from '../harness/store-server.ts';
 import { startVercelVariables } from '../harness/vercel-variables.ts';
 
@@ -71,18 +72,7 @@ afterAll(async () => {
 });
 
 /** The servers of one row. */
-class Servers implements AsyncDisposable {
-  readonly #started: AsyncDisposable[] = [];
-
-  use<Server extends AsyncDisposable>(server: Server): Server {
-    this.#started.push(server);
-    return server;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#started.map((server) => server[Symbol.asyncDispose]()));
-  }
-
+class Servers extends StartedServers {
   async front(...behind: Parameters<typeof startFaultyFront>): Promise<FaultyFront> {
     return this.use(await startFaultyFront(...behind));
   }

@@ -9,13 +9,14 @@ import { startGoogleIam } from '../../../harness/servers/google-iam.ts';
 import { startMicrosoftGraph } from '../../../harness/servers/microsoft-graph.ts';
 import { hasMoto, startMoto } from '../../../harness/servers/moto.ts';
 import { hasRabbitmq, startRabbitmq } from '../../../harness/servers/rabbitmq.ts';
+import { StartedServers } from '../../../harness/servers/started-servers.ts';
 import { testIdentity } from '../../../harness/tls.ts';
 import { entriesOf, type MovingIn, startMovingIn } from './moving-in.ts';
 
 const HOUR_MS = 3_600_000;
 const startMs = Date.now();
 const inHours = (hours: number) => new Date(startMs + hours * HOUR_MS).toISOString();
-const servers = new AsyncDisposableStack();
+const servers = new StartedServers();
 const mounts: Parameters<typeof entriesOf>[0] = {};
 /** What the engines have stored in the leases, by their ids. */
 const leases: Record<string, object> = {};
@@ -221,15 +222,19 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
     ])
       await add();
     addSsh();
+    mounts['database'] = { 'config/erp': { plugin_name: 'unregistered' } };
+    leases['database/creds/erp'] = { secret_type: 'creds', db_name: 'erp', username: 'a' };
     to = servers.use(await startMovingIn());
     first = await bring();
   }, 300_000);
-  afterAll(() => servers.disposeAsync());
+  afterAll(() => servers[Symbol.asyncDispose]());
 
   it('are listed if they could not be revoked here', () => {
     expect(first.faults.toSorted()).toEqual(
       [
         /^aws-machine\/creds\/live: .* no access_key/,
+        /^database\/config\/erp: .* register an external plug-in/,
+        /^database\/creds\/erp: /,
         /^kubernetes-pod\/creds\/live: .* no kubernetes_host/,
         /^ldap\/creds\/odd: .*deletion_ldif/,
         /^ldap\/library\/lent: .*checkout-creds/,

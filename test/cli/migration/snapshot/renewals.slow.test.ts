@@ -5,6 +5,7 @@ import { ACCOUNT, startAwsApi } from '../../../harness/aws-api.ts';
 import { type Issued, issue } from '../../../harness/certificates.ts';
 import { VaultApi } from '../../../harness/everything/vault-api.ts';
 import { startGithubUsers } from '../../../harness/servers/github-users.ts';
+import { StartedServers } from '../../../harness/servers/started-servers.ts';
 import { entriesOf, type MovingIn, startMovingIn } from './moving-in.ts';
 
 const IAM = `arn:aws:iam::${ACCOUNT}`;
@@ -60,7 +61,7 @@ const incomplete: Logins = {
 };
 
 const idOf = (name: string) => name.replaceAll(' ', '').padEnd(24, '0');
-const servers = new AsyncDisposableStack();
+const servers = new StartedServers();
 let to: MovingIn;
 let outcome: Awaited<ReturnType<MovingIn['bring']>>;
 
@@ -133,7 +134,7 @@ beforeAll(async () => {
   to = servers.use(await startMovingIn({ hasTls: true }));
   outcome = await to.bring(entries);
 });
-afterAll(() => servers.disposeAsync());
+afterAll(() => servers[Symbol.asyncDispose]());
 
 async function renew(name: string, { certificate, privateKey }: Issued = client) {
   using http = to.connect({ certificate, privateKey, token: `s.${idOf(name)}` });
