@@ -97,6 +97,12 @@ describe('a snapshot of OpenBao with one of everything', () => {
     ).rejects.toThrow('already registered');
   });
 
+  it("gives the copy of a parent's enforcement a name by which it can be read", async () => {
+    const [us, path] = [vault.in('shop/us'), 'identity/mfa/login-enforcement'];
+    const { keys } = await us.read(`${path}?list=true`);
+    expect((await us.read(`${path}/${keys[0]}`)).auth_method_types).toEqual(['approle']);
+  });
+
   it('keeps its keys from being exported or backed up', async () => {
     for (const path of ['export/encryption-key', 'backup'])
       await expect(vault.read(`transit/${path}/aes256-gcm96`)).rejects.toThrow(

@@ -11,6 +11,7 @@ const RULES = 'sys/login-mfa/enforcement/';
 /** An enforcement also holds in the namespaces below its own. Here it doesn't, so they get a copy, with its methods. */
 export function* secondFactorItems({ storage, namespace }: OldMount): Generator<Item> {
   const needed = new Set<string>();
+  const names = new Set<string>();
   const rules: Item[] = [];
   for (const owner of lineOf(namespace))
     rules.push(
@@ -18,7 +19,11 @@ export function* secondFactorItems({ storage, namespace }: OldMount): Generator<
         const old = new ProtoFields(bytes());
         if (owner !== namespace && !reaches(old, namespace)) return undefined;
         for (const id of textsOf(old, 3)) needed.add(id);
-        return ruleOf(old, owner === namespace ? '' : `${owner.id}-`, namespace);
+        // The API finds an enforcement only by a name in lower case.
+        const name = `${owner === namespace ? '' : `${owner.id}-`}${old.text(1)}`.toLowerCase();
+        if (names.has(name)) throw invalidRequest(`another enforcement is also named "${name}"`);
+        names.add(name);
+        return ruleOf(old, name, namespace);
       }),
     );
   for (const owner of lineOf(namespace))
@@ -61,7 +66,7 @@ function reaches(old: ProtoFields, { id, mounts }: OldNamespace): boolean {
   );
 }
 
-function ruleOf(old: ProtoFields, prefix: string, namespace: OldNamespace): Item {
+function ruleOf(old: ProtoFields, name: string, namespace: OldNamespace): Item {
   const value = {
     methodIds: textsOf(old, 3),
     accessors: textsOf(old, 4).map((accessor) => namespace.accessorHere(accessor) ?? accessor),
@@ -69,7 +74,6 @@ function ruleOf(old: ProtoFields, prefix: string, namespace: OldNamespace): Item
     groupIds: textsOf(old, 6),
     entityIds: textsOf(old, 7),
   };
-  const name = prefix + old.text(1);
   return { kind: 'record', what: 'MFA enforcements', importer: 'mfa.rule', name, value };
 }
 
