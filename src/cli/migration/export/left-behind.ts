@@ -25,7 +25,7 @@ const COVERED: Readonly<Record<string, string>> = {
   ldap: 'config root role account owner made deletion order trial',
   kubernetes: 'config role made',
   aws: 'root rootKey times role user staticKey',
-  'auth/approle': 'role roleId accessor',
+  'auth/approle': 'role roleId accessor importedKey',
   'auth/aws': 'client role identity account',
   auth: 'config role user group team spent',
   any: 'deliveries receipt guessedNames awayServer importNote',

@@ -67,6 +67,8 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
       {
         list: 'role',
         item: 'role/{name}',
+        // An older name of secret_id_bound_cidrs, which OpenBao doesn't return.
+        without: ['bound_cidr_list'],
         byHand: {
           why: 'secret ids cannot be exported; the role ids stay the same',
           next: 'create new ones: strongroom write {at}/role/NAME/secret-id',
@@ -252,8 +254,9 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
       { item: 'config/urls' },
       { item: 'config/crl' },
       { item: 'config/cluster' },
-      { item: 'config/acme' },
       { list: 'roles', item: 'roles/{name}' },
+      // OpenBao requires that the roles in these settings exist.
+      { item: 'config/acme' },
     ],
     left: [{ list: 'keys', ...PKI_BY_HAND }],
   },
