@@ -3,6 +3,7 @@
  * hash and of the run that has seen it. So a run can be interrupted anywhere, also by a failover, and the next one stores
  * what is missing or has changed, and finds what the old vault has deleted.
  */
+import { isUtf8 } from 'node:buffer';
 import {
   type Cancellation,
   invalidRequest,
@@ -233,7 +234,7 @@ function requireRoot({ caller }: Pick<ReadContext, 'caller'>): void {
 }
 
 function itemsIn(bytes: Uint8Array): readonly SentItem[] {
-  const items = jsonObjectIn(utf8Text(bytes))?.['items'];
+  const items = isUtf8(bytes) && jsonObjectIn(utf8Text(bytes))?.['items'];
   if (Array.isArray(items) && items.length <= ITEMS_MAX && items.every(isItem)) return items;
   throw invalidRequest(`Invalid request: "items" must be a list of at most ${ITEMS_MAX} items`);
 }
