@@ -108,7 +108,7 @@ try {
     await fill(cluster);
     await awaitInventory(cluster);
   }
-  for (const cluster of clusters) await cluster.up(flags.voters);
+  for (const cluster of clusters) await addVoters(cluster);
   // The clusters take turns, so that other work on the machine affects both.
   for (let round = 0; round < NEW_TENANTS; round++)
     for (const cluster of clusters) await measureNewTenant(cluster);
@@ -176,6 +176,16 @@ async function awaitInventory(cluster: Cluster): Promise<void> {
   const mb = privateMb(await cluster.leader()).toFixed(0);
   say(`${cluster.tenants} tenants counted after ${seconds} s, ${mb} MB`);
   writeFileSync(done, '');
+}
+
+/** `up` waits only a minute for new voters, but they continue to receive a large state after it has failed. */
+async function addVoters(cluster: Cluster, attemptsLeft = 15): Promise<void> {
+  try {
+    await cluster.up(flags.voters);
+  } catch (error) {
+    if (attemptsLeft === 1) throw error;
+    await addVoters(cluster, attemptsLeft - 1);
+  }
 }
 
 async function addTenant(client: StrongroomClient, namespace: string): Promise<void> {
