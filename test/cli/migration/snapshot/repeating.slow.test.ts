@@ -86,7 +86,7 @@ describe('secrets', () => {
     const sizes = [1, 1_500_000, 2_500_000, 4_000_000];
     const entries = kvEntries(sizes.map((size) => [`s${size}`, [`{"a":"${'x'.repeat(size)}"}`]]));
     const { faults, count } = await to.bring(entries);
-    expect(faults.map((fault) => fault.split(':')[0]).sort()).toEqual(
+    expect(faults.map((fault) => fault.replace(/:.*/, '')).sort()).toEqual(
       sizes.slice(2).map((size) => `many/s${size}`),
     );
     expect(count('secrets in many/')).toMatchObject({ new: 2, left: 2 });
