@@ -1,7 +1,7 @@
 // Measures the time and memory of `strongroom import snapshot` into one node, for a snapshot in OpenBao's format that
 // this program writes.
 //
-//   npm run bench -- move-in --secrets 1000000
+//   NODE_OPTIONS=--max-old-space-size=10000 npm run bench -- move-in --secrets 1000000
 import { parseArgs } from 'node:util';
 import { startMovingIn } from '../test/cli/migration/snapshot/moving-in.ts';
 import { kvEntries } from '../test/harness/written-snapshot.ts';
