@@ -4,7 +4,7 @@ import { isEmpty } from '../stored-setting.ts';
 
 type Facts = Readonly<Partial<Record<string, string>>>;
 
-/** What the old vault has stored about a login, in the lease of its token. */
+/** The details of a login, which the old vault stores in the lease of its token. */
 export interface OldLogin {
   readonly internal_data?: Facts | null;
   readonly metadata?: Facts | null;
