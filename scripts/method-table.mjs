@@ -62,15 +62,16 @@ function tableSource(methods) {
   return `import root from './api.js';
 const { v1 } = root.strongroom;
 class Method {
+  #row;
   constructor(row) {
     this.operation = row[0];
     this.path = row[1];
     this.kind = row[2];
     this.repeat = row[3];
-    this.row = row;
+    this.#row = row;
   }
-  get request() { return v1[this.row[4]]; }
-  get response() { return v1[this.row[5]]; }
+  get request() { return v1[this.#row[4]]; }
+  get response() { return v1[this.#row[5]]; }
 }
 export const methods = /* @__PURE__ */ (() =>
   Object.fromEntries(JSON.parse('${JSON.stringify(rows)}').map((row) => [row[0], new Method(row)])))();
