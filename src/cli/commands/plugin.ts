@@ -139,7 +139,9 @@ export const pluginCommands: CommandTable = {
       flags: {
         plugin: flag.text('the name of the plug-in'),
         mounts: flag.list('a mount to reload, instead of a name'),
-        type: flag.text('its type; plug-ins of other types with this name restart too'),
+        type: flag.text('its type; plug-ins of other types with this name restart too', {
+          choices: KINDS,
+        }),
         scope: flag.text(
           '"global" is the same as the default, because only the leader runs plug-ins',
         ),
@@ -149,7 +151,11 @@ export const pluginCommands: CommandTable = {
         const plugin = options.text('plugin');
         const mounts = options.list('mounts').flatMap((paths) => paths.split(','));
         const scope = options.text('scope');
-        await api.send('PUT', 'sys/plugins/reload/backend', { plugin, mounts, scope });
+        const type = options.text('type')?.toLowerCase();
+        if (type && !plugin) throw usageError('Cannot use -type without -plugin');
+        // A policy may allow only the path with the type, as for Vault's command line.
+        const at = type ? `${type}/${plugin}` : 'backend';
+        await api.send('PUT', `sys/plugins/reload/${at}`, { plugin, mounts, scope });
         const what = plugin === undefined ? `mounts: [${mounts.join(' ')}]` : `plugin: ${plugin}`;
         out.line(`Success! Reloaded ${what}`);
       },

@@ -134,6 +134,16 @@ describe.runIf(hasGo)('the catalogue', () => {
     },
   );
 
+  it('lets "vault plugin reload -type" work with a policy for only that path', async () => {
+    const path = { 'sys/plugins/reload/secret/notes': { capabilities: ['update', 'sudo'] } };
+    const token = await node.tokenWith('reload-typed', JSON.stringify({ path }));
+    const reload = async (flags: string) =>
+      (await node.run(`vault plugin reload ${flags}`, token)).status;
+    expect(await reload('-type=secret -plugin=notes')).toBe(0);
+    expect(await reload('-type=auth -plugin=notes')).toBe(2);
+    expect(await reload('-type=secret -mounts=one')).toBe(1);
+  });
+
   it('verifies the checksum at each start', async () => {
     const file = join(node.folder, 'changing');
     copyFileSync(join(node.folder, PLUGIN_FILE), file);

@@ -32,7 +32,6 @@ export async function startPluginNode() {
     STRONGROOM_INSECURE_PLAINTEXT: '1',
     STRONGROOM_TOKEN: rootToken,
     VAULT_ADDR: `http://${node.address}`,
-    VAULT_TOKEN: rootToken,
   };
   /** Sends a request. A token of "" means none. */
   async function send(line: string, body?: object, token = rootToken) {
@@ -60,7 +59,8 @@ export async function startPluginNode() {
     server,
     send,
     ok,
-    run: (line: string) => Strongroom.runWith(variables, ...line.split(' ')),
+    run: (line: string, token = rootToken) =>
+      Strongroom.runWith({ ...variables, VAULT_TOKEN: token }, ...line.split(' ')),
     register: (kind: string, name: string, more: object = {}) =>
       ok(`PUT sys/plugins/catalog/${kind}/${name}`, {
         sha256,
