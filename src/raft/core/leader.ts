@@ -43,7 +43,9 @@ function handleAcceptance(core: CoreState, progress: Progress, message: AppendRe
   core.replicationDue = true;
   switch (progress.state) {
     case 'probe':
-      progress.becomeReplicate();
+      // A recovering peer acknowledges less than it has, even nothing of a snapshot. Continuing from there would take
+      // another snapshot, so the next probe decides.
+      if (progress.match + 1 >= core.log.firstIndex()) progress.becomeReplicate();
       break;
     case 'snapshot':
       // The peer may have reached the log by other means than the snapshot that was sent (etcd #110).

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Message } from '../../../../src/raft/core/index.ts';
 import { CoreCluster } from '../../../harness/core-cluster.ts';
 import { nodeId } from '../../../harness/core-node.ts';
 
@@ -34,6 +35,28 @@ describe('a follower that missed more than the leader holds in memory', () => {
     cluster.run(5);
     expect(follower.commands).toEqual(['a', 'b', 'c', 'd']);
     expect(sent('snapshot')).toHaveLength(1);
+  });
+
+  test('gets no second snapshot if it acknowledges too little of the first, because it is recovering', () => {
+    const { cluster, leader, follower, sent } = behind();
+    const held = follower.status.lastIndex;
+    leader.compact();
+    cluster.heal();
+    const withheld: Message[] = [];
+    cluster.drop(
+      (message) =>
+        message.kind === 'append-response' &&
+        message.index > held &&
+        !message.reject &&
+        withheld.push(message) > 0,
+    );
+    cluster.run(5);
+    cluster.heal();
+    cluster.deliver({ ...withheld[0], index: held } as Message);
+    cluster.run(5);
+    expect(sent('snapshot')).toHaveLength(1);
+    expect(follower.commands).toEqual(['a', 'b', 'c', 'd']);
+    expect(leader.status.peers[1]).toMatchObject({ node: 3, state: 'replicate' });
   });
 
   test('makes the leader retain the entries that it needs next, only while it is heard from', () => {
