@@ -179,7 +179,13 @@ export class MongoDatabase implements Database {
   }
 
   async #write(what: string, db: string, command: Document, signal: AbortSignal): Promise<void> {
-    await this.#run(what, db, { ...command, writeConcern: this.#writeConcern }, signal);
+    const writeConcern = { ...this.#writeConcern };
+    if (writeConcern['w'] === 'majority') {
+      // Asked for a majority, a standalone MongoDB 8 responds before the change is on disk, despite `j`.
+      const { setName, msg } = await this.#run(what, 'admin', { isMaster: 1 }, signal);
+      if (setName === undefined && msg !== 'isdbgrid') writeConcern['w'] = 1;
+    }
+    await this.#run(what, db, { ...command, writeConcern }, signal);
   }
 
   async #run(what: string, db: string, command: Document, signal: AbortSignal): Promise<Document> {

@@ -1,3 +1,4 @@
+import type { Document } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Networks } from '../../../../../src/lib/index.ts';
 import { databaseEngine } from '../../../../../src/plugins/engines/index.ts';
@@ -128,6 +129,19 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     await v.call('database.rotateRoot', { mount, name: 'shop' });
     expect(await responseOf(server.runAs(own, 'admin', { ping: 1 }))).toBe('AuthenticationFailed');
     expect(await reads(await login())).toBe('ok');
+  });
+
+  it('a standalone server is asked for its own disk, because it would not wait for that of a majority', async () => {
+    // The server then logs every command.
+    await server.run('admin', { profile: 0, slowms: -1 });
+    const { leaseId, username } = await login();
+    await v.call('lease.revoke', { leaseId });
+    const { log } = await server.run('admin', { getLog: 'global' });
+    const concerns = log
+      .map((line: string) => JSON.parse(line).attr?.command ?? {})
+      .filter((command: Document) => (command['createUser'] ?? command['dropUser']) === username)
+      .map(({ writeConcern: { w, j } }: Document) => `w ${w}, j ${j}`);
+    expect(concerns).toEqual(['w 1, j true', 'w 1, j true']);
   });
 
   it('a revocation fails while the server is down, and succeeds when it is back', async () => {
