@@ -124,14 +124,16 @@ describe('a data directory', () => {
       for (let i = 0; i < 10; i++)
         expect(valueOf(await client.call('kv.get', item(i)))).toBe(`kept ${i}`);
 
-      await space.limit('full', names, 4 * MIB);
       const add = () => client.call('kv.put', { ...item(10), data: bytes('new') });
-      const refused = () =>
-        add().then(
+      const refusedAt = (full: readonly string[]) => async () => {
+        // Each attempt sets the limit, because a node may have deleted old files since the last one.
+        await space.limit('full', full, 4 * MIB);
+        return await add().then(
           () => false,
-          (error) => hasCode(error, 'store.disk-full'),
+          (error) => hasCode(error, 'store.disk-full') || Promise.reject(error),
         );
-      await eventually(refused, 'what adds data is refused');
+      };
+      await eventually(refusedAt(names), 'what adds data is refused');
       await client.call('kv.deleteMetadata', item(9));
       expect(valueOf(await client.call('kv.get', item(8)))).toBe('kept 8');
       await space.unlimit('full');
@@ -141,8 +143,7 @@ describe('a data directory', () => {
       const { members } = await client.call('cluster.status', {});
       const leader = members.find(({ role }) => role === 'leader')?.name;
       const others = names.filter((name) => name !== leader);
-      await space.limit('full', others, 4 * MIB);
-      await eventually(refused, 'what a majority has no room for is refused');
+      await eventually(refusedAt(others), 'what a majority has no room for is refused');
       await client.call('kv.deleteMetadata', item(8));
       await space.unlimit('full');
       await eventually(async () => (await add()) !== undefined, 'a majority has room again');
