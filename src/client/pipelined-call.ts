@@ -197,7 +197,8 @@ export class PipelinedCall {
       if (signal !== undefined) {
         const onAbort = () => this.#giveUp(pending, abortFailure(signal));
         signal.addEventListener('abort', onAbort, { once: true });
-        pending.unlisten = () => signal.removeEventListener('abort', onAbort);
+        const unlisten = () => signal.removeEventListener('abort', onAbort);
+        pending.unlisten = unlisten;
       }
       this.#queue.push(pending);
       this.#queuedBytes += bytes;

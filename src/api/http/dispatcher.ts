@@ -438,7 +438,8 @@ function isKnown({
 
 /** Runs a route, and checks the caller's access before any failure is reported. @throws StrongroomError, HttpFault */
 async function run(call: HttpCall, found: Route): Promise<Reply | undefined> {
-  call.checkFields = () => refuseUnread(found, call.fields, call.path);
+  const checkFields = () => refuseUnread(found, call.fields, call.path);
+  call.checkFields = checkFields;
   try {
     const reply = await found.handle(call);
     call.finishFields();

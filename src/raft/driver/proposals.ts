@@ -81,8 +81,9 @@ export class Proposals {
       onAbort: undefined,
     };
     if (signal !== undefined) {
-      waiting.onAbort = () => this.#abort(waiting);
-      signal.addEventListener('abort', waiting.onAbort, { once: true });
+      const onAbort = () => this.#abort(waiting);
+      waiting.onAbort = onAbort;
+      signal.addEventListener('abort', onAbort, { once: true });
     }
     this.#queued.push(waiting);
     this.#queuedBytes += data.length;

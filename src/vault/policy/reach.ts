@@ -41,9 +41,10 @@ export class Reach {
     this.#texts = [...paths.filter((path) => pathForm(path) === 'exact'), ...prefixes].sort();
     this.#segments = treeOf(paths);
     this.#others = treeOf(acl.grants.map(({ path }) => path));
-    this.#allows = (path) =>
+    const allows = (path: string) =>
       acl.refusesUnknown ||
       acl.allows({ path, capability, sudo: false, isPartEnough, parameters: () => ({}) });
+    this.#allows = allows;
   }
 
   /** Whether anything may be allowed at paths with this beginning, which may end inside a segment. */
