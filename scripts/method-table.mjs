@@ -73,8 +73,12 @@ class Method {
   get request() { return v1[this.#row[4]]; }
   get response() { return v1[this.#row[5]]; }
 }
-export const methods = /* @__PURE__ */ (() =>
-  Object.fromEntries(JSON.parse('${JSON.stringify(rows)}').map((row) => [row[0], new Method(row)])))();
+export const methods = /* @__PURE__ */ (() => {
+  // Without a prototype, V8 makes it a hash table. Otherwise each method would cost a new hidden class.
+  const table = Object.create(null);
+  for (const row of JSON.parse('${JSON.stringify(rows)}')) table[row[0]] = new Method(row);
+  return table;
+})();
 `;
 }
 
