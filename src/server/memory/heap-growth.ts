@@ -4,6 +4,8 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 const BLOCK_BYTES = 64 * 1024;
 /** With a lower limit, memory matters more than the time for collections. */
 const SMALL_BYTES = 512 * 1024 * 1024;
+/** Other versions of V8 may print an error for some flags. */
+const HAS_NEW_FLAGS = process.versions.v8.startsWith('13.6.');
 
 /** Sets V8's garbage collector for a server, most of whose objects live as long as one request. */
 export function tuneHeapGrowth(limitBytes = Number.POSITIVE_INFINITY): void {
@@ -13,10 +15,19 @@ export function tuneHeapGrowth(limitBytes = Number.POSITIVE_INFINITY): void {
   // V8 allocates an object among the old ones if many from the same line of code once survived, as they do in a burst
   // of writes. Such an object keeps its whole request alive until a full collection, also when the burst is long over.
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // Otherwise each 64 MB of buffers start a full collection. Other versions of V8 print an error for this flag.
-  if (process.versions.v8.startsWith('13.6.'))
-    setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // In a young generation this small, further threads double the processor time of a collection and don't shorten it.
+  setFlagsFromString('--no-parallel-scavenge');
+  // Otherwise each 64 MB of buffers start a full collection.
+  if (HAS_NEW_FLAGS) setFlagsFromString('--external-memory-accounted-in-global-limit');
   Buffer.poolSize = BLOCK_BYTES;
+}
+
+/**
+ * Leaves it to the caller to shrink the heap. V8 would do so in each pause of a few seconds, and discard the optimised
+ * code of requests with it.
+ */
+export function shrinkOnlyOnRequest(): void {
+  if (HAS_NEW_FLAGS) setFlagsFromString('--memory-reducer-gc-count=0');
 }
 
 /**

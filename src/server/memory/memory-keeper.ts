@@ -2,7 +2,8 @@ import nodeModule from 'node:module';
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { loadNative, memoryBudget, nativeFault } from '../../lib/index.ts';
 import type { NodeConfig } from '../config/index.ts';
-import { tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
+import { GarbageWatch } from './garbage-watch.ts';
+import { shrinkOnlyOnRequest, tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
 import { IdleWatch } from './idle-watch.ts';
 import { ownBytes } from './memory-metrics.ts';
 
@@ -32,10 +33,14 @@ export class MemoryKeeper implements Disposable {
   #allocator = loadAllocator();
   readonly #young: YoungGeneration;
   readonly #idle = new IdleWatch();
+  readonly #garbage = new GarbageWatch();
   readonly #observer = new PerformanceObserver((list) => {
     const entries: readonly { name: string; detail?: NodeGCPerformanceDetail }[] =
       list.getEntries();
     const kinds = entries.map(({ detail }) => detail?.kind);
+    for (const kind of kinds)
+      if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) this.#isMarking = true;
+      else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) this.#isMarking = false;
     this.#collected(kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR));
   });
   readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
@@ -43,6 +48,8 @@ export class MemoryKeeper implements Disposable {
   #leastBytes = 0;
   /** V8 frees pages and buffers in the background, so the C library is trimmed again a little later. */
   #isTrimDue = false;
+  /** Whether a full collection has begun, and has not ended yet. */
+  #isMarking = false;
 
   /**
    * Create it before the node opens its files, because buffers take their size from the limit, and after the code is
@@ -52,6 +59,7 @@ export class MemoryKeeper implements Disposable {
     memoryBudget.settingBytes = memoryBytesMax ?? Number.POSITIVE_INFINITY;
     this.#young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
     tuneHeapGrowth(memoryBudget.limitBytes);
+    if (this.#allocator !== undefined) shrinkOnlyOnRequest();
     this.#observer.observe({ entryTypes: ['gc'] });
     this.#young.limit();
     // The young generation has grown without a limit until now, and only a collection shrinks it.
@@ -65,8 +73,10 @@ export class MemoryKeeper implements Disposable {
 
   #collected(isFull: boolean): void {
     this.#young.limit();
-    memoryBudget.enforce();
+    // While V8 marks, a look at the caches would count as a use, so abandoned ones would never be freed.
+    if (!this.#isMarking) memoryBudget.enforce();
     this.#isTrimDue ||= isFull;
+    if (isFull) this.#garbage.collected(performance.now());
     const bytes = ownBytes();
     if (bytes < TIGHT_SHARE * memoryBudget.limitBytes) return;
     // A restore can reach the limit before the next look.
@@ -84,6 +94,7 @@ export class MemoryKeeper implements Disposable {
     const bytes = ownBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
     if (isIdle) this.#giveBack(bytes);
+    if (this.#garbage.isDue(performance.now(), bytes)) this.#allocator?.collect();
   }
 
   #giveBack(bytes: number): void {

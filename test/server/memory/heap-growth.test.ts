@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 const module = new URL('../../../src/server/memory/heap-growth.ts', import.meta.url).href;
 
 function runTuned(script = '') {
-  const tuned = `import { tuneHeapGrowth } from '${module}'; tuneHeapGrowth(); ${script}`;
+  const tuned = `import * as heap from '${module}'; heap.tuneHeapGrowth(); heap.shrinkOnlyOnRequest(); ${script}`;
   const flags = ['--max-semi-space-size=1', '--no-concurrent-recompilation', '--input-type=module'];
   return promisify(execFile)(process.execPath, [...flags, '-e', tuned]);
 }
