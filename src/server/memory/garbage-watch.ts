@@ -1,5 +1,7 @@
 /** A process with much work has full collections more often than this, and needs no further ones. */
 const PAUSE_MS = 60_000;
+/** Before a process gives memory back again, it must have grown by this much. */
+export const GROWN_BYTES_MIN = 4 * 1024 * 1024;
 /** A collection takes as long as the heap is large, so a large process must have grown by more. */
 const GROWN_SHARE = 1 / 32;
 
@@ -21,6 +23,7 @@ export class GarbageWatch {
   /** @param bytes the memory of the process now */
   isDue(atMs: number, bytes: number): boolean {
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    return atMs - this.#collectedAtMs >= PAUSE_MS && bytes > this.#leastBytes * (1 + GROWN_SHARE);
+    const grownMin = Math.max(GROWN_BYTES_MIN, this.#leastBytes * GROWN_SHARE);
+    return atMs - this.#collectedAtMs >= PAUSE_MS && bytes >= this.#leastBytes + grownMin;
   }
 }

@@ -2,14 +2,12 @@ import nodeModule from 'node:module';
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { loadNative, memoryBudget, nativeFault } from '../../lib/index.ts';
 import type { NodeConfig } from '../config/index.ts';
-import { GarbageWatch } from './garbage-watch.ts';
+import { GarbageWatch, GROWN_BYTES_MIN } from './garbage-watch.ts';
 import { shrinkOnlyOnRequest, tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
 import { IdleWatch } from './idle-watch.ts';
 import { ownBytes } from './memory-metrics.ts';
 
 const LOOK_MS = 2_000;
-/** Before a process empties its caches again, it must have grown by this much. */
-const GROWN_BYTES_MIN = 4 * 1024 * 1024;
 /** Above this share of its limit, a process gives memory back although it is busy. */
 const TIGHT_SHARE = 0.75;
 const YOUNG_BYTES_MAX = 16 * 1024 * 1024;
@@ -44,8 +42,11 @@ export class MemoryKeeper implements Disposable {
     this.#collected(kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR));
   });
   readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
-  /** The least memory since the caches were last emptied. */
-  #leastBytes = 0;
+  /**
+   * The least memory since the caches were last emptied for each reason. They are separate, because what a busy process
+   * needed may be garbage when it is idle.
+   */
+  readonly #leastBytes = { idle: 0, tight: 0 };
   /** V8 frees pages and buffers in the background, so the C library is trimmed again a little later. */
   #isTrimDue = false;
   /** Whether a full collection has begun, and has not ended yet. */
@@ -81,7 +82,7 @@ export class MemoryKeeper implements Disposable {
     if (bytes < TIGHT_SHARE * memoryBudget.limitBytes) return;
     // A restore can reach the limit before the next look.
     if (isFull) this.#allocator?.trim();
-    else this.#giveBack(bytes);
+    else this.#giveBack('tight', bytes);
   }
 
   #look(): void {
@@ -92,19 +93,26 @@ export class MemoryKeeper implements Disposable {
     const { user, system } = process.cpuUsage();
     const isIdle = this.#idle.isIdle({ atMs: performance.now(), busyMs: (user + system) / 1000 });
     const bytes = ownBytes();
-    this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    if (isIdle) this.#giveBack(bytes);
-    if (this.#garbage.isDue(performance.now(), bytes)) this.#allocator?.collect();
+    this.#noteLeast(bytes);
+    if (isIdle) this.#giveBack('idle', bytes);
+    else if (this.#garbage.isDue(performance.now(), bytes)) this.#allocator?.collect();
   }
 
-  #giveBack(bytes: number): void {
-    this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    if (bytes < this.#leastBytes + GROWN_BYTES_MIN) return;
-    this.#leastBytes = bytes;
+  #noteLeast(bytes: number): void {
+    const least = this.#leastBytes;
+    least.idle = Math.min(least.idle, bytes);
+    least.tight = Math.min(least.tight, bytes);
+  }
+
+  #giveBack(reason: 'idle' | 'tight', bytes: number): void {
+    this.#noteLeast(bytes);
+    if (bytes < this.#leastBytes[reason] + GROWN_BYTES_MIN) return;
+    this.#leastBytes[reason] = bytes;
     memoryBudget.release();
     // The executable may only have been able to unpack it since the node has its data directory.
     this.#allocator ??= loadAllocator();
-    this.#allocator?.collect();
+    // Until this turn ends, V8 holds every cache that the budget has looked at, also the abandoned ones.
+    setImmediate(() => this.#allocator?.collect());
   }
 }
 
