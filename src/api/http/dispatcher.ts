@@ -438,6 +438,7 @@ function isKnown({
 
 /** Runs a route, and checks the caller's access before any failure is reported. @throws StrongroomError, HttpFault */
 async function run(call: HttpCall, found: Route): Promise<Reply | undefined> {
+  // Assigned directly, V8 would allocate it in the old generation, where it keeps the request alive.
   const checkFields = () => refuseUnread(found, call.fields, call.path);
   call.checkFields = checkFields;
   try {

@@ -81,6 +81,7 @@ export class Proposals {
       onAbort: undefined,
     };
     if (signal !== undefined) {
+      // Assigned directly, V8 would allocate it in the old generation, where it keeps the request alive.
       const onAbort = () => this.#abort(waiting);
       waiting.onAbort = onAbort;
       signal.addEventListener('abort', onAbort, { once: true });

@@ -6,8 +6,8 @@ export const GROWN_BYTES_MIN = 4 * 1024 * 1024;
 const GROWN_SHARE = 1 / 32;
 
 /**
- * Finds out when a process with little work needs a full collection. V8 would wait for hours, because dead objects are
- * small. But each may hold a block of buffers, so that they add up to as much as the rest of the process.
+ * Finds out when a process with little work needs a full collection. V8 waits long, because the heap of such a
+ * process grows slowly. Meanwhile, each dead object may hold a block of buffers.
  */
 export class GarbageWatch {
   #collectedAtMs = 0;

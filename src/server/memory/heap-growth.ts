@@ -15,7 +15,7 @@ export function tuneHeapGrowth(limitBytes = Number.POSITIVE_INFINITY): void {
   // V8 allocates an object among the old ones if many from the same line of code once survived, as they do in a burst
   // of writes. Such an object keeps its whole request alive until a full collection, also when the burst is long over.
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // In a young generation this small, further threads double the processor time of a collection and don't shorten it.
+  // In a young generation this small, further threads cost processor time and hardly shorten a collection.
   setFlagsFromString('--no-parallel-scavenge');
   // Otherwise each 64 MB of buffers start a full collection.
   if (HAS_NEW_FLAGS) setFlagsFromString('--external-memory-accounted-in-global-limit');

@@ -74,7 +74,7 @@ export class MemoryKeeper implements Disposable {
 
   #collected(isFull: boolean): void {
     this.#young.limit();
-    // While V8 marks, a look at the caches would count as a use, so abandoned ones would never be freed.
+    // While V8 marks, reading the budget's weak references would keep abandoned caches alive.
     if (!this.#isMarking) memoryBudget.enforce();
     this.#isTrimDue ||= isFull;
     if (isFull) this.#garbage.collected(performance.now());
