@@ -130,6 +130,8 @@ export class RouteTable<Entry extends RouteKey = Route> {
   readonly #byVerb = new Map<Verb, Compiled<Entry>[]>();
   /** The routes of engines by verb and engine type, because below a mount only those of its engine can match. */
   readonly #ofEngines = new Map<string, Compiled<Entry>[]>();
+  /** The routes that can match below the mount of an auth method. */
+  readonly #belowAuth = new Map<Verb, Compiled<Entry>[]>();
 
   constructor(routes: readonly Entry[]) {
     for (const entry of routes) {
@@ -143,24 +145,25 @@ export class RouteTable<Entry extends RouteKey = Route> {
       };
       pushTo(this.#byVerb, entry.verb, compiled);
       if (tail !== undefined) pushTo(this.#ofEngines, `${entry.verb} ${entry.type}`, compiled);
+      const { start } = compiled;
+      if (start.startsWith(AUTH) || (tail === undefined && AUTH.startsWith(start)))
+        pushTo(this.#belowAuth, entry.verb, compiled);
     }
   }
 
   /** Finds the route of a request. @param mounted the engine or auth method at the path, as far as this node knows. */
   find(verb: Verb, path: string, mounted: Mounted | undefined): FoundRoute<Entry> | undefined {
-    const routes =
-      mounted !== undefined && BELOW_MOUNT.test(path)
-        ? this.#ofEngines.get(`${verb} ${mounted.type}`)
-        : this.#byVerb.get(verb);
     // If the mount is unknown, the path's segments are used to rule out most routes of engines cheaply.
-    const parts = new Set(mounted === undefined ? path.split('/') : []);
-    for (const { route: entry, start, part, pattern, tail } of routes ?? []) {
+    const parts = mounted === undefined ? new Set(path.split('/')) : undefined;
+    const isAuth = path.startsWith(AUTH);
+    const routes = this.#candidates(verb, path, mounted) ?? [];
+    for (const { route: entry, start, part, pattern, tail } of routes) {
       if (tail === undefined || mounted === undefined) {
-        const isLikely = path.startsWith(start) && (part === undefined || parts.has(part));
+        const isLikely = path.startsWith(start) && (part === undefined || parts?.has(part));
         const groups =
           isLikely && entry.needsMount !== true ? pattern.exec(path)?.groups : undefined;
         if (groups !== undefined) return { route: entry, path: groups };
-      } else if (entry.type === mounted.type && path.startsWith('auth/') === (start !== '')) {
+      } else if (entry.type === mounted.type && isAuth === (start !== '')) {
         // The mount decides, because two engines may have similar paths, and a mount may be called "a/data". An engine
         // and an auth method may have the same type.
         const parts = tail.partsOf(path, mounted.mount);
@@ -174,6 +177,14 @@ export class RouteTable<Entry extends RouteKey = Route> {
   knows(path: string, mounted: Mounted | undefined): boolean {
     return [...this.#byVerb.keys()].some((verb) => this.find(verb, path, mounted) !== undefined);
   }
+
+  #candidates(verb: Verb, path: string, mounted: Mounted | undefined) {
+    if (mounted === undefined) return this.#byVerb.get(verb);
+    if (path.startsWith(AUTH)) return this.#belowAuth.get(verb);
+    return BELOW_MOUNT.test(path)
+      ? this.#ofEngines.get(`${verb} ${mounted.type}`)
+      : this.#byVerb.get(verb);
+  }
 }
 
 function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
@@ -185,41 +196,36 @@ function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void 
 /** The part of a template after `{mount}`. */
 class PathTail {
   readonly #pattern: RegExp;
-  /**
-   * The fixed text of a simple template, such as "/data/" of "/data/{path}". Comparing it is ten times as fast as a
-   * pattern.
-   */
-  readonly #text: string | undefined;
-  readonly #name: string;
+  /** The text before the first variable, such as "/data/". Comparing it is ten times as fast as the pattern. */
+  readonly #start: string;
+  /** The variable of a simple template, such as "path" of "/data/{path}", which needs no pattern. */
+  readonly #name: string | undefined;
 
   constructor(template: string) {
     this.#pattern = patternOf(template);
-    const [, text, name = ''] = /^([^{]*)\{(\w+)\}$/.exec(template) ?? [];
-    this.#text = text;
-    this.#name = name;
+    this.#start = template.replace(/\{.*$/s, '');
+    this.#name = /^[^{]*\{(\w+)\}$/.exec(template)?.[1];
   }
 
-  /**
-   * Returns the values of the template's variables, or undefined if the path doesn't match.
-   * @returns undefined if the path doesn't match.
-   */
+  /** Returns the values of the template's variables, or undefined if the path doesn't match. */
   partsOf(path: string, mount: string): Readonly<Record<string, string>> | undefined {
+    if (!path.startsWith(this.#start, mount.length)) return undefined;
     const parts: Record<string, string> = {};
-    const text = this.#text;
-    if (text === undefined) {
+    if (this.#name === undefined) {
       const groups = this.#pattern.exec(path.slice(mount.length))?.groups;
       if (groups === undefined) return undefined;
       Object.assign(parts, groups);
     } else {
-      const from = mount.length + text.length;
-      if (path.length === from || !path.startsWith(text, mount.length)) return undefined;
+      const from = mount.length + this.#start.length;
+      if (path.length === from) return undefined;
       parts[this.#name] = path.slice(from);
     }
-    parts['mount'] = mount.startsWith('auth/') ? mount.slice('auth/'.length) : mount;
+    parts['mount'] = mount.startsWith(AUTH) ? mount.slice(AUTH.length) : mount;
     return parts;
   }
 }
 
+const AUTH = 'auth/';
 /** Web pages and the vault's own paths, where no engine can be mounted. */
 const OWN = '(?!/|(?:sys|auth|identity|cubbyhole|audit|agent-registry)(?:/|$))';
 const BELOW_MOUNT = new RegExp(`^${OWN}`);
