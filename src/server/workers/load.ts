@@ -6,6 +6,8 @@ import { unusedBytes } from '../memory/memory-metrics.ts';
 const BUSY = 0.75;
 /** Unless a whole core is idle, a worker takes time from the main process, and helps only if that has no time left. */
 const SATURATED = 0.95;
+/** With less of a core idle, a worker gives little, and makes writes and single reads slower. */
+const IDLE_CORES_MIN = 0.75;
 /** If less of the machine's processor time is idle, it has no capacity for another process. */
 const IDLE_MIN = 0.2;
 /** Free memory required for another worker, which needs a third of this, and more for a large state. */
@@ -61,6 +63,7 @@ function wouldHelp(before: LoadSample, now: LoadSample): boolean {
   const idleMs = now.machine.idle - before.machine.idle;
   return (
     activeMs > (idleMs >= allMs ? BUSY : SATURATED) * allMs &&
+    idleMs > IDLE_CORES_MIN * allMs &&
     idleMs > IDLE_MIN * (now.machine.all - before.machine.all) &&
     now.requests - before.requests > REQUESTS_PER_WRITE_MIN * (now.writes - before.writes)
   );

@@ -30,6 +30,7 @@ test.each([
   ['it has time', { busy: 0.5, idle: 0.7 }],
   ['it has a little time, and no whole core is idle', { busy: 0.85 }],
   ['its machine has no time', { idle: 0.1 }],
+  ['other programs use half of the second core', { idle: 0.25 }],
   ['its machine has little memory', { freeBytes: 2 ** 28 }],
   ['most requests are writes', { writes: 6000 }],
   ['it is busy without any requests', { requests: 0, writes: 0 }],
