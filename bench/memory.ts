@@ -3,6 +3,7 @@
 //
 //   npm run bench -- memory
 //   npm run bench -- memory --seconds 20 --rest 40 --dist ../other/dist
+//   npm run bench -- memory --memory 256  with this many MiB as each node's `memoryBytesMax`
 //   npm run bench -- memory --floor       a bare Node process with the same I/O in the leader's place
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,6 +22,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '60' },
     rest: { type: 'string', default: '60' },
     dist: { type: 'string' },
+    memory: { type: 'string' },
     floor: { type: 'boolean', default: false },
   },
 });
@@ -35,6 +37,10 @@ await using cluster = await startStrongroom({
   tls: true,
   ...(flags.dist === undefined ? {} : { dist: flags.dist }),
 });
+if (flags.memory !== undefined) {
+  const memoryBytesMax = Number(flags.memory) * 1024 * 1024;
+  await cluster.reconfigure((config) => ({ ...config, memoryBytesMax }));
+}
 const leader = await cluster.leader();
 await cluster.client.close();
 await using floor = flags.floor
