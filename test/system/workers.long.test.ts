@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { requirement } from '../harness/requirements.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { workersOf } from '../harness/workers.ts';
 
 /** Enough connections for each process to get some of them. */
@@ -35,7 +36,12 @@ const times = <T>(count: number, act: (at: number) => Promise<T>) =>
 function clientsOf(cluster: TestCluster, node = cluster.node(1), token = cluster.rootToken) {
   const ca = readFileSync(cluster.caFile, 'utf8');
   return Array.from({ length: CLIENTS }, () => {
-    const agent = new Agent({ ca, keepAlive: true, checkServerIdentity: () => undefined });
+    const agent = new Agent({
+      ca,
+      keepAlive: true,
+      maxSockets: 1,
+      checkServerIdentity: () => undefined,
+    });
     onTestFinished(() => agent.destroy());
     return async (line: string, body?: object, more: Readonly<Record<string, string>> = {}) => {
       const [method, path] = line.split(' ');
@@ -269,3 +275,69 @@ test.runIf(canFillDisk)(
     await cluster.untilWorkersServe();
   },
 );
+
+test('a worker starts under load, and stops when it is quiet without cutting a request or a stream', async () => {
+  const loadFile = join(temporaryFolder(), 'load');
+  const pretend = (load: string) => writeFileSync(loadFile, load);
+  pretend('neither');
+  const environment = {
+    NODE_OPTIONS: `--import=${import.meta.resolve('../harness/pretended-load.mjs')}`,
+    PRETENDED_LOAD: loadFile,
+    STRONGROOM_TEST_THROUGH_WORKER: '',
+  };
+  await using cluster = await TestCluster.start({ voters: 1, environment });
+  const node = cluster.node(1);
+  const client = await cluster.client();
+  await times(SECRETS, (at) => client.kv.put(`s${at}`, { value: 'x' }));
+  const clients = clientsOf(cluster);
+  let isOver = false;
+  const reading = readUntil(clients, () => isOver);
+  const long = { timeout: 60_000 };
+  const untilWorkerReads = async () => {
+    const before = await node.workerReads();
+    await expect.poll(() => node.workerReads(), long).toBeGreaterThan(before + 100);
+  };
+  pretend('busy');
+  await untilWorkerReads();
+  const workers = workersOf(node);
+  expect(workers).toHaveLength(1);
+
+  // Each stream has its own connection, so some are at the worker.
+  const streams = await times(CLIENTS, async () => {
+    const sent = request(`https://${node.ready.apiAddress}/v1/sys/monitor`, {
+      ca: readFileSync(cluster.caFile, 'utf8'),
+      checkServerIdentity: () => undefined,
+      headers: { 'x-vault-token': cluster.rootToken },
+      agent: false,
+    });
+    const [stream] = (await once(sent.end(), 'response')) as [IncomingMessage];
+    return stream.on('error', () => {}).resume();
+  });
+  pretend('quiet');
+  // The readers have left if the main process answers all of them.
+  const workerReadsOfRound = async () => {
+    const before = await node.workerReads();
+    await statusesOf(clients, 'GET secret/data/s0');
+    return (await node.workerReads()) - before;
+  };
+  await expect.poll(workerReadsOfRound, long).toBe(0);
+
+  // The streams have kept the worker alive, and it is used again, even without memory for another.
+  pretend('busy, and without memory');
+  await untilWorkerReads();
+  expect(workersOf(node)).toEqual(workers);
+
+  const reads = await node.workerReads();
+  expect(streams.filter(({ readable }) => readable)).toHaveLength(CLIENTS);
+  for (const stream of streams) stream.destroy();
+  pretend('quiet');
+  await expect.poll(() => workersOf(node), long).toEqual([]);
+  await expect.poll(() => existsSync(join(node.dataDir, 'workers', '1')), long).toBe(false);
+  expect(await node.workerReads()).toBeGreaterThan(reads);
+
+  pretend('busy');
+  await untilWorkerReads();
+  isOver = true;
+  expect([...(await reading)]).toEqual([200]);
+  expect(await node.log()).not.toContain('A worker has ended');
+});

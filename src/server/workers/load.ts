@@ -17,9 +17,20 @@ const ROUNDS = 10;
 /** A worker applies every write of the cluster and answers none, so it needs this many requests for each to pay off. */
 const REQUESTS_PER_WRITE_MIN = 2;
 
+/** Below this share of its time, a worker is quiet. */
+const QUIET = 0.1;
+/** How long it must be quiet on average before it can go. A new one would have to copy the state again. */
+const QUIET_MS = 300_000;
+
+/** How long the event loop of a process has waited and worked, in milliseconds. */
+export interface LoopTimes {
+  readonly idle: number;
+  readonly active: number;
+}
+
 /** Counters of this process and its machine. Times are in milliseconds. */
 export interface LoadSample {
-  readonly loop: { readonly idle: number; readonly active: number };
+  readonly loop: LoopTimes;
   readonly machine: { readonly idle: number; readonly all: number };
   readonly freeBytes: number;
   /** The requests that have arrived at this process. */
@@ -40,26 +51,63 @@ export function sampleLoad(counts: Pick<LoadSample, 'requests' | 'writes'>): Loa
 export class Load {
   #before: LoadSample | undefined;
   #busyRounds = 0;
+  #helpfulRounds = 0;
 
   /** How many processes of this node can work at the same time. */
   static get processesMax(): number {
     return availableParallelism();
   }
 
+  /** Whether this process has been busy in the last checks, whatever the machine has left. */
+  get isBusy(): boolean {
+    return this.#busyRounds >= ROUNDS;
+  }
+
   /** Whether another worker should be started. Call it once a second. */
   needsWorker(now: LoadSample): boolean {
-    const isHelpful = this.#before !== undefined && wouldHelp(this.#before, now);
+    const before = this.#before ?? now;
     this.#before = now;
-    this.#busyRounds = isHelpful ? this.#busyRounds + 1 : 0;
-    if (this.#busyRounds < ROUNDS || now.freeBytes < MEMORY_BYTES_MIN) return false;
-    this.#busyRounds = 0;
+    const { activeMs, allMs } = spent(before.loop, now.loop);
+    this.#busyRounds = activeMs > BUSY * allMs ? this.#busyRounds + 1 : 0;
+    this.#helpfulRounds = wouldHelp(before, now) ? this.#helpfulRounds + 1 : 0;
+    if (this.#helpfulRounds < ROUNDS || now.freeBytes < MEMORY_BYTES_MIN) return false;
+    this.#helpfulRounds = 0;
     return true;
   }
 }
 
+/** Finds out whether a worker has had little to do. It takes an average, because an idle process has short peaks, too. */
+export class QuietWatch {
+  #start: LoopTimes | undefined;
+  #wasQuiet = false;
+
+  /** Whether the last period was quiet. */
+  get wasQuiet(): boolean {
+    return this.#wasQuiet;
+  }
+
+  note(now: LoopTimes): void {
+    this.#start ??= now;
+    const { activeMs, allMs } = spent(this.#start, now);
+    // A period also ends as soon as it can no longer be quiet, so that the next one begins near the end of a burst.
+    if (allMs < QUIET_MS && activeMs < QUIET * QUIET_MS) return;
+    this.#start = now;
+    this.#wasQuiet = activeMs < QUIET * allMs;
+  }
+
+  reset(): void {
+    this.#start = undefined;
+    this.#wasQuiet = false;
+  }
+}
+
+function spent(before: LoopTimes, now: LoopTimes) {
+  const activeMs = now.active - before.active;
+  return { activeMs, allMs: activeMs + now.idle - before.idle };
+}
+
 function wouldHelp(before: LoadSample, now: LoadSample): boolean {
-  const activeMs = now.loop.active - before.loop.active;
-  const allMs = activeMs + now.loop.idle - before.loop.idle;
+  const { activeMs, allMs } = spent(before.loop, now.loop);
   const idleMs = now.machine.idle - before.machine.idle;
   return (
     activeMs > (idleMs >= allMs ? BUSY : SATURATED) * allMs &&

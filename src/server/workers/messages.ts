@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { AsideIdentity, NodeFacts, ServerIdentity } from '../../api/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import type { LoopTimes } from './load.ts';
 
 /** The first message to a worker. */
 export interface WorkerStart {
@@ -58,6 +59,8 @@ export type ToWorker =
   | { readonly kind: 'random'; readonly bytes: Uint8Array }
   | { readonly kind: 'cut'; readonly id: number }
   | { readonly kind: 'metrics' }
+  /** Makes the worker's clients reconnect, without losing a request. */
+  | { readonly kind: 'shed' }
   | { readonly kind: 'stop'; readonly graceMs: number };
 
 export type FromWorker =
@@ -70,7 +73,7 @@ export type FromWorker =
   /** A line for the log of the node, as JSON. */
   | { readonly kind: 'log'; readonly line: string }
   /** A heartbeat, sent every second. A worker that stops it is ended, because its clients would wait forever. */
-  | { readonly kind: 'alive' }
+  | { readonly kind: 'alive'; readonly loop?: LoopTimes }
   | { readonly kind: 'metrics'; readonly metrics: readonly object[] };
 
 /** The methods that workers call at the main process, besides those of nodes. */

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { type Deferred, deferred, forkProgram, systemClock } from '../../lib/index.ts';
+import { QuietWatch } from './load.ts';
 import type { Address, FromWorker, RootKey, ToWorker } from './messages.ts';
 
 /** Timeout for a worker's metrics. Prometheus usually waits ten seconds for all of them. */
@@ -30,6 +31,7 @@ export class WorkerProcess {
   #pendingMetrics: Deferred<void> | undefined;
   /** Number of consecutive checks in which the worker has sent nothing. */
   #silentRounds = 0;
+  readonly quiet = new QuietWatch();
   /** Resolves with the exit status. */
   readonly ended: Promise<number | null>;
 
@@ -159,7 +161,7 @@ export class WorkerProcess {
 
   #hear(message: Exclude<FromWorker, { readonly kind: 'ready' | 'log' }>): void {
     this.#silentRounds = 0;
-    if (message.kind === 'alive') return;
+    if (message.kind === 'alive') return message.loop && this.quiet.note(message.loop);
     if (message.kind === 'sealed') return this.#sealings.shift()?.resolve();
     if (message.kind === 'metrics') {
       this.#metrics = message.metrics;

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { type ApiServer, createApiServer, PortIdentity } from '../../api/index.ts';
 import { loadSodium } from '../../barrier/index.ts';
@@ -68,6 +69,7 @@ export class Worker {
   readonly #sockets = new Map<number, Socket>();
   readonly #shown: { facts: WorkerFacts };
   readonly #healthListeners: Set<() => void>;
+  readonly #reportNow: () => Promise<unknown>;
 
   private constructor(
     deps: WorkerDeps,
@@ -78,6 +80,7 @@ export class Worker {
       readonly keyRandom: MixedRandom;
       readonly shown: { facts: WorkerFacts };
       readonly healthListeners: Set<() => void>;
+      readonly reportNow: () => Promise<unknown>;
     },
   ) {
     this.#deps = deps;
@@ -87,6 +90,7 @@ export class Worker {
     this.#keyRandom = made.keyRandom;
     this.#shown = made.shown;
     this.#healthListeners = made.healthListeners;
+    this.#reportNow = made.reportNow;
   }
 
   static async start(
@@ -187,12 +191,12 @@ export class Worker {
       metrics,
     });
     follower.start();
-    report(jobs, { link, deliveries, own });
+    const reportNow = report(jobs, { link, deliveries, own });
     new BackgroundJob(jobs, {
       name: 'worker-alive',
       everyMs: ALIVE_MS,
       run() {
-        deps.sendToMain({ kind: 'alive' });
+        deps.sendToMain({ kind: 'alive', loop: performance.eventLoopUtilization() });
         // The clients reconnect, and the main process keeps them.
         if (own.reportsAllowances()) api.shed(1);
       },
@@ -205,7 +209,8 @@ export class Worker {
       );
     while (!(await isComplete())) await sleep(clock, PROBE_MS);
     const { identity } = first;
-    return new Worker(deps, { api, identity, keyring, keyRandom, shown, healthListeners });
+    const made = { api, identity, keyring, keyRandom, shown, healthListeners, reportNow };
+    return new Worker(deps, made);
   }
 
   receive(message: Exclude<ToWorker, WorkerStart>, socket?: Socket): void {
@@ -235,8 +240,14 @@ export class Worker {
           this.#deps.sendToMain({ kind: 'metrics', metrics });
         });
         break;
+      case 'shed':
+        this.#api.shed(1);
+        break;
       case 'stop':
-        void this.#api.stop(message.graceMs).then(() => this.#deps.end('stopped'));
+        void this.#api
+          .stop(message.graceMs)
+          .then(this.#reportNow)
+          .then(() => this.#deps.end('stopped'));
         break;
     }
   }
@@ -269,7 +280,10 @@ export class Worker {
   }
 }
 
-/** Sends this worker's observations to the main process, which reports them with its own. */
+/**
+ * Sends this worker's observations to the main process, which reports them with its own.
+ * @returns a function that sends the latest ones at once. It never fails.
+ */
 function report(
   jobs: ConstructorParameters<typeof BackgroundJob>[0],
   {
@@ -281,28 +295,32 @@ function report(
     readonly deliveries: Deliveries;
     readonly own: Pick<RunningVault, 'ruleUses' | 'traffic'>;
   },
-): void {
+): () => Promise<unknown> {
   const send = (operation: string, content: unknown) =>
     link.request(operation, utf8Bytes(JSON.stringify(content)));
-  new BackgroundJob(jobs, {
-    name: 'worker-deliveries',
-    everyMs: DELIVERIES_MS,
-    async run() {
-      const taken = deliveries.take(DELIVERIES_MAX);
-      if (taken.length > 0) await send('deliveries', taken);
+  const reports = [
+    {
+      name: 'worker-deliveries',
+      everyMs: DELIVERIES_MS,
+      async run() {
+        const taken = deliveries.take(DELIVERIES_MAX);
+        if (taken.length > 0) await send('deliveries', taken);
+      },
     },
-  });
-  new BackgroundJob(jobs, {
-    name: 'worker-traffic',
-    everyMs: TRAFFIC_MS,
-    async run() {
-      const rows = own.traffic.take();
-      if (rows.length > 0) await send('traffic', rows);
+    {
+      name: 'worker-traffic',
+      everyMs: TRAFFIC_MS,
+      async run() {
+        const rows = own.traffic.take();
+        if (rows.length > 0) await send('traffic', rows);
+      },
     },
-  });
-  new BackgroundJob(jobs, {
-    name: 'worker-rule-uses',
-    everyMs: RULE_USES_MS,
-    run: () => reportRuleUses(own.ruleUses, (uses) => send('rule-uses', uses)),
-  });
+    {
+      name: 'worker-rule-uses',
+      everyMs: RULE_USES_MS,
+      run: () => reportRuleUses(own.ruleUses, (uses) => send('rule-uses', uses)),
+    },
+  ];
+  for (const options of reports) new BackgroundJob(jobs, options);
+  return () => Promise.allSettled(reports.map((one) => one.run()));
 }

@@ -26,6 +26,9 @@
  *   the monotonic clock. If that runs fast, a worker is killed early, which only closes connections. Tokens expire by
  *   the main process's time (docs/clocks.md), which a worker learns within a second.
  *
+ * A worker that has had little to do gets no further clients, and is stopped after its last connection has closed.
+ * Until then it follows the log and orders to seal like any other. So it cuts no request, whenever that is decided.
+ *
  * The price is that each worker has the root key: see "Workers get the root key" in docs/security-model.md.
  */
 
@@ -53,7 +56,7 @@ const REST_MS = 5_000;
 const SILENT_ROUNDS_MAX = 10;
 /** The share of the main process's time that a busy worker takes, mostly for its audit records. */
 const WORKER_COST = 0.3;
-/** Time for the requests of a worker that is stopped for lack of space. */
+/** Time for the requests of a worker that is stopped while the node runs. */
 const GRACE_MS = 3_000;
 const MIB = 1024 * 1024;
 
@@ -91,8 +94,8 @@ export class Workers implements AsyncDisposable {
   /** For tests of the API: the node has a worker, and passes every client to it. */
   readonly #passesAll = process.env['STRONGROOM_TEST_THROUGH_WORKER'] === '1';
   #lacksSpace = false;
-  /** The wanted number of workers. */
-  #wanted: number;
+  /** The numbers of the workers that should run. */
+  readonly #wanted = new Set<number>();
   #facts = '';
   /** The final metrics of workers that have exited. */
   #countedBefore: readonly object[] = [];
@@ -104,7 +107,8 @@ export class Workers implements AsyncDisposable {
     this.#foundation = foundation;
     this.#deps = deps;
     const { processes } = foundation.config;
-    this.#wanted = Math.max(Number(this.#passesAll), processes === 'auto' ? 0 : processes - 1);
+    const count = Math.max(Number(this.#passesAll), processes === 'auto' ? 0 : processes - 1);
+    for (let number = 1; number <= count; number++) this.#wanted.add(number);
     readsOfWorkers(foundation.metrics).add(0);
     this.#stops = [
       deps.seal.onUnsealed((key, id) => {
@@ -152,14 +156,16 @@ export class Workers implements AsyncDisposable {
     // Only the main process knows what is left of a rate quota.
     if (this.#deps.vault.reportsAllowances()) return false;
     let least: WorkerProcess | undefined;
-    let passedOn = 0;
+    let [passedOn, serving] = [0, 0];
     for (const process of this.#processes.values()) {
       passedOn += process.clients;
+      if (this.#isSpare(process)) continue;
+      serving++;
       if (process.isReady && process.clients < (least?.clients ?? Number.POSITIVE_INFINITY))
         least = process;
     }
     // Every worker waits for the main process, so the main process takes only the clients that it has time for.
-    const mainShare = 1 - WORKER_COST * this.#processes.size;
+    const mainShare = 1 - WORKER_COST * serving;
     if (least === undefined) return false;
     if (!this.#passesAll && gate.size - passedOn <= mainShare * least.clients) return false;
     this.#gate = gate;
@@ -199,20 +205,60 @@ export class Workers implements AsyncDisposable {
       process.kill();
     }
     if (this.#root === undefined) return;
-    const isMore = this.#processes.size + 1 < Load.processesMax;
-    if (this.#mayGrow && isMore && this.#needsWorker() && (await this.#hasSpace())) {
-      this.#wanted = this.#processes.size + 1;
-      log.info(
-        { processes: this.#wanted + 1 },
-        'Starting another process, because this one is busy',
-      );
-    }
-    for (let number = 1; number <= this.#wanted; number++) {
+    if (this.#mayGrow) await this.#grow();
+    this.#retire();
+    for (const number of this.#wanted) {
       const isResting = (this.#restingUntilMs.get(number) ?? 0) > clock.monotonicMs();
       if (this.#processes.has(number) || isResting) continue;
       if (await this.#hasSpace()) await this.#start(number);
       else this.#restingUntilMs.set(number, clock.monotonicMs() + REST_MS);
     }
+  }
+
+  /** Adds a worker if the node is busy. Spare ones that still run are used first. */
+  async #grow(): Promise<void> {
+    const wanted = this.#wanted;
+    const needsWorker = this.#needsWorker();
+    const spares = this.#spares.length;
+    // A busy node keeps even workers that get no clients, because it would only start them again.
+    if (this.#load.isBusy) for (const process of this.#all) process.quiet.reset();
+    if (this.#load.isBusy && spares > 0) return this.#deps.api().shed(spares / (wanted.size + 1));
+    // While a worker is being stopped or waits for its restart, the two sizes differ.
+    const hasRoom = wanted.size === this.#processes.size && wanted.size + 1 < Load.processesMax;
+    if (!needsWorker || !hasRoom || !(await this.#hasSpace())) return;
+    let number = 1;
+    while (wanted.has(number) || this.#processes.has(number)) number++;
+    wanted.add(number);
+    this.#foundation.log.info(
+      { processes: wanted.size + 1 },
+      'Starting another process, because this one is busy',
+    );
+  }
+
+  /** Moves clients away from spare workers, and stops those that have none left. */
+  #retire(): void {
+    for (const [worker, process] of this.#spares) {
+      if (process.clients > 0) {
+        process.send({ kind: 'shed' });
+        continue;
+      }
+      this.#wanted.delete(worker);
+      this.#foundation.log.info({ worker }, 'Stopping a worker, because it has little to do');
+      // Not awaited, because the other workers need their checks and facts meanwhile.
+      void process.metrics().then(() => process.stop(GRACE_MS));
+    }
+  }
+
+  /** The spare workers that aren't being stopped yet, with their numbers. */
+  get #spares(): readonly (readonly [number, WorkerProcess])[] {
+    return [...this.#processes].filter(
+      ([number, process]) => this.#wanted.has(number) && this.#isSpare(process),
+    );
+  }
+
+  /** Whether a worker that started by itself has had so little to do that it should go. */
+  #isSpare(process: WorkerProcess): boolean {
+    return process.quiet.wasQuiet && this.#mayGrow && !this.#passesAll;
   }
 
   /** Whether the disk has space for another copy of the state, besides those that are being made. */
@@ -272,7 +318,7 @@ export class Workers implements AsyncDisposable {
           folder,
           socket: this.#port.path,
           readSocket: this.#port.readPath,
-          processes: this.#wanted + 1,
+          processes: this.#wanted.size + 1,
           clientCa: this.#deps.clientCa,
         },
         ...this.#identityNow(),
@@ -282,7 +328,7 @@ export class Workers implements AsyncDisposable {
         if (this.#root !== undefined) started.unseal(this.#root);
         // Long-lived connections are all at the main process, so some are closed to reach the new worker.
         if (this.#passesAll) this.#deps.api().shed(1);
-        else if (config.processes === 'auto') this.#deps.api().shed(1 / (this.#wanted + 1));
+        else if (config.processes === 'auto') this.#deps.api().shed(1 / (this.#wanted.size + 1));
         log.info({ worker: number }, 'A worker serves clients, too');
       },
       onGreeted: (from) => this.#gate?.greeted(from),
@@ -297,7 +343,8 @@ export class Workers implements AsyncDisposable {
       this.#countedBefore = grownTogether(this.#countedBefore, counted);
       this.#processes.delete(number);
       this.#restingUntilMs.set(number, clock.monotonicMs() + REST_MS);
-      if (!this.#isStopping) log.warn({ worker: number, status }, 'A worker has ended');
+      if (!this.#isStopping && (this.#wanted.has(number) || status !== 0))
+        log.warn({ worker: number, status }, 'A worker has ended');
     });
   }
 

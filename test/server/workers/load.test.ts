@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Load } from '../../../src/server/workers/load.ts';
+import { Load, QuietWatch } from '../../../src/server/workers/load.ts';
 
 const reading = { busy: 0.98, idle: 0.4, requests: 8000, writes: 100, freeBytes: 2 ** 32 };
 
@@ -36,4 +36,30 @@ test.each([
   ['it is busy without any requests', { requests: 0, writes: 0 }],
 ])('a node gets no worker if %s', (_, load) => {
   expect(growsAfter(load)).toEqual([]);
+});
+
+/** The seconds at which a worker counts as quiet, if it works for this share of each second. */
+function quietAt(seconds: number, busyAt: (second: number) => number): number[] {
+  const watch = new QuietWatch();
+  let active = 0;
+  return Array.from({ length: seconds }, (_, second) => second).filter((second) => {
+    active += busyAt(second) * 1000;
+    watch.note({ active, idle: (second + 1) * 1000 - active });
+    return watch.wasQuiet;
+  });
+}
+
+test('a worker is quiet after five minutes, in spite of short peaks', () => {
+  expect(quietAt(302, (second) => (second % 60 === 0 ? 1 : 0.01))).toEqual([300, 301]);
+});
+
+test('a quiet worker stops being quiet within half a minute of full load', () => {
+  expect(quietAt(400, (second) => (second > 300 ? 1 : 0)).at(-1)).toBe(329);
+});
+
+test('a worker is quiet at most five minutes after a burst, but never under moderate load', () => {
+  const [quiet] = quietAt(600, (second) => (second < 100 ? 1 : 0.01));
+  expect(quiet).toBeGreaterThan(370);
+  expect(quiet).toBeLessThanOrEqual(400);
+  expect(quietAt(3_000, () => 0.12)).toEqual([]);
 });
