@@ -84,6 +84,8 @@ await cluster.reconfigure((config) => ({ ...config, raft: { ...config.raft, leas
 ours = await ourLeader();
 await load(ours, 'http.get', IN_FLIGHT, 5 * ROUND_SECONDS);
 await compareInRounds('the same with leaseReads', 'http.get', 1, 'p50Ms');
+// The nodes have not written since their restart, and V8 takes half a minute to optimise that code.
+for (const side of [theirs, ours]) await load(side, 'http.put', IN_FLIGHT, 10 * ROUND_SECONDS);
 await compareInRounds(
   `writes a second, ${IN_FLIGHT} in flight`,
   'http.put',
