@@ -161,7 +161,10 @@ export class WorkerProcess {
 
   #hear(message: Exclude<FromWorker, { readonly kind: 'ready' | 'log' }>): void {
     this.#silentRounds = 0;
-    if (message.kind === 'alive') return message.loop && this.quiet.note(message.loop);
+    if (message.kind === 'alive') {
+      if (message.loop !== undefined) this.quiet.note(message.loop);
+      return;
+    }
     if (message.kind === 'sealed') return this.#sealings.shift()?.resolve();
     if (message.kind === 'metrics') {
       this.#metrics = message.metrics;

@@ -27,7 +27,7 @@
  *   the main process's time (docs/clocks.md), which a worker learns within a second.
  *
  * A worker that has had little to do gets no further clients, and is stopped after its last connection has closed.
- * Until then it follows the log and orders to seal like any other. So it cuts no request, whenever that is decided.
+ * Until then it follows the log and orders to seal like any other. So stopping it cuts no request.
  *
  * The price is that each worker has the root key: see "Workers get the root key" in docs/security-model.md.
  */
@@ -157,9 +157,10 @@ export class Workers implements AsyncDisposable {
     if (this.#deps.vault.reportsAllowances()) return false;
     let least: WorkerProcess | undefined;
     let [passedOn, serving] = [0, 0];
-    for (const process of this.#processes.values()) {
+    for (const [number, process] of this.#processes) {
       passedOn += process.clients;
-      if (this.#isSpare(process)) continue;
+      // A worker that is being stopped is no longer spare if the node has become busy meanwhile.
+      if (this.#isSpare(process) || !this.#wanted.has(number)) continue;
       serving++;
       if (process.isReady && process.clients < (least?.clients ?? Number.POSITIVE_INFINITY))
         least = process;
