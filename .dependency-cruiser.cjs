@@ -108,7 +108,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   // The host of external plug-ins needs as much of the core as features do.
-  'plugins/external': ['vault', 'formats/x509', 'lib', 'lib/wire', 'lib/telemetry'],
+  'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
     'plugins/external',
     'plugins/account-rotation',

@@ -7,6 +7,7 @@ import {
   type Random,
   StrongroomError,
 } from '../lib/index.ts';
+import { runTask } from '../lib/jobs/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { AuditRecord, AuditSink } from './contract/audit-sink.ts';
 import type { SignedTokenVerifier } from './contract/signed-token-verifier.ts';
@@ -357,10 +358,12 @@ export function createVault<Features extends VaultFeatures>(
     operations,
     features,
     handle: (request) =>
-      // The wish for the leader is checked here, because it is rare and the general path costs each request a promise.
-      request.consistency?.toLeader === undefined
-        ? requests.handle(request)
-        : handleHereOrAtLeader(request, backend, (vaultRequest) => requests.handle(vaultRequest)),
+      runTask(() =>
+        // The wish for the leader is checked here, because it is rare and the general path costs each request a promise.
+        request.consistency?.toLeader === undefined
+          ? requests.handle(request)
+          : handleHereOrAtLeader(request, backend, (vaultRequest) => requests.handle(vaultRequest)),
+      ),
     ruleFor(name, request) {
       const operation = operations.get(name);
       return operation && neededRule(operation, request);
@@ -426,7 +429,7 @@ export function createVault<Features extends VaultFeatures>(
       runner,
     ),
     authorise: (operation, request, payload = {}) =>
-      authoriseStream(deps, operation, request, payload),
+      runTask(() => authoriseStream(deps, operation, request, payload)),
     async bootstrap() {
       const created = await bootstrapVault({
         backend,

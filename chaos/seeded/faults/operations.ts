@@ -20,7 +20,7 @@ export const operationsFaults: readonly SeededFault[] = [
     what: 'now and then a record of a snapshot is not restored',
     patches: [
       {
-        file: 'server/backups/snapshots/snapshot-keeper',
+        file: 'server/backups/snapshots/state-replacement',
         search: 'if (isWithin(stays, key) || ended(key)) continue;',
         replacement:
           'if (isWithin(stays, key) || ended(key) || (key.at(-1) ?? 0) % 8 === 7) continue;',

@@ -1,2 +1,3 @@
 export { BackgroundJob, type NextRound } from './background-job.ts';
 export { type JobDeps, runGuarded } from './run-guarded.ts';
+export { nextTaskGeneration, runTask, taskGeneration } from './task.ts';

@@ -1,5 +1,6 @@
 import { type Cancellation, hasCode, InvariantError, StrongroomError } from '../index.ts';
 import type { Counter, Logger, Metrics } from '../telemetry/index.ts';
+import { runTask } from './task.ts';
 
 export interface JobDeps {
   readonly log: Logger;
@@ -22,8 +23,8 @@ const UNAVAILABLE = [
 ] as const;
 
 /**
- * Runs background work whose failure must not end the node: nobody waits for the result, so a rejection would be
- * unhandled. Failures are logged and counted. Only a broken invariant still stops the process.
+ * Runs background work as a new task. Its failure must not end the node: nobody waits for the result, so a rejection
+ * would be unhandled. Failures are logged and counted. Only a broken invariant still stops the process.
  *
  * @param job its name in the log and in the metric, in lower case with dashes.
  * @param signal failures after it was aborted are ignored.
@@ -36,7 +37,7 @@ export async function runGuarded<T>(
   signal?: Cancellation,
 ): Promise<T | undefined> {
   try {
-    return await work();
+    return await runTask(work);
   } catch (error) {
     if (error instanceof InvariantError) stopProcess(error);
     else if (signal?.aborted !== true) report(deps, job, error);

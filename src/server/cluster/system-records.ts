@@ -1,6 +1,6 @@
 import { systemKey } from '../../barrier/index.ts';
 import type { Cancellation } from '../../lib/index.ts';
-import type { Revision, Store, Transaction, TransactionResult } from '../../store/index.ts';
+import type { Read, Revision, Store, Transaction, TransactionResult } from '../../store/index.ts';
 
 /** The range of keys of all records whose names begin with `prefix`. */
 export function systemRange(prefix: string): {
@@ -12,6 +12,18 @@ export function systemRange(prefix: string): {
   const end = Uint8Array.from(start);
   end[end.length - 1] = (end.at(-1) ?? 0) + 1;
   return { start, end };
+}
+
+export function hasRecord(store: Store, name: string): boolean {
+  using view = store.view();
+  return view.get(systemKey(name)) !== undefined;
+}
+
+/** The condition that a record stays as it is now, or stays absent. */
+export function unchanged(store: Store, name: string): Read {
+  using view = store.view();
+  const key = systemKey(name);
+  return { key, revision: view.get(key)?.revision ?? (0 as Revision) };
 }
 
 export interface SystemRecord {

@@ -1,9 +1,8 @@
 import { systemKey } from '../../barrier/index.ts';
 import { type Cancellation, type Clock } from '../../lib/index.ts';
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
-import type { Revision } from '../../store/index.ts';
 import { type Census, isUnused, KEYRING_RECORD, rewrapSweeper } from '../../vault/index.ts';
-import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
+import { unchanged } from '../cluster/system-records.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 import { sealedRecords } from './sealed-records.ts';
@@ -14,7 +13,7 @@ const BYTES_PER_SECOND = 32 * 1024 * 1024;
 const DAMAGED_REST_MS = 600_000;
 const NOTHING: Census = new Map();
 
-type Parts = Pick<Foundation, 'participation' | 'store' | 'records' | 'log'> & {
+type Parts = Pick<Foundation, 'participation' | 'store' | 'log'> & {
   readonly clock: Clock;
   readonly metrics: Metrics;
 };
@@ -60,7 +59,7 @@ export class EpochSweep {
   }
 
   #sweeper(barrier: NonNullable<ReturnType<KeyringKeeper['barrier']>>) {
-    const { participation, store, records, clock, log, metrics } = this.#parts;
+    const { participation, store, clock, log, metrics } = this.#parts;
     return rewrapSweeper({
       view: () => store.view(),
       barrier,
@@ -68,12 +67,8 @@ export class EpochSweep {
         key: systemKey(name),
         location: place,
       })),
-      // A restore brings another keyring, which cannot open what is sealed under this one's epochs.
-      guards: () =>
-        [KEYRING_RECORD, RESTORING_RECORD].map((name) => ({
-          key: systemKey(name),
-          revision: records.get(name)?.revision ?? (0 as Revision),
-        })),
+      // Another leader may have dropped the epoch under which this one seals.
+      guards: () => [unchanged(store, KEYRING_RECORD)],
       commit: (transaction, limit) => participation.commit(transaction, limit),
       onCensus: (census) => this.#updateMetrics(census),
       clock,

@@ -50,7 +50,6 @@ import {
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../vault/index.ts';
-import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
 const CONFLICTS_MAX = 20;
@@ -228,9 +227,8 @@ export class NamespaceKeys {
   async #change(plan: (keyring: Keyring) => Changes): Promise<Changes> {
     const { records } = this.#deps;
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
-      if (records.get(RESTORING_RECORD) !== undefined) throw restoring();
       const changes = this.#inspect(plan);
-      const expected = new Map([[RESTORING_RECORD, ABSENT]]);
+      const expected = new Map<string, Revision>();
       for (const name of [KEYRING_RECORD, ...changes.keys()]) {
         expected.set(name, records.get(name)?.revision ?? ABSENT);
       }
@@ -255,13 +253,6 @@ export class NamespaceKeys {
 /** The namespaces whose keys are still to be moved out of the keyring, in hex. */
 function movable({ namespaces }: Keyring): readonly string[] {
   return namespaces.filter((uuid) => uuid !== ROOT_UUID);
-}
-
-function restoring(): StrongroomError {
-  return new StrongroomError(
-    'cluster.restoring',
-    'Cannot change the keys of namespaces: a snapshot is being restored, or a restore was interrupted and must be run again',
-  );
 }
 
 function keptChanging(): StrongroomError {

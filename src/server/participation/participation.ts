@@ -43,8 +43,10 @@ export interface Participation extends AsyncDisposable {
   whenLeaderKnown(signal: Cancellation, fallback: LeaderFallback): Promise<number>;
   /** Another node to try after those in `tried` found no leader; undefined if none is known. */
   anotherWay(tried: ReadonlySet<number>): number | undefined;
-  /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
+  /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`, `cluster.restoring` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
+  /** Returns the `commit` for one attempt to restore a snapshot, which alone passes the `RestoreFence`. */
+  admitRestore(): Participation['commit'];
   /** Resolves once the local state is as fresh as `consistency` requires. */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
   /** The commit index at the time of the call or later, confirmed by a quorum. */

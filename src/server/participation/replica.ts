@@ -85,9 +85,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
       );
     },
     anotherWay: anyVoter,
-    commit() {
-      throw new StrongroomError('raft.not-leader', 'A read replica does not accept writes itself');
-    },
+    commit: refuseWrite,
+    admitRestore: refuseWrite,
     freshen: (consistency, signal) => gate.ready(consistency, signal),
     position() {
       const { state, sourceCommit, appliedIndex } = follower.status();
@@ -117,4 +116,8 @@ function sourcesOf({ config, identity, members }: ParticipationOptions) {
     const address = members.peerAddressOf(node);
     return address === undefined ? [] : [{ node: node as NodeId, address }];
   });
+}
+
+function refuseWrite(): never {
+  throw new StrongroomError('raft.not-leader', 'A read replica does not accept writes itself');
 }

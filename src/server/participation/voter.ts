@@ -19,7 +19,8 @@ import {
   startRaftNode,
 } from '../../raft/index.ts';
 import { ConsistencyGate, FeedServer, Freshness, raftSource } from '../../replication/index.ts';
-import { encodeTransaction, type Store, type TransactionResult } from '../../store/index.ts';
+import { encodeTransaction, type Store } from '../../store/index.ts';
+import { RestoreFence } from '../backups/snapshots/restore-fence.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
@@ -105,6 +106,11 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   if (identity.founder) await noteFounded(config.dataDir);
   if (lately !== undefined) void recallRequests(raft, store, lately, log);
   const leadership = new Leadership(raft, store, clock, options);
+  const fence = new RestoreFence({
+    store,
+    propose: (transaction, signal) => raft.propose(encodeTransaction(transaction), { signal }),
+    readyTerm: () => (leadership.isReady ? raft.leadingTerm : undefined),
+  });
   const readIndex = async (signal: Cancellation) => (await raft.readIndex({ signal })) as number;
   const freshness = new Freshness({
     store,
@@ -147,10 +153,8 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     whenLeaderKnown: (signal, fallback) => leadership.whenKnown(signal, fallback),
     anotherWay: (tried) =>
       leadership.leader === 0 || tried.has(leadership.leader) ? undefined : leadership.leader,
-    async commit(transaction, signal) {
-      const { result } = await raft.propose(encodeTransaction(transaction), { signal });
-      return result as TransactionResult;
-    },
+    commit: fence.commit,
+    admitRestore: () => fence.admitRestore(),
     freshen: (consistency, signal) => gate.ready(consistency, signal),
     position: () => position.position(),
     feedWorkers: (port) => feedWorkers(port, feed, log),
@@ -160,6 +164,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
       leadership[Symbol.dispose]();
       position[Symbol.dispose]();
       await raft.stop();
+      fence[Symbol.dispose]();
       transport.close();
       await freshness[Symbol.asyncDispose]();
     },

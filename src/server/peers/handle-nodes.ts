@@ -1,5 +1,6 @@
 import { openNodePipeline, type RequestingNode, type StreamingCall } from '../../api/index.ts';
 import { type Clock, equalBytes, StrongroomError } from '../../lib/index.ts';
+import { runTask } from '../../lib/jobs/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { internal, type messages, methods } from '../../lib/wire/index.ts';
 import { acceptHello, type NodeId, refusalStatus, type SelfIdentity } from '../../raft/index.ts';
@@ -89,7 +90,7 @@ async function answerItself(
   try {
     const request = decodePeerRequest(call.request);
     requireRight(deps.members.get(from.node), request.kind, from.hasKeys);
-    return encodeJson(await handlePeer(deps.handlers, from, request));
+    return encodeJson(await runTask(() => handlePeer(deps.handlers, from, request)));
   } catch (error) {
     if (error instanceof StrongroomError)
       deps.log.info({ from: from.node, code: error.code }, 'Refused another node');

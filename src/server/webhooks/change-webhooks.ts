@@ -9,6 +9,7 @@ import {
   utf8Bytes,
   utf8Text,
 } from '../../lib/index.ts';
+import { runTask } from '../../lib/jobs/index.ts';
 import type { Counter, Logger } from '../../lib/telemetry/index.ts';
 import { type ReceiverAddress, sendByPost } from '../../plugins/audit/index.ts';
 import { addressOf } from '../audit/audit-targets.ts';
@@ -111,12 +112,15 @@ async function runWebhook(
   const { clock, log } = parts;
   for (let failures = 1; !signal.aborted; failures++) {
     try {
-      await sendChanges(parts, hook, address, signal, () => {
-        failures = 0;
-      });
+      await runTask(() =>
+        sendChanges(parts, hook, address, signal, () => {
+          failures = 0;
+        }),
+      );
     } catch (error) {
       if (signal.aborted) return;
-      if (hasCode(error, 'store.compacted')) await reportGap(parts, hook, address, signal);
+      if (hasCode(error, 'store.compacted'))
+        await runTask(() => reportGap(parts, hook, address, signal));
       else if (failures === 1 && !hasCode(error, 'seal.sealed', 'raft.not-leader'))
         log.warn({ webhook: hook.name, error: String(error) }, 'Cannot report changed secrets yet');
     }

@@ -8,6 +8,7 @@ import {
   type StreamCaller,
 } from '../../api/index.ts';
 import { type Cancellation, deferred, StrongroomError } from '../../lib/index.ts';
+import { runTask } from '../../lib/jobs/index.ts';
 import { type RunningVault, withEnd } from '../../vault/index.ts';
 import type { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import { archived } from '../backups/snapshots/snapshot-archive.ts';
@@ -97,7 +98,7 @@ export function openApi(
   const { vault, gate } = deps;
   const keeper = new SnapshotKeeper({
     store,
-    commit: (transaction, signal) => participation.commit(transaction, signal),
+    admit: () => participation.admitRestore(),
     clusterId: identity.clusterId,
     folder: config.dataDir,
     survival: {
@@ -106,7 +107,7 @@ export function openApi(
       survives: (key, type, nowMs) =>
         gate.duringRestore(() => vault.survival.survives(key, type, nowMs)),
       spendable: () => vault.survival.spendable(),
-      counters: () => vault.survival.counters(),
+      counters: () => gate.duringRestore(() => vault.survival.counters()),
       continueCounters: (...parts) => vault.survival.continueCounters(...parts),
     },
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
@@ -132,35 +133,36 @@ export function openApi(
       const file = keeper.save();
       yield* withEnd(form === 'archive' ? archived(file) : file, ended);
     },
-    async restore(caller: StreamCaller, chunks, options) {
-      if (!participation.isLeader()) {
-        throw new StrongroomError(
-          'raft.not-leader',
-          'Cannot restore a snapshot here: only the leader can, so send the request to it directly',
-          { details: { leader: participation.leader() } },
-        );
-      }
-      const { token, signal } = caller;
-      const restored = () =>
-        keeper.restore(chunks, { ...options, token, signal }).catch((error: unknown) => {
-          throw failureOfFile(error);
-        });
-      // While half of a state is here, no token can be looked up. The client that began the restore may continue it.
-      if (keeper.mayContinue(token, options)) {
-        log.warn({}, 'Repeating an interrupted restore');
-        return restored();
-      }
-      const { onWarning: _, ...request } = options;
-      const ended = await vault.authorise('cluster.restoreSnapshot', caller, request);
-      try {
-        const revision = await restored();
-        await ended();
-        return revision;
-      } catch (error) {
-        await ended(error);
-        throw error;
-      }
-    },
+    restore: (caller: StreamCaller, chunks, options) =>
+      runTask(async () => {
+        if (!participation.isLeader()) {
+          throw new StrongroomError(
+            'raft.not-leader',
+            'Cannot restore a snapshot here: only the leader can, so send the request to it directly',
+            { details: { leader: participation.leader() } },
+          );
+        }
+        const { token, signal } = caller;
+        const restored = () =>
+          keeper.restore(chunks, { ...options, token, signal }).catch((error: unknown) => {
+            throw failureOfFile(error);
+          });
+        // While half of a state is here, no token can be looked up. The client that began the restore may continue it.
+        if (keeper.mayContinue(token, options)) {
+          log.warn({}, 'Repeating an interrupted restore');
+          return restored();
+        }
+        const { onWarning: _, ...request } = options;
+        const ended = await vault.authorise('cluster.restoreSnapshot', caller, request);
+        try {
+          const revision = await restored();
+          await ended();
+          return revision;
+        } catch (error) {
+          await ended(error);
+          throw error;
+        }
+      }),
   };
   const facts = () => {
     const members = foundation.members.all();

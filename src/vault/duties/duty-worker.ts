@@ -1,4 +1,4 @@
-import { areaOfKey, kindOfKey } from '../../barrier/index.ts';
+import { areaOfKey, type Barrier, kindOfKey } from '../../barrier/index.ts';
 import { CancelSource, earliestMs, hasCode, StrongroomError } from '../../lib/index.ts';
 import { BackgroundJob, type NextRound, runGuarded } from '../../lib/jobs/index.ts';
 import type { Gauge } from '../../lib/telemetry/index.ts';
@@ -43,6 +43,8 @@ export class DutyWorker {
   /** Background jobs that are running. */
   readonly #runningDuties = new Map<string, Promise<void>>();
   #isStopped = true;
+  /** The barrier under which the lanes were filled. */
+  #barrier: Barrier | undefined;
   /** Aborted when this node stops leading, and when the worker stops. */
   #lead = new CancelSource();
   /** The queue of searches, which run one after another. */
@@ -112,6 +114,10 @@ export class DutyWorker {
     const done = this.#scans.then(async () => {
       if (this.#isStopped) return;
       const isDone = await runGuarded(this.#deps, JOB, async () => {
+        // After a restore, the records in the lanes have other deadlines.
+        const barrier = this.#deps.backend.barrier();
+        if (barrier !== this.#barrier) await this.#dropLanes();
+        this.#barrier = barrier;
         await scan();
         return true;
       });
@@ -124,8 +130,6 @@ export class DutyWorker {
   async #pass(): Promise<void> {
     const { backend } = this.#deps;
     if (!backend.isLeader() || backend.barrier() === undefined) {
-      this.#further = undefined;
-      this.#floorMs = 0;
       await this.#dropLanes();
       return;
     }
@@ -290,6 +294,8 @@ export class DutyWorker {
     this.#leftovers = undefined;
     const lanes = [...this.#lanes.values()];
     this.#lanes.clear();
+    this.#further = undefined;
+    this.#floorMs = 0;
     this.#failing.set(0);
     await Promise.all([leftovers?.stopped(), ...lanes.map((lane) => lane.stop())]);
   }

@@ -61,10 +61,7 @@ beforeEach(async () => {
   await records.write(first, new Map(), signal);
   keyring.open(root);
   const participation = { isLeader: () => true, commit } as unknown as Participation;
-  sweep = new EpochSweep(
-    { participation, store, records, clock, log, metrics: quietMetrics },
-    keyring,
-  );
+  sweep = new EpochSweep({ participation, store, clock, log, metrics: quietMetrics }, keyring);
 });
 afterEach(async () => {
   keyring[Symbol.dispose]();

@@ -1,4 +1,5 @@
 // Everything that a secrets engine or an auth method can request from the node.
+
 import {
   CancelSource,
   invalidRequest,
@@ -7,6 +8,7 @@ import {
   StrongroomError,
   VAULT_SPOKEN,
 } from '../../../lib/index.ts';
+import { runTask } from '../../../lib/jobs/index.ts';
 import {
   activePerson,
   lifeTimes,
@@ -81,7 +83,8 @@ function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<s
         throw new StrongroomError('raft.not-leader', 'This process no longer serves the mount');
       change(storage);
     };
-    await core.runner.run(fenced, { signal: NEVER_CANCELLED });
+    // A restore ends the term, so the plug-in has read nothing of an earlier state.
+    await runTask(() => core.runner.run(fenced, { signal: NEVER_CANCELLED }));
     return {};
   };
   return {

@@ -1,3 +1,4 @@
+import type { Write } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
 import { systemRange } from '../../cluster/system-records.ts';
 import type { StoreRange } from './token-fence.ts';
@@ -7,28 +8,51 @@ export const RESTORING_RECORD = 'cluster/restoring';
 /** The record that each restore writes at its end. Its revision shows a node that was away that there was one. */
 export const RESTORED_RECORD = `${RESTORING_RECORD}/finished`;
 
-/** The records that a restore does not change: the cluster's identity, not its content. */
-const retained = [
+/**
+ * The records with which nodes join, recover, unseal and check each other. They neither follow from the vault's content
+ * nor depend on its keyring, so they may be written during a restore.
+ */
+const operational = [
   'audit/',
-  'cluster/authority',
-  'cluster/ca-key',
   'cluster/hosts/',
-  'cluster/next-ca-key',
   'cluster/next-node',
-  RESTORING_RECORD,
+  'cluster/written-off/',
   'format/',
   'integrity/',
   'join-tokens/',
+  'members/',
+];
+const operationalRanges = [
+  ...operational,
+  'seal/catch-up/',
+  'seal/manual',
+  'seal/pin/',
+  'seal/slots/',
+].map(systemRange);
+
+/** The records that a restore does not take from the snapshot: the cluster's identity, not its content. */
+const retained = [
+  ...operational,
+  'cluster/authority',
+  'cluster/ca-key',
+  'cluster/next-ca-key',
+  RESTORING_RECORD,
   // The keyring is written last, together with everything that is sealed under it.
   KEYRING_RECORD,
-  'members/',
   // The seal stays, because nodes have the present root, and slots that were removed must not open anything again.
   'seal/',
-] as const;
+  'cluster/lift',
+  'cluster/rekey-backup',
+].sort();
 
-/** Returns the key ranges that a restore does not change, sorted. */
+/** Returns the key ranges that a restore does not take from the snapshot, sorted. */
 export function retainedRanges(): readonly StoreRange[] {
   return retained.map(systemRange);
+}
+
+/** Whether a write may pass the fence around a restore. */
+export function isOperational(write: Write): boolean {
+  return write.kind !== 'delete-range' && isWithin(operationalRanges, write.key);
 }
 
 export function isWithin(ranges: readonly StoreRange[], key: Uint8Array): boolean {

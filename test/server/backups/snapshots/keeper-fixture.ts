@@ -4,10 +4,12 @@ import { onTestFinished } from 'vitest';
 import { loadSodium } from '../../../../src/barrier/index.ts';
 import { createPinGuard } from '../../../../src/hsm/index.ts';
 import { SecretBytes, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
+import { runTask } from '../../../../src/lib/jobs/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
+import { RestoreFence } from '../../../../src/server/backups/snapshots/restore-fence.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import {
   type FormatDeps,
@@ -56,8 +58,17 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     return store.apply([entry], membership)[0] as TransactionResult;
   };
   /** A test replaces `commit` to lose or delay the entries of the first keyring and of the seal. */
-  const raft = { commit: async (transaction: Transaction) => apply(transaction) };
-  const commit = (transaction: Transaction) => raft.commit(transaction);
+  const raft = {
+    commit: async (transaction: Transaction) => apply(transaction),
+    term: 1 as number | undefined,
+  };
+  const fence = new RestoreFence({
+    store,
+    propose: async (transaction) => ({ result: await raft.commit(transaction) }),
+    readyTerm: () => raft.term,
+  });
+  // Each write is a task of its own, because a test continues after its restores.
+  const commit = (transaction: Transaction) => runTask(() => fence.commit(transaction, signal));
   const records = new SystemRecords(store, commit);
   const keyringOver = (own: SystemRecords) => {
     const made = new KeyringKeeper({
@@ -106,7 +117,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
   );
   const keeper = new SnapshotKeeper({
     store,
-    commit,
+    admit: () => fence.admitRestore(),
     clusterId: CLUSTER_ID,
     folder,
     takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
@@ -127,6 +138,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     store,
     apply,
     raft,
+    fence,
     commit,
     records,
     keyring,
@@ -139,6 +151,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     seal,
     slot,
     save: async () => (await Readable.from(keeper.save()).toArray()) as Uint8Array[],
-    restore: (file: readonly Uint8Array[]) => keeper.restore(Readable.from(file), asked),
+    restore: (file: readonly Uint8Array[]) =>
+      runTask(() => keeper.restore(Readable.from(file), asked)),
   };
 }

@@ -63,7 +63,7 @@ beforeEach(async () => {
   await commit({ reads: [], writes: [layout] });
   keeper = new SnapshotKeeper({
     store,
-    commit,
+    admit: () => commit,
     clusterId,
     folder: temporaryFolder(),
     takeOver: () => Promise.resolve(new Map()),

@@ -33,7 +33,7 @@ it('a snapshot from before a rotation of the root is readable once it is restore
 
 // The entries begin the restore, clear the state, fill it, and end the restore.
 it.each([0, 1, 2, 3])(
-  'a restore that a rotation of the root overtakes at entry %i leaves a keyring that opens, and can be run again',
+  'a rotation of the root at entry %i of a restore comes first or is refused, and the restored secrets open',
   async (entry) => {
     const { apply, raft, commit, keyring, anotherKeyring, seal, save, restore } =
       await startKeeper();
@@ -41,15 +41,18 @@ it.each([0, 1, 2, 3])(
     await commit({ reads: [], writes: [{ kind: 'put', key: SECRET, value }] });
     const file = await save();
     let count = 0;
+    let rotation: unknown;
     raft.commit = async (transaction) => {
-      if (count++ === entry) await rotateRoot(seal, keyring, { compromise: false });
+      if (count++ === entry)
+        rotation = await rotateRoot(seal, keyring, { compromise: false }).catch(
+          (error: unknown) => error,
+        );
       return apply(transaction);
     };
-    const failure = await restore(file).catch((error: unknown) => error);
-    expect(anotherKeyring().barrier()).toBeDefined();
-    expect(failure).toMatchObject({ code: 'store.conflict' });
-
     await restore(file);
+    expect(rotation).toMatchObject(
+      entry === 0 ? { rootId: seal.status().rootId } : { code: 'cluster.restoring' },
+    );
     const opened = anotherKeyring().barrier()?.openValue(place, value);
     expect(opened && utf8Text(opened)).toBe('kept');
   },
