@@ -6,7 +6,7 @@ import type { FolderCounts } from './folder-counts.ts';
 import { ABSENT, deadlineIn, type Head, type HeadCache, headOf, revisionIn } from './head-cache.ts';
 import type { History } from './history.ts';
 import type { KnownKeys } from './known-keys.ts';
-import { hides, type RangeDeletes } from './range-deletes.ts';
+import type { RangeDeletes } from './range-deletes.ts';
 import { type Put, type Rewrap, settleWrites } from './settle-writes.ts';
 import type { Revision, Transaction, TransactionResult } from './transaction.ts';
 
@@ -118,7 +118,7 @@ function findHead(state: ApplyState, key: Uint8Array, text?: string): Head {
 /** The revision of a record as readers see it; 0 if it is absent. */
 function visibleRevision(state: ApplyState, head: Head, key: Uint8Array): number {
   const revision = revisionIn(head);
-  return hides(state.rangeDeletes.tombstones, key, revision) ? 0 : revision;
+  return state.rangeDeletes.tombstones.hides(key, revision) ? 0 : revision;
 }
 
 function findConflict(state: ApplyState, tx: Transaction): Uint8Array | undefined {
@@ -171,7 +171,7 @@ function rewrap(state: ApplyState, text: string, write: Rewrap, revision: number
   const bytes = state.tables.get(text);
   if (bytes === undefined) return 0;
   const previous = decodeData(dataKey(write.key), bytes);
-  if (hides(state.rangeDeletes.tombstones, write.key, previous.revision)) return 0;
+  if (state.rangeDeletes.tombstones.hides(write.key, previous.revision)) return 0;
   const record = { ...previous, value: write.value };
   state.tables.put(text, revision, encodeDataOf(write.key, record));
   return previous.revision;

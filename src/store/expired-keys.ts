@@ -1,22 +1,22 @@
 import { decodeData } from './codec/records.ts';
 import { dataKey, expiryKey, keySpaces, splitExpiryKey } from './disk/key-spaces.ts';
 import type { PhysicalView } from './disk/physical-view.ts';
-import { hides, type Tombstone } from './range-deletes.ts';
+import type { Tombstones } from './tombstones.ts';
 import type { ExpiredKey, ExpiredSearch } from './view.ts';
 
 const PAGE_MAX = 256;
 
 /** Whether a range delete hides a key. The expiry index may still list it, because it is updated later. */
-function isHidden(view: PhysicalView, tombstones: readonly Tombstone[], key: Uint8Array): boolean {
+function isHidden(view: PhysicalView, tombstones: Tombstones, key: Uint8Array): boolean {
   const diskKey = dataKey(key);
   const bytes = view.get(diskKey);
-  return bytes === undefined || hides(tombstones, key, decodeData(diskKey, bytes).revision);
+  return bytes === undefined || tombstones.hides(key, decodeData(diskKey, bytes).revision);
 }
 
 /** Reads the expiry index, and skips keys that a range delete has hidden. */
 export async function expiredKeys(
   view: PhysicalView,
-  tombstones: readonly Tombstone[],
+  tombstones: Tombstones,
   search: ExpiredSearch & { readonly nowMs: number; readonly limit: number },
 ): Promise<readonly ExpiredKey[]> {
   const { nowMs, limit, after, isMeant, onDisk = false } = search;
@@ -37,7 +37,7 @@ export async function expiredKeys(
       const { deadlineMs, key } = splitExpiryKey(indexKey);
       const entry = { key, expiresAtMs: deadlineMs };
       if (isMeant?.(entry) === false) continue;
-      if (tombstones.length > 0 && isHidden(view, tombstones, key)) continue;
+      if (!tombstones.isEmpty && isHidden(view, tombstones, key)) continue;
       found.push(entry);
       if (found.length === limit) return found;
     }

@@ -36,6 +36,7 @@ import { snapshotChunks } from './snapshot/write-snapshot.ts';
 import type { AppliedListener, Store } from './store.ts';
 import type { StoreMetrics } from './store-metrics.ts';
 import { StoreView } from './store-view.ts';
+import { Tombstones } from './tombstones.ts';
 import type { Revision, Transaction, TransactionResult } from './transaction.ts';
 import { type StateContent, verifyState } from './verify-state.ts';
 import type { ExpiredKey, ExpiredSearch, View, WatchEvent, WatchNeeds } from './view.ts';
@@ -255,7 +256,7 @@ export class LevelStore implements Store {
     using view = tables.view(index);
     await verifyState(view, {
       signal,
-      tombstones: [],
+      tombstones: Tombstones.none,
       expectedRecords: records,
       checkDeadlines: true,
     });
@@ -277,7 +278,7 @@ export class LevelStore implements Store {
     using view = tables.view(revision);
     return await verifyState(view, {
       signal,
-      tombstones: rangeDeletes.tombstones.filter((tombstone) => tombstone.revision <= revision),
+      tombstones: rangeDeletes.tombstones.upTo(revision),
       checkDeadlines: rangeDeletes.backlog === 0,
       ...(pause === undefined ? {} : { pause }),
     });

@@ -1,19 +1,12 @@
 import type { LogFields } from '../lib/telemetry/index.ts';
-import { decodeData, type KeyRange } from './codec/records.ts';
+import { decodeData } from './codec/records.ts';
 import { dataKey, expiryKey, tombstoneKey, userKey } from './disk/key-spaces.ts';
 import { keyText } from './disk/layer.ts';
 import type { PhysicalView } from './disk/physical-view.ts';
 import type { Tables } from './disk/tables.ts';
 import type { FolderCounts } from './folder-counts.ts';
 import type { HeadCache } from './head-cache.ts';
-import { inRange } from './history.ts';
-
-/** A delete-range that hides records but has not removed them yet. */
-export interface Tombstone extends KeyRange {
-  /** The tombstone hides records of lower revisions. */
-  readonly revision: number;
-  readonly ordinal: number;
-}
+import { type Tombstone, Tombstones } from './tombstones.ts';
 
 interface RangeDeletesOptions {
   readonly tables: Tables;
@@ -29,7 +22,7 @@ interface Pending {
   readonly tombstone: Tombstone;
   readonly view: PhysicalView;
   /** Older tombstones, whose records were hidden already. */
-  readonly before: readonly Tombstone[];
+  readonly before: Tombstones;
   readonly onListed: ((keys: readonly Uint8Array[] | 'too-many') => void) | undefined;
 }
 
@@ -43,7 +36,7 @@ export const RANGE_EVENTS_MAX = 50_000;
  */
 export class RangeDeletes {
   readonly #options: RangeDeletesOptions;
-  #tombstones: readonly Tombstone[] = [];
+  #tombstones = Tombstones.none;
   readonly #pending: Pending[] = [];
   #worker: Promise<void> | undefined;
   #stopped = false;
@@ -52,15 +45,14 @@ export class RangeDeletes {
     this.#options = options;
   }
 
-  /** The current tombstones. The list is immutable, so each view can hold on to the one of its revision. */
-  get tombstones(): readonly Tombstone[] {
+  get tombstones(): Tombstones {
     return this.#tombstones;
   }
 
   /** Adds a range delete. `view` must show the state directly after its transaction. */
   add(tombstone: Tombstone, view: PhysicalView, onListed: Pending['onListed']): void {
     this.#pending.push({ tombstone, view, before: this.#tombstones, onListed });
-    this.#tombstones = [...this.#tombstones, tombstone];
+    this.#tombstones = this.#tombstones.with(tombstone);
     this.#worker ??= this.#work();
   }
 
@@ -114,7 +106,7 @@ export class RangeDeletes {
         const record = decodeData(key, bytes);
         if (record.revision >= tombstone.revision) continue;
         const name = userKey(key);
-        if (listed !== 'too-many' && !hides(before, name, record.revision)) {
+        if (listed !== 'too-many' && !before.hides(name, record.revision)) {
           listed.push(name);
           if (listed.length > RANGE_EVENTS_MAX) listed = 'too-many';
         }
@@ -125,7 +117,7 @@ export class RangeDeletes {
     pending.onListed?.(listed);
     const diskKey = tombstoneKey(tombstone.revision, tombstone.ordinal);
     tables.put(keyText(diskKey), revision(), undefined);
-    this.#tombstones = this.#tombstones.filter((other) => other !== tombstone);
+    this.#tombstones = this.#tombstones.withoutOldest();
     tables.applied();
   }
 
@@ -145,16 +137,4 @@ export class RangeDeletes {
     }
     onRemoved(1);
   }
-}
-
-/** Whether a later range delete removed this record. */
-export function hides(
-  tombstones: readonly Tombstone[],
-  key: Uint8Array,
-  revision: number,
-): boolean {
-  for (const tombstone of tombstones) {
-    if (revision < tombstone.revision && inRange(key, tombstone)) return true;
-  }
-  return false;
 }

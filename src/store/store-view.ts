@@ -2,7 +2,7 @@ import { hasCode, invariant, type StrongroomError } from '../lib/index.ts';
 import { decodeData, type KeyRange } from './codec/records.ts';
 import { dataKey, userKey } from './disk/key-spaces.ts';
 import type { PhysicalView } from './disk/physical-view.ts';
-import { hides, type Tombstone } from './range-deletes.ts';
+import type { Tombstones } from './tombstones.ts';
 import type { Revision } from './transaction.ts';
 import type { RangeOptions, StoredEntry, StoredValue, View } from './view.ts';
 
@@ -13,7 +13,7 @@ const PAGE_MAX = 512;
 /** Data records as callers see them: decoded, checked, and without the ones that range deletes hide. */
 export class StoreView implements View {
   readonly #view: PhysicalView;
-  readonly #tombstones: readonly Tombstone[];
+  readonly #tombstones: Tombstones;
   readonly #onCorrupt: (error: StrongroomError) => void;
   readonly #isEmpty: (range: KeyRange, revision: number) => boolean;
 
@@ -24,7 +24,7 @@ export class StoreView implements View {
    */
   constructor(
     view: PhysicalView,
-    tombstones: readonly Tombstone[],
+    tombstones: Tombstones,
     onCorrupt: (error: StrongroomError) => void,
     isEmpty: (range: KeyRange, revision: number) => boolean,
   ) {
@@ -41,7 +41,7 @@ export class StoreView implements View {
   get(key: Uint8Array): StoredValue | undefined {
     try {
       const record = this.#view.data(key);
-      if (record === undefined || hides(this.#tombstones, key, record.revision)) return undefined;
+      if (record === undefined || this.#tombstones.hides(key, record.revision)) return undefined;
       return { value: record.value, revision: record.revision };
     } catch (error) {
       throw this.#met(error);
@@ -87,7 +87,7 @@ export class StoreView implements View {
       for (const { key: diskKey, bytes } of page) {
         const record = decodeData(diskKey, bytes);
         const key = userKey(diskKey);
-        if (hides(this.#tombstones, key, record.revision)) continue;
+        if (this.#tombstones.hides(key, record.revision)) continue;
         const value = options.keysOnly === true ? new Uint8Array() : record.value;
         foundBytes += key.length + value.length;
         if (foundBytes > bytesMax && found.length > 0) return found;

@@ -4,7 +4,7 @@ import { corrupt, decodeData, decodeRange } from './codec/records.ts';
 import { expiryKey, keySpaces, metaKey, userKey, wholeKeySpace } from './disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
 import { openBlock } from './history-blocks.ts';
-import { hides, type Tombstone } from './range-deletes.ts';
+import type { Tombstones } from './tombstones.ts';
 
 const PAGE = 256;
 
@@ -21,7 +21,7 @@ export interface StateContent {
 
 export interface VerifyOptions {
   readonly signal: Cancellation;
-  readonly tombstones: readonly Tombstone[];
+  readonly tombstones: Tombstones;
   /** The expected number of records, including hidden ones; not checked if undefined. */
   readonly expectedRecords?: number;
   /** Whether to check the expiry index. Off during range deletes, which remove records before deadlines. */
@@ -47,7 +47,7 @@ export async function verifyState(
     for (const { key, bytes } of page) {
       const record = decodeData(key, bytes);
       all++;
-      if (!hides(options.tombstones, userKey(key), record.revision)) {
+      if (!options.tombstones.hides(userKey(key), record.revision)) {
         records++;
         addTo(content, key, bytes);
       }

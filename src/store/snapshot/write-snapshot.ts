@@ -3,14 +3,14 @@ import { corrupt, decodeData, type MetaRecord, writeMembership } from '../codec/
 import { keySpaces, metaKey, userKey, wholeKeySpace } from '../disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from '../disk/physical-view.ts';
 import { sealedAt } from '../history-blocks.ts';
-import { hides, type Tombstone } from '../range-deletes.ts';
+import type { Tombstones } from '../tombstones.ts';
 import { ChunkPacker, chunkKinds, PAYLOAD_BYTES_MAX, SNAPSHOT_FORMAT } from './snapshot-format.ts';
 
 const PAGE = 500;
 
 export interface SnapshotContent {
   readonly view: PhysicalView;
-  readonly tombstones: readonly Tombstone[];
+  readonly tombstones: Tombstones;
   readonly meta: Omit<MetaRecord, 'batch'>;
 }
 
@@ -49,7 +49,7 @@ async function* recordPages(content: SnapshotContent): AsyncGenerator<readonly P
     found += page.length;
     yield page.filter(({ key, bytes }) => {
       const record = decodeData(key, bytes);
-      return tombstones.length === 0 || !hides(tombstones, userKey(key), record.revision);
+      return tombstones.isEmpty || !tombstones.hides(userKey(key), record.revision);
     });
   }
   if (found !== meta.records) {
