@@ -11,6 +11,13 @@ export interface ClockJump {
   readonly landedAtMs: number;
 }
 
+/** A forward jump of the machine's clock that `wallMs` does not follow yet, because the voters have not judged it. */
+export interface UndecidedJump {
+  readonly aheadMs: number;
+  /** The monotonic time at which it was noticed. */
+  readonly sinceMs: number;
+}
+
 /** The only source of time, so that a whole cluster can run on simulated time. */
 export interface Clock {
   /** Milliseconds on a clock that never goes back. Only differences mean anything. */
@@ -22,6 +29,7 @@ export interface Clock {
   after(delayMs: number, callback: () => void): Timer;
   /** The last jump of `wallMs`, while it is in doubt. Only a node's clock notices jumps. */
   jump?(): ClockJump | undefined;
+  undecidedJump?(): UndecidedJump | undefined;
 }
 
 /** The earliest time that it may be. Use it for whatever cannot be undone, such as deleting by age. */

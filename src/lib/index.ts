@@ -35,6 +35,7 @@ export {
   latestMs,
   systemClock,
   type Timer,
+  type UndecidedJump,
   waitingClock,
 } from './clock.ts';
 export {

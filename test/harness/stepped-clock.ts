@@ -1,4 +1,4 @@
-import type { Clock, ClockJump } from '../../src/lib/index.ts';
+import type { Clock, ClockJump, UndecidedJump } from '../../src/lib/index.ts';
 
 /** A clock that only the test advances. Timers fire when it passes them. */
 export class SteppedClock implements Clock {
@@ -7,6 +7,7 @@ export class SteppedClock implements Clock {
   wallErrorMs = 0;
   /** Set while the error of the wall clock is a jump that is in doubt. */
   landedAtMs: number | undefined;
+  undecided: UndecidedJump | undefined;
   #timers: { readonly atMs: number; readonly callback: () => void }[] = [];
 
   monotonicMs(): number {
@@ -20,6 +21,10 @@ export class SteppedClock implements Clock {
   jump(): ClockJump | undefined {
     const { nowMs: steadyMs, landedAtMs } = this;
     return landedAtMs === undefined ? undefined : { steadyMs, landedAtMs };
+  }
+
+  undecidedJump(): UndecidedJump | undefined {
+    return this.undecided;
   }
 
   /** Lets the wall clock jump, in a way that a node doubts. With 0, the clock is right again. */

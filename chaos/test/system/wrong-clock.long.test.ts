@@ -100,6 +100,21 @@ test.skipIf(missing !== undefined)(
 );
 
 test.skipIf(missing !== undefined)(
+  'a cluster that resumes after five days does not renew a token of one day',
+  async () => {
+    await using cluster = await start(3);
+    const client = await cluster.client();
+    const { token } = await client.call('token.create', { policies: ['default'], ttlMs: DAY_MS });
+    const voters = [ONE, 'voter-2', 'voter-3'];
+    await Promise.all(voters.map((node) => control(cluster, 'process').pause(node)));
+    await control(cluster, 'clock').addLayer('test', voters, { offsetMs: 5 * DAY_MS });
+    await Promise.all(voters.map((node) => control(cluster, 'process').resume(node)));
+    const renewal = client.call('token.renewSelf', { incrementMs: 30 * DAY_MS }, { token });
+    await expect(renewal).rejects.toThrow(/denied/);
+  },
+);
+
+test.skipIf(missing !== undefined)(
   'a single node loses no backup, token or certificate to its clock',
   async () => {
     await using cluster = await start(1, { needs: ['backups.store'] });

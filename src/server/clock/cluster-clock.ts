@@ -1,4 +1,10 @@
-import { type Clock, type ClockJump, deferred, type Timer } from '../../lib/index.ts';
+import {
+  type Clock,
+  type ClockJump,
+  deferred,
+  type Timer,
+  type UndecidedJump,
+} from '../../lib/index.ts';
 
 /** Clocks that differ by no more than this agree, and a smaller step is an ordinary correction. */
 const APART_MS = 30_000;
@@ -45,6 +51,9 @@ export class ClusterClock implements Clock {
   readonly #machine: Clock;
   /** The time in use minus the monotonic time. */
   #leadMs: number;
+  /** The lead of the machine's clock when it was last in use, or judged by the voters. */
+  #judgedLeadMs: number;
+  #undecidedSinceMs: number | undefined;
   #doubt: Doubt | undefined;
   #isConfirmed = false;
   /** The monotonic time since which no voter has said anything about the time in use. */
@@ -57,6 +66,7 @@ export class ClusterClock implements Clock {
     this.#machine = machine;
     const [wallMs, monotonicMs] = [machine.wallMs(), machine.monotonicMs()];
     this.#leadMs = wallMs - monotonicMs;
+    this.#judgedLeadMs = this.#leadMs;
     if (notedMs === undefined || Math.abs(wallMs - notedMs) < OFF_MS) return;
     this.#doubt = {
       steadyLeadMs: notedMs - monotonicMs,
@@ -81,7 +91,16 @@ export class ClusterClock implements Clock {
     if (agree(leadMs, this.#leadMs)) this.#leadMs = leadMs;
     else if (isAlone(this.voters())) this.#moveTo(leadMs);
     else return Math.round(monotonicMs + this.#leadMs);
+    this.#noteJudged(leadMs);
     return wallMs;
+  }
+
+  undecidedJump(): UndecidedJump | undefined {
+    this.wallMs();
+    const aheadMs = Math.round(this.#machineLeadMs() - this.#judgedLeadMs);
+    if (aheadMs <= APART_MS) return undefined;
+    this.#undecidedSinceMs ??= this.monotonicMs();
+    return { aheadMs, sinceMs: this.#undecidedSinceMs };
   }
 
   jump(): ClockJump | undefined {
@@ -130,6 +149,7 @@ export class ClusterClock implements Clock {
       return false;
     }
     this.#unwitnessedSinceMs = undefined;
+    this.#noteJudged(own.leadMs);
     this.#moveTo(chosen.leadMs);
     const witnesses = others.filter(({ leadMs }) => agree(leadMs, chosen.leadMs));
     const has = (wanted: ClockStanding) => witnesses.some(({ standing }) => standing === wanted);
@@ -185,6 +205,11 @@ export class ClusterClock implements Clock {
       Math.abs(leadMs - doubt.steadyLeadMs) < Math.abs(leadMs - this.#leadMs);
     if (others.some(contradicts))
       this.#doubt = { ...doubt, untilMs: this.monotonicMs() + DOUBT_MS };
+  }
+
+  #noteJudged(leadMs: number): void {
+    this.#judgedLeadMs = leadMs;
+    this.#undecidedSinceMs = undefined;
   }
 
   #moveTo(leadMs: number): void {

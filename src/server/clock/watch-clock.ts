@@ -40,7 +40,7 @@ export function watchClock(deps: ClockWatchDeps): AsyncDisposable {
     name: 'clock',
     everyMs: LOOK_MS,
     async run(signal) {
-      const state = `${clock.standing()} ${clockFault(clock)}`;
+      const state = `${clock.standing()} ${clockFault(clock)} ${clock.undecidedJump()?.sinceMs}`;
       if (state !== known) [known, compareAtMs, pauseMs] = [state, 0, LOOK_MS];
       if (waitsUntilMs !== undefined || clock.monotonicMs() >= compareAtMs) {
         const { isDecided, isAnswered } = await compare(deps, signal);
@@ -88,6 +88,7 @@ async function compare(
   const readings: ClockReading[] = [];
   const voters = deps.otherVoters();
   const startMs = clock.monotonicMs();
+  const machineStartMs = clock.machineMs();
   const queries = await Promise.allSettled(
     voters.map(async (node) => {
       const reading = readingOf(await query(node, limit), clock.monotonicMs());
@@ -97,8 +98,9 @@ async function compare(
         limit.abort(undefined);
     }),
   );
-  // After a pause of this process, the responses are as old as the pause.
-  if (clock.monotonicMs() - startMs > CALM_MS) return { isDecided: false, isAnswered: false };
+  // After a pause, the responses are as old as the pause. The monotonic clock misses that of a suspended machine.
+  const tookMs = Math.max(clock.monotonicMs() - startMs, clock.machineMs() - machineStartMs);
+  if (tookMs > CALM_MS) return { isDecided: false, isAnswered: false };
   return {
     isDecided: clock.compare(readings, deps.raft?.status().role === 'leader'),
     isAnswered: queries.every(({ status }) => status === 'fulfilled'),

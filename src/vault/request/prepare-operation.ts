@@ -1,6 +1,7 @@
 import type { Consistency, VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { FOR_LEADER } from './caller-check.ts';
+import { holdDuringJump } from './hold-during-jump.ts';
 import type { Logins } from './logins.ts';
 import { handleOpen } from './open-operations.ts';
 import { prepareRead, type RunDeps } from './prepare-read.ts';
@@ -33,7 +34,9 @@ export function prepareOperation(
     run.kind === 'login' && run.onAnyNode === true
       ? loginOnFollower(deps, runParts.logins, operation)
       : (request) => forwardToLeader(deps, request);
-  return (request, payload) => (deps.backend.isLeader() ? here : onFollower)(request, payload);
+  const route: RunRequest = (request, payload) =>
+    (deps.backend.isLeader() ? here : onFollower)(request, payload);
+  return holdDuringJump(deps, operation, route);
 }
 
 /** Forwards a request that names another node, and runs all others here. */
@@ -79,9 +82,10 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
 function loginOnFollower(deps: RequestDeps, logins: Logins, operation: Operation): RunRequest {
   return async (request, payload) => {
     const mayDecide = deps.backend.decidesLogins === true || acceptsStale(request);
-    const response = mayDecide
-      ? await logins.handleHere(resolveRequest(deps, operation, request, payload))
-      : undefined;
+    const response =
+      mayDecide && deps.clock.undecidedJump?.() === undefined
+        ? await logins.handleHere(resolveRequest(deps, operation, request, payload))
+        : undefined;
     return response ?? (await forwardToLeader(deps, request));
   };
 }

@@ -60,6 +60,19 @@ describe('a voter among others', () => {
     },
   );
 
+  it('calls a forward jump undecided until the voters confirm or contradict it', () => {
+    const all = three();
+    const undecided = () => all.map(({ clock }) => clock.undecidedJump()?.aheadMs ?? 0);
+    all[0].machine.wallErrorMs = -FAR_MS;
+    expect(undecided()).toEqual([0, 0, 0]);
+    compare(...all);
+    for (const { machine } of all) machine.wallErrorMs += DAY_MS;
+    compare(all[1]);
+    expect(undecided()).toEqual([DAY_MS, DAY_MS, DAY_MS]);
+    compare(...all);
+    expect(undecided()).toEqual([0, 0, 0]);
+  });
+
   it('follows a small correction at once', () => {
     const [a] = three();
     a.machine.wallErrorMs = -20_000;

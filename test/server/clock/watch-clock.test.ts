@@ -21,6 +21,8 @@ function started() {
   let onChange: (status: RaftStatus) => void = () => {};
   const report = (details: object) => ({ lagMs: 0, details }) as NodeReport;
   const node = {
+    machine,
+    clock,
     answer: (): Promise<NodeReport> => Promise.reject(new Error('starting')),
     withTime: async () => report({ clock: { wallMs: machine.nowMs, standing: 'steady' } }),
     withoutTime: async () => report({}),
@@ -82,6 +84,22 @@ it('a new leader does not wait for voters that cannot tell the time', async () =
   node.lead();
   await node.pass(100);
   expect(node.ledWithMs).toBe(FAR_MS);
+});
+
+it('responses from before a suspension do not judge the jump that it causes', async () => {
+  await using node = started();
+  node.machine.wallErrorMs = 0;
+  node.answer = node.withTime;
+  await node.pass(1_000);
+  node.answer = async () => {
+    const report = await node.withTime();
+    node.answer = () => Promise.reject(new Error('suspended'));
+    node.machine.wallErrorMs = FAR_MS;
+    return report;
+  };
+  while (node.machine.wallErrorMs === 0) await node.pass(50);
+  await node.pass(1_000);
+  expect(node.clock.undecidedJump()?.aheadMs).toBe(FAR_MS);
 });
 
 it('a voter that is elected during a comparison does not pause before the next', async () => {

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { StrongroomError } from '../../../src/lib/index.ts';
 import { userpass } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 import { riddle } from '../../harness/riddle.ts';
@@ -49,6 +50,13 @@ it('the leader decides for clients that want the latest state, or if this node m
   http.vault.set.cutOff = true;
   expect((await login()).status).toBe(200);
   expect(http.vault.forwarded).toHaveLength(2);
+});
+
+it('the leader decides a login while a jump of the clock is undecided on this node', async () => {
+  const { clock, set } = http.vault;
+  clock.undecided = { aheadMs: 60_000, sinceMs: clock.nowMs };
+  set.forward = () => Promise.reject(new StrongroomError('raft.no-leader', 'No leader'));
+  expect((await login()).status).toBe(503);
 });
 
 it('only the leader refuses a login, and records that', async () => {

@@ -1,0 +1,41 @@
+import { StrongroomError, sleep } from '../../lib/index.ts';
+import type { Operation } from '../plugin/define-operation.ts';
+import { throwIfAborted } from '../storage/transaction-runner.ts';
+import type { RequestDeps, RunRequest } from './request-deps.ts';
+
+/** How long after a jump requests wait for the voters, which usually decide within a second. */
+const HOLD_MS = 3_000;
+const LOOK_MS = 50;
+
+/**
+ * Holds a leader's writes while its clock has jumped ahead and the voters have not judged that. The cluster may have
+ * been suspended, and then an expired token, lease or secret id still looks valid, and could obtain something lasting.
+ * If the voters cannot decide, only writes that extend no lifetime go on, with a token that is valid by both times.
+ */
+export function holdDuringJump(
+  { clock, backend, authenticator }: RequestDeps,
+  operation: Operation,
+  run: RunRequest,
+): RunRequest {
+  const held: RunRequest = (request, payload) => {
+    const jump = clock.undecidedJump?.();
+    if (jump === undefined || !backend.isLeader()) return run(request, payload);
+    const { signal, token = '' } = request;
+    throwIfAborted(signal);
+    if (clock.monotonicMs() - jump.sinceMs < HOLD_MS)
+      return sleep(clock, LOOK_MS, signal).then(() => held(request, payload));
+    const laterMs = clock.wallMs() + jump.aheadMs;
+    if (!extendsLifetime(operation) && authenticator.find(token, laterMs) !== undefined)
+      return run(request, payload);
+    throw new StrongroomError(
+      'raft.no-leader',
+      `Cannot run ${operation.name}: the leader's clock has jumped ahead, and the voters do not agree on the time. Retry, and check their clocks`,
+    );
+  };
+  return held;
+}
+
+function extendsLifetime({ name, run }: Operation): boolean {
+  if (run.kind === 'write') return run.renews !== undefined;
+  return run.kind === 'login' || name === 'lease.renew';
+}
