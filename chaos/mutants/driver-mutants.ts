@@ -124,6 +124,13 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     why: 'a write takes effect twice',
   },
   {
+    name: 'changes after a snapshot apply to the previous members',
+    file: driver('applier'),
+    search: '      this.#membership = membership;\n',
+    replacement: '      if (this.#membership.voters.length === 0) this.#membership = membership;\n',
+    why: 'the stored members are wrong, and count after the next restart',
+  },
+  {
     name: 'the state is replaced under the applier',
     file: driver('applier'),
     search: 'return !this.#paused && !this.#waitsForDisk && this.#queue.length > 0;',

@@ -27,7 +27,10 @@ const simulate = (seeds: number) => [
 
 /** Checks that run in the copy, by the part of the code that a mutant changes. The first failure catches the mutant. */
 const CHECKS = {
-  core: [vitest('test/raft/core', 'test/paper', 'chaos/test/trace.slow.test.ts')],
+  core: [
+    vitest('test/raft/core', 'test/paper', 'chaos/test/trace.slow.test.ts'),
+    [...simulate(300), '--focus', 'members'],
+  ],
   driver: [
     vitest(
       'test/raft/driver/log',

@@ -1,5 +1,11 @@
 import { isStanding, type Message, NO_QUESTION } from '../../src/raft/core/index.ts';
-import type { Entry, NodeId, Proposed, RaftStatus } from '../../src/raft/index.ts';
+import type {
+  Entry,
+  MembershipChange,
+  NodeId,
+  Proposed,
+  RaftStatus,
+} from '../../src/raft/index.ts';
 
 /** A guarantee was violated. */
 export class Violation extends Error {
@@ -143,7 +149,7 @@ export class Checker {
     );
   }
 
-  /** Checks Election Safety, and that a node's term never decreases while it runs. */
+  /** Checks Election Safety, the length of a new leader's log, and that a node's term never decreases while it runs. */
   status(status: RaftStatus): void {
     const { node, term, role } = status;
     const before = this.#termOf.get(node) ?? 0;
@@ -161,7 +167,17 @@ export class Checker {
       throw new Violation(`Nodes ${other} and ${node} both lead term ${term}`);
     }
     this.#leaderOf.set(term, node);
-    if (term > (this.latestLeader?.term ?? 0)) this.latestLeader = { node, term };
+    if (term <= (this.latestLeader?.term ?? 0)) return;
+    this.latestLeader = { node, term };
+    if (status.lastIndex >= this.#appliedUpTo) return;
+    throw new Violation(`Node ${node} leads term ${term} without entry ${this.#appliedUpTo}`);
+  }
+
+  /** Checks that a change of members that was reported as done is committed, and that a demotion is sealed. */
+  changed({ kind }: MembershipChange, index: number, term: number): void {
+    const isSealed = kind !== 'demote' || this.#appliedUpTo > index;
+    if (this.#applied.get(index)?.term === term && isSealed) return;
+    throw new Violation(`The change at entry ${index} (${kind}) was reported before it was done`);
   }
 
   /** Checks that an acknowledged write was applied exactly as it was sent. */

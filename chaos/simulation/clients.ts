@@ -1,4 +1,4 @@
-import { hasCode, utf8Bytes } from '../../src/lib/index.ts';
+import { hasCode } from '../../src/lib/index.ts';
 import type { RaftNode } from '../../src/raft/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -78,7 +78,8 @@ export class Clients {
     const cluster = this.#cluster;
     const { checker } = cluster;
     this.#writes += 1;
-    const data = utf8Bytes(`write ${this.#writes}:${'x'.repeat(bytes)}`);
+    const data = Buffer.from(`write ${this.#writes}:${'x'.repeat(bytes)}`);
+    cluster.proposing(data, raft);
     try {
       const proposed = await raft.propose(data);
       cluster.guard(() => checker.acknowledged(data, proposed));

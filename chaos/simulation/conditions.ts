@@ -10,6 +10,10 @@ export interface Conditions extends NetworkFaults {
   readonly diskMsMean: number;
   readonly proposeEveryMs: number;
   readonly readEveryMs: number;
+  /** Mean time between an operator's requests to change the members. If 0, only faults change them. */
+  readonly changeEveryMs: number;
+  /** The longest time that a state machine waits for its disk before it applies a change of members. */
+  readonly applyMsMax: number;
   readonly clockSkewPercent: number;
   /** Answers reads from leases, with exactly the tolerance that the clocks' drift requires. */
   readonly leaseReads: boolean;
@@ -21,4 +25,6 @@ export interface Conditions extends NetworkFaults {
   readonly feedsReplicas: boolean;
   /** Uses small segments and windows, so compaction and snapshots happen constantly. */
   readonly compacts: boolean;
+  /** How much of the log a compaction retains. */
+  readonly logKeepBytes: number;
 }

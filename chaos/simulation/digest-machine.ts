@@ -56,6 +56,7 @@ export class DigestMachine implements StateMachine {
   readonly #onApply: (entry: Entry, digest: number) => void;
   readonly #snapshotDelay: () => Promise<void>;
   readonly #installDelay: () => Promise<void>;
+  readonly preload: NonNullable<StateMachine['preload']>;
   #state: DigestState;
 
   constructor(
@@ -66,12 +67,14 @@ export class DigestMachine implements StateMachine {
       readonly snapshotDelay?: () => Promise<void>;
       /** Awaited after a whole snapshot has arrived and before it becomes the state. */
       readonly installDelay?: () => Promise<void>;
+      readonly preload?: StateMachine['preload'];
     } = {},
   ) {
     this.#storage = options.storage ?? new DigestStorage();
     this.#onApply = options.onApply ?? (() => {});
     this.#snapshotDelay = options.snapshotDelay ?? (async () => {});
     this.#installDelay = options.installDelay ?? (async () => {});
+    this.preload = options.preload ?? (() => undefined);
     this.#state = this.#storage.latest;
   }
 

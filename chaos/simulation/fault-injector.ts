@@ -2,11 +2,12 @@ import type { NodeId } from '../../src/raft/index.ts';
 import type { Clients } from './clients.ts';
 import { anyScale, exponential, oneOf, weighted } from './draws.ts';
 import { FAULTS, type FaultName } from './faults.ts';
+import type { Focus } from './focus.ts';
 import { LostDisks } from './lost-disks.ts';
 import { groupsOf, RARE_STATES, STATE_NAMES, type StateName } from './rare-states.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import type { SimulatedNode } from './simulated-node.ts';
-import { BASIC_FAULTS, drawMix, type FaultMix } from './swarm.ts';
+import { drawMix, type FaultMix } from './swarm.ts';
 
 /** Some states begin without a change of any node's role, so they are also looked for at this interval. */
 const LOOK_MS = 50;
@@ -21,6 +22,13 @@ export interface Branch {
   /** The state that begins then. */
   readonly state: StateName;
   readonly variant: number;
+}
+
+interface Plan {
+  /** The faults from which the run may choose. */
+  readonly faults: readonly FaultName[];
+  readonly focus: Focus;
+  readonly branches: readonly Branch[];
 }
 
 /** A state at the last look. */
@@ -45,6 +53,8 @@ export class FaultInjector {
   readonly #running = new Map<() => void, string>();
   readonly #seen = new Map<StateName, Seen>();
   readonly #allowed: readonly FaultName[];
+  readonly #basicFaults: readonly FaultName[];
+  readonly #focus: Focus;
   readonly #branches: readonly Branch[];
   #mix: FaultMix;
   #quietUntilMs = 0;
@@ -56,13 +66,14 @@ export class FaultInjector {
     cluster: SimulatedCluster,
     clients: Clients,
     mix: FaultMix,
-    allowed: readonly FaultName[],
-    branches: readonly Branch[],
+    { faults, focus, branches }: Plan,
   ) {
     this.#cluster = cluster;
     this.#clients = clients;
     this.#disks = new LostDisks(cluster);
-    this.#allowed = allowed;
+    this.#allowed = faults;
+    this.#focus = focus;
+    this.#basicFaults = focus.basicFaults.filter((name) => faults.includes(name));
     this.#branches = branches;
     this.#mix = mix;
   }
@@ -82,6 +93,8 @@ export class FaultInjector {
     for (const branch of this.#branches)
       cluster.scheduler.after(branch.atMs + 0.001, () => this.#branch(branch));
     cluster.onChange = () => this.#look();
+    if (cluster.config.changeEveryMs > 0)
+      cluster.onChangeOfMembers = (leader, node) => this.#disturbChange(leader, node);
     const look = () => {
       cluster.guard(() => this.#look());
       cluster.scheduler.after(LOOK_MS, look);
@@ -98,18 +111,35 @@ export class FaultInjector {
     const { random, scheduler } = this.#cluster;
     // Each variant goes on at a distant position in the stream of random numbers.
     random.bytes(variant * 10_007);
-    this.#mix = drawMix(random, this.#allowed);
+    this.#mix = drawMix(random, this.#allowed, this.#focus);
     this.#cluster.tell(`from here on ${JSON.stringify(this.#mix)}`);
     const running = [...this.#running];
-    const basic = BASIC_FAULTS.filter((name) => this.#allowed.includes(name));
     do {
       if (random.below(3) === 0) this.#end(oneOf(random, running)?.[0]);
-      else this.#inject(this.#target(this.#seen.get(state)?.ids ?? []), oneOf(random, basic));
+      else
+        this.#inject(
+          this.#target(this.#seen.get(state)?.ids ?? []),
+          oneOf(random, this.#basicFaults),
+        );
     } while (random.below(3) === 0);
     this.#quietUntilMs = scheduler.nowMs + anyScale(random, LASTING_MS, 4 * LASTING_MS);
     // Otherwise every continuation would end the running faults at the same times.
     for (const [end, description] of running)
       if (this.#running.delete(end)) this.#endLater(() => end(), description, BRANCH_MS / 2);
+  }
+
+  /** Sometimes injects a fault while a change of members is on its way, at the leader or the node that it concerns. */
+  #disturbChange(leader: NodeId, node: NodeId): void {
+    const cluster = this.#cluster;
+    const { random, scheduler } = cluster;
+    if (random.below(3) > 0) return;
+    // A leader that is cut off steps down, so only a paused one still leads when its successor changes the members.
+    const isPause = random.below(3) === 0 && this.#allowed.includes('pause');
+    const name = isPause ? 'pause' : oneOf(random, this.#basicFaults);
+    const target = cluster.nodes.get(isPause || random.below(2) === 0 ? leader : node);
+    scheduler.after(anyScale(random, 0.5, 200), () => {
+      if (!cluster.isCalm) cluster.guard(() => this.#inject(target, name));
+    });
   }
 
   /** Ends one fault early, or injects some at one node. */

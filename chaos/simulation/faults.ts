@@ -1,11 +1,11 @@
-import type { LogIndex, MembershipChange, NodeId, Term } from '../../src/raft/index.ts';
+import type { LogIndex, NodeId, Term } from '../../src/raft/index.ts';
+import { changeMembers } from './change-members.ts';
 import type { Clients } from './clients.ts';
 import { anyScale, oneOf } from './draws.ts';
 import type { LostDisks } from './lost-disks.ts';
 import type { DiskTrouble, SimulatedCluster } from './simulated-cluster.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
-const NODES_MAX = 7;
 const YEAR_MS = 365 * 24 * 3_600_000;
 
 export interface FaultContext {
@@ -91,7 +91,7 @@ export const FAULTS = {
     until(() => node.setClock(0, node.wallOffsetMs));
     return true;
   },
-  'change of members': changeMembers,
+  'change of members': ({ cluster }) => changeMembers(cluster),
   transfer({ cluster, node }) {
     const leader = cluster.anyLeader();
     const target = leader === node ? undefined : node.id;
@@ -138,46 +138,6 @@ function troubleDisk({ cluster, node, until }: FaultContext, trouble: DiskTroubl
   cluster.diskTroubles.set(node.id, trouble);
   until(() => cluster.diskTroubles.delete(node.id));
   return true;
-}
-
-function changeMembers({ cluster }: FaultContext): boolean {
-  const raft = cluster.anyLeader()?.raft;
-  if (raft === undefined) return false;
-  const { voters, learners } = raft.status().membership;
-  const change = drawChange(cluster, voters, learners);
-  if (change === undefined) return false;
-  if (change.kind === 'add-learner' && !cluster.nodes.has(change.node)) {
-    cluster.addNode(change.node).start();
-  }
-  raft.changeMembership(change).catch(() => {
-    // The change was refused, or lost with the leader.
-  });
-  return true;
-}
-
-function drawChange(
-  { random, config, nodes }: SimulatedCluster,
-  voters: readonly NodeId[],
-  learners: readonly NodeId[],
-): MembershipChange | undefined {
-  const learner = oneOf(random, learners);
-  if (learner !== undefined && random.below(3) > 0) {
-    return { kind: random.below(5) === 0 ? 'remove' : 'promote', node: learner };
-  }
-  // If one of two voters loses its log, no majority knows everything, and no protocol could help.
-  const votersMin = config.losesDisks ? 3 : 1;
-  const voter = oneOf(random, voters);
-  if (voter !== undefined && voters.length > votersMin && random.below(2) === 0) {
-    return { kind: 'demote', node: voter };
-  }
-  // A node whose addition was lost is tried again.
-  const newest = Math.max(...nodes.keys()) as NodeId;
-  const isWaiting = nodes.get(newest)?.raft?.status().membership.voters.length === 0;
-  if (!isWaiting && [...nodes.values()].filter((it) => !it.isRemoved).length >= NODES_MAX) {
-    return undefined;
-  }
-  const node = isWaiting ? newest : ((newest + 1) as NodeId);
-  return { kind: 'add-learner', node, context: new Uint8Array() };
 }
 
 /** Forges a message in which the target claims to lead its leader's term, or to have more entries than its leader. */

@@ -94,7 +94,7 @@ export class LostDisks {
     const kind = random.below(3);
     if (kind === 0 && lastIndex > copy.status.lastIndex) node.rollBack(copy.image);
     else if (kind === 1 && lastIndex > 0) node.wipe();
-    else node.logDisk.flipAnyBit('.log', random);
+    else node.flipLogBit();
     return true;
   }
 

@@ -13,6 +13,7 @@ Whole clusters in one thread, each from one seed: what a seed finds, it finds ag
   --from SEED      the first of them (1)
   --keep-going     go on after a seed that fails
   --mutant NAME    put this bug from chaos/mutants into Raft, to see how soon it is found
+  --focus NAME     only one half of each seed: leaders, or members
   --seed SEED      only this one
   --verbose        with it: its faults, its rare states, and what the nodes log
   --trace FILE     with it: writes the steps of one run, for a model checker
@@ -24,6 +25,7 @@ const flags = {
   from: { type: 'string', default: '1' },
   mutant: { type: 'string' },
   trace: { type: 'string' },
+  focus: { type: 'string' },
   verbose: { type: 'boolean', default: false },
   'keep-going': { type: 'boolean', default: false },
 } as const;
@@ -33,8 +35,16 @@ type Values = ReturnType<typeof readFlags<typeof flags>>;
 /** @returns whether the seed passed. */
 async function run(seed: number, values: Values, totals: Totals): Promise<boolean> {
   const { explore } = await import('./explore.ts');
+  const { FOCUSES } = await import('./focus.ts');
+  const focus = FOCUSES.get(values.focus ?? '');
+  if (values.focus !== undefined && focus === undefined)
+    throw wrongFlag(`--focus takes ${[...FOCUSES.keys()].join(' or ')}, not "${values.focus}"`);
   let story: string[] = [];
-  const options = { seed, ...(values.verbose && { log: (line: string) => story.push(line) }) };
+  const options = {
+    seed,
+    ...(focus && { focus }),
+    ...(values.verbose && { log: (line: string) => story.push(line) }),
+  };
   totals.seeds += 1;
   try {
     for await (const result of explore(options)) {
@@ -81,6 +91,8 @@ async function main(words: readonly string[]): Promise<number> {
   const values = readFlags(words, flags);
   const from = wholeNumber(values.seed === undefined ? 'from' : 'seed', values.seed ?? values.from);
   const count = values.seed === undefined ? wholeNumber('seeds', values.seeds) : 1;
+  // Each refused request creates an error, and its stack costs more than the request.
+  if (!values.verbose) Error.stackTraceLimit = 0;
   // Everything that imports Raft is loaded after this line.
   if (values.mutant !== undefined) loadWithMutant(values.mutant);
   if (values.trace !== undefined) {

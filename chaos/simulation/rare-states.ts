@@ -1,4 +1,4 @@
-import type { RaftStatus } from '../../src/raft/index.ts';
+import type { NodeId, RaftStatus } from '../../src/raft/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
 type Nodes = readonly RaftStatus[];
@@ -15,6 +15,11 @@ export function groupsOf({ nodes: all, checker, network }: SimulatedCluster) {
     latest !== undefined && network.isCut(latest.node, node) && network.isCut(node, latest.node);
   const stale = inRole('leader').filter((it) => isBehind(it) && it.commit < checker.ackedUpTo);
   const recovering = inRole('recovering').filter(({ node }) => voters.includes(node));
+  const withOtherVoters = nodes.filter(
+    ({ node, membership }) =>
+      voters.includes(node) &&
+      (membership.voters.length !== voters.length || differing(voters, membership.voters) > 0),
+  );
   return {
     leader,
     replaced,
@@ -26,14 +31,24 @@ export function groupsOf({ nodes: all, checker, network }: SimulatedCluster) {
     recovering,
     recoveringBehind: recovering.filter((it) => isCutOff(it) && isBehind(it)),
     candidates: inRole('candidate'),
-    withOtherVoters: nodes.filter(
-      ({ node, membership }) => voters.includes(node) && membership.voters.join() !== voters.join(),
+    withOtherVoters,
+    changing: inRole('leader').filter(({ settled }) => !settled),
+    learners: nodes.filter(({ node }) => leader?.membership.learners.includes(node)),
+    twoChangesBehind: withOtherVoters.filter(
+      ({ membership }) =>
+        membership.voters.length > 0 &&
+        differing(voters, membership.voters) + differing(membership.voters, voters) > 1,
     ),
     divergent: nodes.filter(({ lastIndex, lastTerm }) => checker.isReplaced(lastIndex, lastTerm)),
     inSnapshot: nodes.filter(({ node }) =>
       leader?.peers.some((peer) => peer.node === node && peer.state === 'snapshot'),
     ),
   };
+}
+
+/** How many of `nodes` are not among `others`. */
+function differing(nodes: readonly NodeId[], others: readonly NodeId[]): number {
+  return nodes.filter((node) => !others.includes(node)).length;
 }
 
 type Groups = ReturnType<typeof groupsOf>;
@@ -46,7 +61,7 @@ const together = (...groups: readonly Nodes[]): Nodes =>
  * States in which bugs of consensus hide. Each returns the nodes that it involves, or none if it does not hold. A leader
  * is stale if it lacks an acknowledged write. A node is cut off if its link to the latest leader is cut.
  */
-export const RARE_STATES = {
+const GENERAL_STATES = {
   'a node campaigns': ({ candidates }) => candidates,
   'a new leader': ({ leader }) => (leader === undefined ? [] : [leader]),
   'two leaders': ({ replaced }) => replaced,
@@ -76,6 +91,22 @@ export const RARE_STATES = {
     recovering.filter((node) => inSnapshot.includes(node)),
 } as const satisfies Record<string, (groups: Groups) => Nodes>;
 
+/** States around a change of members. They need a run with many changes. */
+const CHANGE_STATES = {
+  'a leader has not settled its members': ({ changing }) => changing,
+  'a voter is two changes behind': ({ twoChangesBehind }) => twoChangesBehind,
+  'a recovering voter is two changes behind': ({ twoChangesBehind, recovering }) =>
+    recovering.filter((node) => twoChangesBehind.includes(node)),
+  'a learner gets a snapshot': ({ inSnapshot, learners }) =>
+    learners.filter((node) => inSnapshot.includes(node)),
+  'a snapshot brings other voters': ({ inSnapshot, withOtherVoters }) =>
+    withOtherVoters.filter((node) => inSnapshot.includes(node)),
+} as const satisfies Record<string, (groups: Groups) => Nodes>;
+
+export const RARE_STATES = { ...GENERAL_STATES, ...CHANGE_STATES };
+
 export type StateName = keyof typeof RARE_STATES;
+
+export const GENERAL_STATE_NAMES = Object.keys(GENERAL_STATES) as readonly StateName[];
 
 export const STATE_NAMES = Object.keys(RARE_STATES) as readonly StateName[];

@@ -8,6 +8,12 @@ interface Event {
 
 /** Limit for one seed. No normal run needs as many events, so reaching it indicates an endless loop. */
 const EVENTS_MAX = 2_000_000;
+/** A turn of the real event loop costs more than most events. */
+const EVENTS_A_TURN = 500;
+
+const afterTurn = (resolve: () => void) => void setImmediate(resolve);
+/** Within a promise's callback, the next tick comes when no other such callback is left. */
+const afterPromises = (resolve: () => void) => process.nextTick(resolve);
 
 /**
  * Simulated time. Events run in the order of their time, or of their creation if the times are equal. All pending
@@ -35,8 +41,8 @@ export class Scheduler {
 
   /** Runs events until `untilMs`, or until `isDone` returns true. */
   async runUntil(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
-    for (;;) {
-      await new Promise<void>((resolve) => setImmediate(resolve));
+    for (let step = 0; ; step++) {
+      await new Promise<void>(step % EVENTS_A_TURN === 0 ? afterTurn : afterPromises);
       if (isDone()) return;
       const next = this.#heap[0];
       if (next === undefined || next.atMs > untilMs) break;

@@ -1,25 +1,30 @@
-import { type Clock, hasCode, InvariantError, type SeededRandom } from '../../src/lib/index.ts';
+import {
+  type Clock,
+  hasCode,
+  InvariantError,
+  latin1Text,
+  type SeededRandom,
+} from '../../src/lib/index.ts';
 import { type Logger, quietLogger } from '../../src/lib/telemetry/index.ts';
 import type { TraceEvent } from '../../src/raft/core/index.ts';
 import type {
   Entry,
   Membership,
   NodeId,
+  RaftNode,
   RaftTuning,
   Transport,
   TransportHandlers,
 } from '../../src/raft/index.ts';
-import { Checker, Violation } from './checker.ts';
+import { Checker } from './checker.ts';
 import type { Conditions } from './conditions.ts';
 import { anyScale, exponential, oneOf } from './draws.ts';
 import { followCommitted } from './follow-committed.ts';
+import { MembershipChecker } from './membership-checker.ts';
 import { type ProcessTime, Scheduler } from './scheduler.ts';
 import type { DiskOutcome, DiskOutcomes } from './simulated-disk.ts';
 import { SimulatedNetwork } from './simulated-network.ts';
 import { type NodeWorld, SimulatedNode } from './simulated-node.ts';
-
-/** The beginning of a write, which is enough to tell it from all others. */
-const LABEL_BYTES = 16;
 
 export interface ClusterOptions {
   readonly random: SeededRandom;
@@ -40,13 +45,19 @@ export class SimulatedCluster {
   readonly config: Conditions;
   readonly scheduler = new Scheduler();
   readonly checker = new Checker();
+  readonly founders: Membership;
+  readonly membershipChecker: MembershipChecker;
   readonly network: SimulatedNetwork;
   readonly nodes = new Map<NodeId, SimulatedNode>();
   readonly counts: Counts = { faults: {}, states: {} };
   readonly diskTroubles = new Map<NodeId, DiskTrouble>();
   readonly #world: NodeWorld;
+  /** The last entry that a node had applied when it got a write, by the write's label. */
+  readonly #proposedAt = new Map<string, number>();
   /** Called when a node has started, or its status has changed. */
   onChange = (): void => {};
+  /** Called when a leader has appended a change of members that concerns `node`. */
+  onChangeOfMembers = (_leader: NodeId, _node: NodeId): void => {};
   /** May replace the handlers through which a starting process gets its messages. */
   intercept = (_node: NodeId, handlers: TransportHandlers, _clock: Clock): TransportHandlers =>
     handlers;
@@ -59,8 +70,14 @@ export class SimulatedCluster {
     const { random, config, trace, log } = options;
     this.random = random;
     this.config = config;
+    const voters = Array.from({ length: config.nodes }, (_, at) => (at + 1) as NodeId);
+    this.founders = { voters, learners: [], removed: [] };
+    this.membershipChecker = new MembershipChecker(this.founders);
     this.network = new SimulatedNetwork(this.scheduler, random, config, (message) =>
-      this.guard(() => this.checker.sent(message)),
+      this.guard(() => {
+        this.checker.sent(message);
+        this.membershipChecker.sent(message);
+      }),
     );
     this.#world = {
       scheduler: this.scheduler,
@@ -69,6 +86,7 @@ export class SimulatedCluster {
       transportOf: (node, time, incarnation) => this.#transportOf(node, time, incarnation),
       diskFate: (operation, node) => this.#diskFate(operation, node),
       installMs: config.installMs,
+      applyMs: (entries) => this.#applyMs(entries),
       skewPercent: config.clockSkewPercent,
       onApply: (node, entry, digest) => this.guard(() => this.#applied(node, entry, digest)),
       onStarted: (node) => this.#started(node),
@@ -88,9 +106,7 @@ export class SimulatedCluster {
   leader(): SimulatedNode | undefined {
     let leader: SimulatedNode | undefined;
     for (const node of this.nodes.values()) {
-      const status = node.raft?.status();
-      if (status?.role !== 'leader') continue;
-      if (status.term > (leader?.raft?.status().term ?? 0)) leader = node;
+      if ((node.raft?.leadingTerm ?? 0) > (leader?.raft?.leadingTerm ?? 0)) leader = node;
     }
     return leader;
   }
@@ -129,6 +145,12 @@ export class SimulatedCluster {
       });
     };
     next();
+  }
+
+  /** Call this before a write is proposed. */
+  proposing(data: Uint8Array, raft: RaftNode): void {
+    if (raft.leadingTerm === undefined) return;
+    this.#proposedAt.set(latin1Text(labelOf(data)), raft.status().applied);
   }
 
   count(kind: keyof Counts, name: string): void {
@@ -180,16 +202,24 @@ export class SimulatedCluster {
   #applied(node: NodeId, entry: Entry, digest: number): void {
     const isFirst = entry.index > this.checker.appliedUpTo;
     this.checker.applied(node, entry, digest);
-    // After a change of members, only the leader knew which voters counted.
-    if (!isFirst || entry.kind !== 'command' || 'change of members' in this.counts.faults) return;
-    const start = entry.data.subarray(0, LABEL_BYTES);
-    const holders = [...this.nodes.values()].filter(
-      (it) => it.hasLostData || it.logDisk.hasSynced(start),
-    );
-    if (2 * holders.length > this.nodes.size) return;
-    throw new Violation(
-      `Node ${node} applied entry ${entry.index}, which only ${holders.length} of ${this.nodes.size} voters had synced`,
-    );
+    if (!isFirst) return;
+    this.membershipChecker.committed(entry);
+    if (entry.kind === 'membership') this.count('states', 'a change of members is committed');
+    if (entry.kind !== 'command') return;
+    const label = labelOf(entry.data);
+    const proposedAt = this.#proposedAt.get(latin1Text(label)) ?? 0;
+    this.membershipChecker.synced(entry.index, proposedAt, (id) => {
+      const voter = this.nodes.get(id);
+      return voter !== undefined && (voter.hasLostData || voter.logDisk.hasSynced(label));
+    });
+  }
+
+  #applyMs(entries: readonly Entry[]): number {
+    const { applyMsMax } = this.config;
+    const mayWait = applyMsMax > 0 && entries.some(({ kind }) => kind === 'membership');
+    return mayWait && !this.isCalm && this.random.below(2) === 0
+      ? anyScale(this.random, 10, applyMsMax)
+      : 0;
   }
 
   #diskFate(operation: Parameters<DiskOutcomes['next']>[0], node: NodeId): DiskOutcome {
@@ -205,7 +235,10 @@ export class SimulatedCluster {
   }
 
   #status({ raft }: SimulatedNode): void {
-    if (raft !== undefined) this.guard(() => this.checker.status(raft.status()));
+    const status = raft?.status();
+    if (status === undefined) return;
+    this.guard(() => this.checker.status(status));
+    this.guard(() => this.membershipChecker.status(status));
     this.guard(this.onChange);
   }
 
@@ -223,6 +256,11 @@ export class SimulatedCluster {
     }
     this.scheduler.after(500 + this.random.below(1_500), () => node.start());
   }
+}
+
+/** The beginning of a write up to its colon, which is enough to tell it from all others. */
+function labelOf(data: Uint8Array): Uint8Array {
+  return data.subarray(0, data.indexOf(':'.charCodeAt(0)) + 1);
 }
 
 function timed(log: (line: string) => void, scheduler: Scheduler, prefix = ''): Logger {
@@ -251,11 +289,11 @@ function tuningOf(config: Conditions): Partial<RaftTuning> {
   if (!config.compacts) return base;
   return {
     ...base,
-    segmentBytesMax: 1_500,
+    segmentBytesMax: Math.ceil(config.logKeepBytes / 2),
     windowBytesMax: 4_000,
-    logKeepBytes: 3_000,
+    logKeepBytes: config.logKeepBytes,
     // Enough for everything that is written while the slowest snapshot is installed.
     catchUpKeepBytes: 200_000,
-    persistBytes: 2_000,
+    persistBytes: Math.ceil((2 * config.logKeepBytes) / 3),
   };
 }

@@ -25,6 +25,8 @@ export interface NodeWorld {
   readonly diskFate: (operation: Parameters<DiskOutcomes['next']>[0], node: NodeId) => DiskOutcome;
   /** Time to install a snapshot. */
   readonly installMs?: number;
+  /** How long the state machine waits for its disk before it applies these entries. */
+  readonly applyMs?: (entries: readonly Entry[]) => number;
   readonly skewPercent: number;
   readonly onApply: (node: NodeId, entry: Entry, digest: number) => void;
   readonly onStarted: (node: SimulatedNode) => void;
@@ -85,13 +87,16 @@ export class SimulatedNode {
     this.#starts += 1;
     const start = this.#starts;
     this.phase = 'starting';
-    const pauses = () => new Promise<void>((resolve) => time.after(random.below(20), resolve));
+    const pause = (ms: number) => new Promise<void>((resolve) => time.after(ms, resolve));
     const machine = new DigestMachine({
       storage: this.#state,
       onApply: (entry, digest) => this.#world.onApply(this.id, entry, digest),
-      snapshotDelay: pauses,
-      installDelay: () =>
-        new Promise<void>((resolve) => time.after(this.#world.installMs ?? 0, resolve)),
+      snapshotDelay: () => pause(random.below(20)),
+      installDelay: () => pause(this.#world.installMs ?? 0),
+      preload: (entries) => {
+        const delayMs = this.#world.applyMs?.(entries) ?? 0;
+        return delayMs === 0 ? undefined : pause(delayMs);
+      },
     });
     // Alternates between idle and busy. A busy leader batches more entries and sends fewer messages.
     const load = (this.id + start) % 2;
@@ -200,6 +205,15 @@ export class SimulatedNode {
   wipe(): void {
     this.logDisk.wipe();
     this.#state = new DigestStorage();
+  }
+
+  /**
+   * Flips a bit of the log, and makes the state durable. A start skips what the state contains, so a later power cut
+   * could otherwise bring the damage to light while another disk is lost.
+   */
+  flipLogBit(): void {
+    this.logDisk.flipAnyBit('.log', this.#world.random);
+    this.#state.persisted(this.#state.latest.index);
   }
 
   image(): DataImage {

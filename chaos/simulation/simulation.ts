@@ -1,10 +1,11 @@
 import { SeededRandom } from '../../src/lib/index.ts';
-import type { NodeId } from '../../src/raft/index.ts';
+import { keepChangingMembers } from './change-members.ts';
 import { Violation } from './checker.ts';
 import { Clients } from './clients.ts';
 import type { Conditions } from './conditions.ts';
 import { type Branch, FaultInjector } from './fault-injector.ts';
 import { FAULT_NAMES, type FaultName } from './faults.ts';
+import { type Focus, LEADERS } from './focus.ts';
 import {
   type ClusterOptions,
   type Counts,
@@ -30,6 +31,8 @@ export interface SimulationOptions extends Pick<ClusterOptions, 'trace' | 'log'>
   readonly seed: number;
   /** The faults from which the seed chooses. Default: all. */
   readonly faults?: readonly FaultName[];
+  /** Default: `LEADERS`. */
+  readonly focus?: Focus;
   /** The moments at which this run leaves the seed's first one. */
   readonly branches?: readonly Branch[];
   /** Replaces what the seed has drawn. */
@@ -66,22 +69,32 @@ class Simulation {
   #ackedWhenCalm = 0;
 
   constructor(options: SimulationOptions) {
-    const { seed, faults = FAULT_NAMES, branches = [], config, ...watchers } = options;
+    const {
+      seed,
+      faults = FAULT_NAMES,
+      focus = LEADERS,
+      branches = [],
+      config,
+      ...watchers
+    } = options;
     this.#seed = seed;
     const random = new SeededRandom(seed);
-    const drawn = { ...drawSwarm(random, faults), ...config };
+    const drawn = { ...drawSwarm(random, faults, focus), ...config };
     this.#cluster = new SimulatedCluster({ random, config: drawn, ...watchers });
     this.#clients = new Clients(this.#cluster);
-    this.#injector = new FaultInjector(this.#cluster, this.#clients, drawn, faults, branches);
+    this.#injector = new FaultInjector(this.#cluster, this.#clients, drawn, {
+      faults,
+      focus,
+      branches,
+    });
     this.#cluster.tell(JSON.stringify(drawn));
   }
 
   async run(): Promise<SimulationResult> {
     const cluster = this.#cluster;
-    const { config, scheduler, checker } = cluster;
-    const voters = Array.from({ length: config.nodes }, (_, at) => (at + 1) as NodeId);
-    const bootstrap = { voters, learners: [], removed: [] };
-    for (const id of voters) cluster.addNode(id, bootstrap).start();
+    const { config, scheduler, checker, founders } = cluster;
+    for (const id of founders.voters) cluster.addNode(id, founders).start();
+    keepChangingMembers(cluster);
     cluster.every(
       () => config.proposeEveryMs,
       () => this.#clients.write(),
@@ -137,6 +150,8 @@ class Simulation {
         );
       for (const { id, raft, machine } of cluster.members()) {
         checker.finalState(id, raft?.status().applied ?? 0, machine?.digest ?? 0);
+        for (const { membership } of [raft?.status() ?? [], machine?.applied() ?? []].flat())
+          cluster.membershipChecker.state(id, checker.appliedUpTo, membership);
       }
     });
   }

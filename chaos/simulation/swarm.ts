@@ -2,7 +2,8 @@ import type { SeededRandom } from '../../src/lib/index.ts';
 import type { Conditions } from './conditions.ts';
 import { anyScale, exponential, oneOf } from './draws.ts';
 import type { FaultName } from './faults.ts';
-import { STATE_NAMES, type StateName } from './rare-states.ts';
+import type { Focus } from './focus.ts';
+import type { StateName } from './rare-states.ts';
 
 export interface FaultMix {
   /** The faults of this seed, and their weights. */
@@ -23,21 +24,15 @@ export interface FaultMix {
  */
 export interface SwarmConfig extends Conditions, FaultMix {}
 
-/** The faults that most stories need. They are chosen more often, and with higher weights. */
-export const BASIC_FAULTS: readonly FaultName[] = [
-  'pause',
-  'cut link',
-  'isolate',
-  'kill',
-  'older disk',
-  'empty disk',
-];
-
 /** A run has about this many writes at most, so that a busy seed takes no longer than a quiet one. */
 const WRITES_MAX = 600;
 
 /** @param allowed the faults from which the seed chooses. */
-export function drawSwarm(random: SeededRandom, allowed: readonly FaultName[]): SwarmConfig {
+export function drawSwarm(
+  random: SeededRandom,
+  allowed: readonly FaultName[],
+  focus: Focus,
+): SwarmConfig {
   const oneIn = (bound: number) => random.below(bound) === 0;
   const maybe = (value: number) => (oneIn(2) ? value : 0);
   const nodes = oneOf(random, [1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]) ?? 3;
@@ -47,7 +42,7 @@ export function drawSwarm(random: SeededRandom, allowed: readonly FaultName[]): 
     nodes,
     activeMs: Math.max(4_000, Math.min(WRITES_MAX * proposeEveryMs, 16_000)),
     losesDisks,
-    ...drawMix(random, allowed),
+    ...drawMix(random, allowed, focus),
     delayMsMean: 0.5 + random.below(oneIn(3) ? 60 : 8),
     lossPerMille: maybe(random.below(150)),
     duplicatePerMille: maybe(random.below(100)),
@@ -64,20 +59,26 @@ export function drawSwarm(random: SeededRandom, allowed: readonly FaultName[]): 
     writesGoOn: oneIn(4),
     feedsReplicas: oneIn(3),
     compacts: oneIn(2),
+    logKeepBytes: 3_000,
+    ...focus.drawConditions(random),
   };
 }
 
-export function drawMix(random: SeededRandom, allowed: readonly FaultName[]): FaultMix {
+export function drawMix(
+  random: SeededRandom,
+  allowed: readonly FaultName[],
+  focus: Focus,
+): FaultMix {
   const share = 0.1 + 0.5 * random.float();
-  const isBasic = (name: FaultName) => BASIC_FAULTS.includes(name);
+  const isBasic = (name: FaultName) => focus.basicFaults.includes(name);
   const faults = allowed.filter((name) => random.float() < (isBasic(name) ? 0.6 : share));
   return {
     faults: Object.fromEntries(
       faults.map((name) => [name, exponential(random, isBasic(name) ? 2 : 1)]),
     ),
-    faultEveryMs: anyScale(random, 400, 3_000),
+    faultEveryMs: anyScale(random, 400, 3_000) / focus.faultShare,
     faultMsMean: anyScale(random, 1_000, 10_000),
     runningMax: 3 + random.below(10),
-    steersAt: STATE_NAMES.filter(() => random.float() < share),
+    steersAt: focus.states.filter(() => random.float() < share * focus.faultShare),
   };
 }

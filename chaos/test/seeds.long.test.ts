@@ -12,6 +12,9 @@ it('whole clusters keep every promise of Raft under 500 seeds, with each fault a
     'a node campaigns while voters differ',
     'a log ends with replaced entries',
     'a recovering voter gets a snapshot',
+    'two leaders count different voters',
+    'a recovering voter is two changes behind',
+    'a snapshot brings other voters',
   ].filter((state) => (states[state]?.runs ?? 0) < 10);
   expect(seldom).toEqual([]);
 }, 1_800_000);

@@ -2,9 +2,11 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../src/lib/index.ts';
 import type { TraceEvent } from '../../src/raft/core/index.ts';
+import { encodeMembershipChange } from '../../src/raft/core/membership.ts';
 import type { Entry, LogIndex, NodeId, RaftStatus, Term } from '../../src/raft/index.ts';
 import { cases } from '../../test/harness/all-cases.ts';
 import { Checker, Violation } from '../simulation/checker.ts';
+import { MembershipChecker } from '../simulation/membership-checker.ts';
 import { simulate, TRACEABLE } from '../simulation/simulation.ts';
 import { checkTrace } from '../trace/check-trace.ts';
 
@@ -102,12 +104,29 @@ describe('the checker of simulated clusters', () => {
   const one = 1 as NodeId;
   const two = 2 as NodeId;
   const leading = (node: NodeId, term: number) =>
-    ({ node, term, role: 'leader', applied: 0, commit: 0 }) as RaftStatus;
+    ({ node, term, role: 'leader', applied: 0, commit: 0, lastIndex: 0 }) as RaftStatus;
 
   it('notices two leaders of one term', () => {
     const checker = new Checker();
     checker.status(leading(one, 4));
     expect(() => checker.status(leading(two, 4))).toThrow(Violation);
+  });
+
+  it('notices a new leader that lacks a committed entry', () => {
+    const checker = new Checker();
+    checker.applied(one, entry(1, 1, 'a'), 11);
+    expect(() => checker.status(leading(two, 2))).toThrow(Violation);
+  });
+
+  it('notices a majority of the previous voters, unless the write came before the change was applied', () => {
+    const checker = new MembershipChecker({ voters: [one], learners: [two], removed: [] });
+    const data = encodeMembershipChange({ kind: 'promote', node: two });
+    checker.committed({ ...entry(2, 1, ''), kind: 'membership', data });
+    checker.synced(3, 1, (node) => node === one);
+    expect(() => checker.synced(3, 2, (node) => node === one)).toThrow(Violation);
+    const membership = { voters: [one, two], learners: [], removed: [] };
+    const elected = { ...leading(one, 2), commit: 2 as LogIndex, membership };
+    expect(() => checker.status(elected)).toThrow(/without a majority/);
   });
 
   it('notices replicas that apply different entries', () => {

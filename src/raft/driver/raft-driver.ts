@@ -156,13 +156,20 @@ export class RaftDriver implements RaftNode {
   }
 
   status(): RaftStatus {
-    const { transferring: _t, removed: _r, logLost: _l, ...status } = this.#core.status();
+    const status = this.#core.status();
     const isStopped = this.#state === 'ended';
     const role = isStopped ? 'stopped' : this.#recovery.active ? 'recovering' : status.role;
     const { applied } = this.#applier;
     const { raftLog } = this.#options.opened;
     return {
-      ...status,
+      node: status.node,
+      term: status.term,
+      commit: status.commit,
+      lastIndex: status.lastIndex,
+      lastTerm: status.lastTerm,
+      membership: status.membership,
+      peers: status.peers,
+      settled: status.settled,
       role,
       // A client that needs the leader must not be sent back to this node.
       leader:
