@@ -27,6 +27,7 @@ interface Pending {
 }
 
 const PAGE = 256;
+const FIRST_PAGE = 8;
 /** The most keys that a watch reports for one revision. Above this, the watcher has to list again. */
 export const RANGE_EVENTS_MAX = 50_000;
 
@@ -99,6 +100,7 @@ export class RangeDeletes {
       start: dataKey(tombstone.start),
       end: dataKey(tombstone.end),
       pageSize: PAGE,
+      firstPageSize: FIRST_PAGE,
     });
     for await (const page of pages) {
       if (this.#stopped) return;

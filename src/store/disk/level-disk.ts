@@ -71,6 +71,8 @@ export interface DiskRange {
   readonly end: Buffer;
   readonly reverse: boolean;
   readonly pageSize: number;
+  /** For ranges that are mostly empty. An iterator holds memory for its largest page until it is garbage collected. */
+  readonly firstPageSize?: number;
   /** The byte limit of a page. */
   readonly pageBytes?: number | undefined;
   /** Reads the next page while the caller processes the current one. */
@@ -288,8 +290,9 @@ class SharedSnapshot implements DiskSnapshot {
       highWaterMarkBytes: range.pageBytes ?? PAGE_BYTES,
       snapshot: this.#snapshot,
     });
+    let pageSize = range.firstPageSize ?? range.pageSize;
     const read: ReadPage = () =>
-      iterator.nextv(range.pageSize).then(
+      iterator.nextv(pageSize).then(
         (page) => (range.keysOnly === true ? page.map(([key]) => [key, NO_BYTES]) : page),
         (error: unknown) => {
           throw readFailed(range.start, error);
@@ -299,6 +302,7 @@ class SharedSnapshot implements DiskSnapshot {
     try {
       for await (const page of range.readsAhead === true ? pagesAhead(read) : pagesOf(read)) {
         yield page;
+        pageSize = range.pageSize;
         const last = page.at(-1)?.[0];
         if (--left > 0 || last === undefined) continue;
         if (range.reverse) return { ...range, end: last };
