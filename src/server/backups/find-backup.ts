@@ -26,18 +26,20 @@ const ENDING = '.snapshot';
  * proved one there), or `s3://BUCKET/FOLDER/NAME.snapshot`.
  *
  * @param environment says how to reach a store.
+ * @param warn gets what the person must know about the choice.
  */
 export async function findBackup(
   where: string,
   environment: Readonly<Record<string, string | undefined>>,
   signal: Cancellation,
+  warn: (warning: string) => void = () => {},
 ): Promise<FoundBackup> {
   const isFolder = isStoreAddress(where)
     ? !where.endsWith(ENDING)
     : (await stat(where).catch(() => undefined))?.isDirectory() === true;
   const to = isFolder ? where : folderOf(where);
   const storage = await openBackupStorage(await storageConfigOf({ to }, environment));
-  const name = isFolder ? await lastProved(storage, signal) : basename(where);
+  const name = isFolder ? await lastProved(storage, signal, warn) : basename(where);
   return { name: isFolder ? name : where, bytes: readBackup(storage, name, signal) };
 }
 
@@ -45,7 +47,11 @@ function folderOf(where: string): string {
   return isStoreAddress(where) ? where.slice(0, where.lastIndexOf('/')) : dirname(where);
 }
 
-async function lastProved(storage: BackupStorage, signal: Cancellation): Promise<string> {
+async function lastProved(
+  storage: BackupStorage,
+  signal: Cancellation,
+  warn: (warning: string) => void,
+): Promise<string> {
   const files = await storage.list(ALL_NAMES, signal);
   const all = backupsAmong(files, systemClock.wallMs());
   const proved = all.filter(({ state }) => state === 'proved');
@@ -64,10 +70,12 @@ async function lastProved(storage: BackupStorage, signal: Cancellation): Promise
     ]);
   }
   const newestFirst = proved.map(({ name }) => name).reverse();
-  const whole = await firstComplete(storage, files, newestFirst, signal);
+  const whole = await firstComplete(storage, files, newestFirst, signal, (name, reason) =>
+    warn(`Skipped ${name}. ${reason}`),
+  );
   if (whole !== undefined) return whole;
   throw choose(
-    `none of the verified backups in ${storage.address} has all its pieces any more`,
+    `none of the verified backups in ${storage.address} has all its pieces and data`,
     all,
   );
 }

@@ -214,7 +214,9 @@ export async function* snapshotAt(io: CliIo, path: string): AsyncIterable<Uint8A
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory() === true;
   if (isFolder || isStoreAddress(path)) {
     const { findBackup } = await snapshotTools();
-    const { name, bytes } = await findBackup(path, io.env, io.signal);
+    const { name, bytes } = await findBackup(path, io.env, io.signal, (warning) =>
+      io.err(`Warning: ${safeForTerminal(warning)}\n`),
+    );
     if (name !== path) io.err(`Using ${name}\n`);
     yield* bytes;
     return;

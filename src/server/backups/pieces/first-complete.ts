@@ -2,28 +2,35 @@ import * as z from 'zod';
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { isDamageNote } from '../backup-name.ts';
 import type { BackupStorage, StoredFile } from '../backup-storage.ts';
+import { openSnapshotFile } from '../snapshots/snapshot-file.ts';
 import { packsOf } from './piece-list.ts';
+import { readBackup } from './read-backup.ts';
 
 const noteSchema = z.object({ pack: z.string().optional() });
 
 /**
  * The first of these backups that is complete. A proved backup may need a pack that was removed later, or one that the
- * proof of a later backup found damaged.
+ * proof of a later backup found damaged. An earlier release may have proved one that has half of a restore.
  */
 export async function firstComplete(
   storage: BackupStorage,
   files: readonly StoredFile[],
   names: readonly string[],
   signal: Cancellation,
+  onRefused?: (name: string, reason: string) => void,
 ): Promise<string | undefined> {
   const sizes = new Map(files.map(({ name, bytes }) => [name, bytes]));
   for (const pack of await damagedPacks(storage, files, signal)) sizes.delete(pack);
   for (const name of names) {
     try {
       const packs = await packsOf(storage.read(name, signal));
-      if (packs.every((pack) => sizes.get(pack.name) === pack.bytes)) return name;
+      if (packs.some((pack) => sizes.get(pack.name) !== pack.bytes)) continue;
+      const file = readBackup(storage, name, signal);
+      await openSnapshotFile(file).finally(() => file.return(undefined));
+      return name;
     } catch (error) {
       if (!hasCode(error, 'store.snapshot-invalid')) throw error;
+      onRefused?.(name, error.message);
     }
   }
   return undefined;

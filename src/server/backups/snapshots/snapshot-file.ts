@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { CodecError, NewerFormatError, StrongroomError } from '../../../lib/index.ts';
 import type { LogIndex, NodeId, SnapshotMeta, Term } from '../../../raft/index.ts';
 import { verifySnapshot } from '../../../store/index.ts';
+import { refuseHalfRestored } from './half-restored.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
 
@@ -46,11 +47,11 @@ export function snapshotHeader(
  * A snapshot as a file: a line that names the format, a header, then the store's own chunks, each after its length. The
  * store checks the content of the chunks.
  */
-export function toFile(
+export async function* toFile(
   header: SnapshotHeader,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  return fileOf(Buffer.from(JSON.stringify(header)), chunks);
+  yield* fileOf(Buffer.from(JSON.stringify(header)), await refuseHalfRestored(chunks));
 }
 
 /** @param header as it is in the file. */
@@ -85,7 +86,9 @@ export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promis
         removed: removed as NodeId[],
       },
     },
-    chunks: frames,
+    chunks: await refuseHalfRestored(frames).catch((error: unknown) => {
+      throw failureOfFile(error);
+    }),
   };
 }
 
