@@ -200,6 +200,26 @@ export const clusterChecks: readonly Check[] = [
     },
   },
   {
+    id: 'ca-key',
+    fromDay: 0,
+    isOfCluster: true,
+    subject: "the key of the cluster's CA",
+    about: "The cluster's CA has its key",
+    problem: "The cluster's CA has lost its key",
+    why: 'No node can join, and the nodes reject each other once their certificates expire',
+    async look(facts) {
+      const { caKey } = await sealOf(facts);
+      if (caKey === '') throw new StrongroomError('seal.sealed', 'The node is sealed');
+      if (caKey !== 'lost') return [];
+      return [
+        {
+          found: 'The stored key cannot be decrypted, or belongs to another certificate',
+          mend: 'strongroom operator rotate ca, and give the new CA to clients',
+        },
+      ];
+    },
+  },
+  {
     id: 'clocks',
     fromDay: 0,
     isOfCluster: true,

@@ -474,7 +474,7 @@ export class Admission {
     if (!canSign(this.#records, barrier)) {
       throw new StrongroomError(
         'cluster.certificate-invalid',
-        "Cannot sign a certificate: the private key of the cluster's CA can no longer be decrypted; run strongroom operator rotate ca, which creates a new CA",
+        "Cannot sign a certificate: the private key of the cluster's CA is lost or can no longer be decrypted; run strongroom operator rotate ca, which creates a new CA",
       );
     }
     const authority = readAuthority(this.#records);

@@ -20,7 +20,7 @@ const authoritySchema = z.object({
   stage: z.enum(['trust', 'use', 'done']),
   /** The current CA certificate, in PEM. */
   present: z.string(),
-  /** The previous CA certificate, in PEM; empty once the replacement is done. */
+  /** The previous CA certificate, in PEM; several if a replacement was started again, and none once it is done. */
   former: z.string(),
   /** Whether the previous CA can no longer sign, so that the new one signs from the start. */
   isFormerKeyLost: z.boolean(),

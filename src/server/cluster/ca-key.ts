@@ -1,5 +1,6 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Barrier, Location } from '../../barrier/index.ts';
-import { hasCode } from '../../lib/index.ts';
+import { equalBytes, hasCode } from '../../lib/index.ts';
 import { ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind } from '../../vault/index.ts';
 import { readAuthority, signerOf } from './authority.ts';
 import type { SystemRecords } from './system-records.ts';
@@ -33,13 +34,47 @@ export function signingKey(records: Pick<SystemRecords, 'get'>): CaKeyRecord {
 }
 
 /**
- * Whether the key that signs certificates exists and can be decrypted. Without it the cluster runs only until its
- * certificates expire, so this is checked all the time.
+ * Whether the key that signs certificates exists, can be decrypted and belongs to the CA. Without it the cluster runs
+ * only until its certificates expire, so this is checked all the time.
  */
 export function canSign(records: Pick<SystemRecords, 'get'>, barrier: Barrier): boolean {
-  const { name, place } = signingKey(records);
-  const record = records.get(name);
-  return record !== undefined && opens(barrier, place, record.value);
+  const authority = readAuthority(records);
+  return hasKey(records, barrier, signingKey(records), authority?.[signerOf(authority)]);
+}
+
+/** Whether a replacement is in progress that cannot end, because the new CA lacks its key. */
+export function isNextKeyLost(records: Pick<SystemRecords, 'get'>, barrier: Barrier): boolean {
+  const authority = readAuthority(records);
+  if (authority === undefined || authority.stage === 'done') return false;
+  return !hasKey(records, barrier, nextCaKey, authority.present);
+}
+
+/** Whether a key is lost that signs now, or has to after the replacement in progress. */
+export function isCaKeyLost(records: Pick<SystemRecords, 'get'>, barrier: Barrier): boolean {
+  return !canSign(records, barrier) || isNextKeyLost(records, barrier);
+}
+
+/** The last match of each key record. It saves parsing both for each status, which anybody may request. */
+const matched = new Map<string, { readonly sealed: Uint8Array; readonly certificatePem: string }>();
+
+/** @param certificatePem undefined for the first CA, because no other key has existed yet. */
+function hasKey(
+  records: Pick<SystemRecords, 'get'>,
+  barrier: Barrier,
+  { name, place }: CaKeyRecord,
+  certificatePem: string | undefined,
+): boolean {
+  const sealed = records.get(name)?.value;
+  if (sealed === undefined || !opens(barrier, place, sealed)) return false;
+  if (certificatePem === undefined) return true;
+  const last = matched.get(name);
+  if (last?.certificatePem === certificatePem && equalBytes(last.sealed, sealed)) return true;
+  const key = barrier.readValue(place, sealed, (pem) =>
+    createPrivateKey(Buffer.from(pem.buffer, pem.byteOffset, pem.length)),
+  );
+  if (!new X509Certificate(certificatePem).checkPrivateKey(key)) return false;
+  matched.set(name, { sealed: Uint8Array.from(sealed), certificatePem });
+  return true;
 }
 
 /** Whether a sealed record is intact, and the keyring has its keys. */

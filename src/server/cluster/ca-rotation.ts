@@ -17,9 +17,10 @@ import {
   type Authority,
   encodeAuthority,
   readAuthority,
+  signerOf,
   trustedOf,
 } from './authority.ts';
-import { caKey, canSign, nextCaKey } from './ca-key.ts';
+import { caKey, canSign, isCaKeyLost, isNextKeyLost, nextCaKey } from './ca-key.ts';
 import type { Member } from './member.ts';
 import type { SystemRecords } from './system-records.ts';
 import { certificatesIn, issuerAmong } from './trusted.ts';
@@ -78,7 +79,7 @@ export class CaRotation {
   }
 
   /**
-   * Starts a replacement, or continues the one in progress.
+   * Starts a replacement, or continues the one in progress. One that has lost a key starts again.
    *
    * @param request.finish clients have the new CA, so the replacement waits only for nodes.
    * @throws StrongroomError `request.invalid`, `cluster.change-refused`, `seal.sealed`
@@ -90,7 +91,10 @@ export class CaRotation {
     const authority = readAuthority(this.#deps.records);
     const since = this.#revision();
     const isUnderWay = authority !== undefined && authority.stage !== 'done';
-    if (request.finish) {
+    const barrier = this.#deps.barrier();
+    if (isUnderWay && barrier !== undefined && isCaKeyLost(this.#deps.records, barrier)) {
+      await this.#begin(authority, since, request.keepFormerMs, signal);
+    } else if (request.finish) {
       if (isUnderWay && !authority.isFinishing) {
         await this.#write({ ...authority, isFinishing: true }, since);
       }
@@ -117,6 +121,9 @@ export class CaRotation {
     const { clock, records, log } = this.#deps;
     const authority = readAuthority(records);
     if (authority === undefined || authority.stage === 'done') return;
+    const barrier = this.#deps.barrier();
+    // Nodes must not be moved to a CA that cannot sign.
+    if (barrier !== undefined && isNextKeyLost(records, barrier)) return;
     const since = this.#revision();
     const nowMs = clock.wallMs();
     // Absent nodes are shut out for good, so a jump of the clock does not end their time.
@@ -167,7 +174,7 @@ export class CaRotation {
       rotation,
       stage: 'trust',
       present: certificatesIn(ca.certificatePem).join(''),
-      former: before?.present ?? certificatesIn(firstCaPem).join(''),
+      former: before === undefined ? certificatesIn(firstCaPem).join('') : issuersOf(before),
       isFormerKeyLost: !canSign(records, barrier),
       isFinishing: false,
       startedAtMs: nowMs,
@@ -238,4 +245,9 @@ export class CaRotation {
     if (barrier !== undefined) return barrier;
     throw new StrongroomError('seal.sealed', 'Cannot replace the CA: the leader is sealed');
   }
+}
+
+/** The CAs that may have signed a node's certificate, in PEM. They stay trusted until the next replacement is done. */
+function issuersOf(authority: Authority): string {
+  return signerOf(authority) === 'former' ? authority.former : trustedOf(authority);
 }

@@ -1,5 +1,5 @@
 import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
-import { canSign } from '../cluster/ca-key.ts';
+import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
@@ -21,12 +21,12 @@ export function caKeyWatch(
     // While the node is sealed, or has half of another state, the key cannot be checked.
     if (barrier === undefined || records.get(RESTORING_RECORD) !== undefined) return;
     const wasLost = isLost;
-    isLost = !canSign(records, barrier);
+    isLost = isCaKeyLost(records, barrier);
     lost.set(isLost ? 1 : 0);
     if (isLost && !wasLost) {
       log.error(
         {},
-        'The key of the cluster CA cannot be decrypted: no node can join, and certificates will expire; run strongroom operator rotate ca',
+        'The key of the cluster CA cannot be decrypted, or does not match its certificate: no node can join, and certificates will expire; run strongroom operator rotate ca',
       );
     }
   };

@@ -13,7 +13,7 @@ import {
 } from '../../lib/index.ts';
 import type { AlongWithRoot, Seal, ShareCounts } from '../../seal/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE, type SealControls } from '../../vault/index.ts';
-import { canSign } from '../cluster/ca-key.ts';
+import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { CaRotation, CaStatus } from '../cluster/ca-rotation.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
@@ -302,7 +302,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     rootId: own.rootId,
     keyringEpoch: barrier?.epoch ?? 0,
     keyringEpochs: [...deps.keyring.epochs],
-    caKey: barrier === undefined ? '' : canSign(deps.records, barrier) ? 'ok' : 'lost',
+    caKey: barrier === undefined ? '' : isCaKeyLost(deps.records, barrier) ? 'lost' : 'ok',
     version: deps.version,
     manuallySealed: own.manuallySealed,
     ...kindsOf(deps),
