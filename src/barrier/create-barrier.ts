@@ -19,7 +19,7 @@ import {
 } from './committing-aead.ts';
 import { HedgedNonces } from './hedged-nonce.ts';
 import { KeyCache } from './key-cache.ts';
-import { type Keyring, UUID_BYTES } from './keyring.ts';
+import type { Keyring } from './keyring.ts';
 import { isSameUuid, type Location, type Uuid } from './location.ts';
 import { LocationCache, type LocationSealer } from './location-cache.ts';
 import {
@@ -27,6 +27,7 @@ import {
   checkLocationKey,
   LOCATION_HEAD_BYTES,
   locationHead,
+  ownerOfKey,
   SEALED_SPACE,
   SEGMENTS_MAX,
 } from './location-key.ts';
@@ -161,8 +162,7 @@ class KeyringBarrier implements Barrier {
 
   openLocation(key: Uint8Array): Location {
     if (key.length < LOCATION_HEAD_BYTES || key[0] !== SEALED_SPACE) throw tamperedName();
-    const namespace = key.slice(1, 1 + UUID_BYTES);
-    const mount = key.slice(1 + UUID_BYTES, 1 + 2 * UUID_BYTES);
+    const { namespace, mount } = ownerOfKey(key);
     const path: string[] = [];
     let at = LOCATION_HEAD_BYTES;
     while (at < key.length) {

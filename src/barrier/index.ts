@@ -23,6 +23,7 @@ export {
   isInMount,
   kindOfKey,
   namespaceOfKey,
+  ownerOfKey,
   SEALED_SPACE,
   sealedRange,
 } from './location-key.ts';

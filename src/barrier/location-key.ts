@@ -132,3 +132,11 @@ export function checkLocationKey(key: Uint8Array): void {
 function invalid(rule: string): StrongroomError {
   return invalidRequest(`Cannot use this path: ${rule}`);
 }
+
+/** The namespace and mount of a key in the sealed space, which need no decryption. */
+export function ownerOfKey(key: Uint8Array): Pick<Location, 'namespace' | 'mount'> {
+  return {
+    namespace: key.slice(1, 1 + UUID_BYTES),
+    mount: key.slice(1 + UUID_BYTES, 1 + 2 * UUID_BYTES),
+  };
+}

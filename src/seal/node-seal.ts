@@ -81,7 +81,7 @@ class NodeSeal implements Seal {
     this.#glass = new BreakGlass(metrics, log);
     this.#unsealLoop = new UnsealLoop(clock, random, log, () => this.#round());
     this.#held = new RootKeyHolder(metrics, log, this.#glass);
-    this.#sealWrap = new SealWrap(this.#deps, clock, metrics);
+    this.#sealWrap = new SealWrap(this.#deps, options);
     this.#keys = new OpenKeys(this.#deps, this.#held, {
       sealWrap: this.#sealWrap,
       layout: () => this.#layout(),

@@ -1,10 +1,10 @@
 import { type Clock, equalBytes, SecretBytes, StrongroomError, type Timer } from '../lib/index.ts';
-import type { Gauge, Metrics } from '../lib/telemetry/index.ts';
+import type { Gauge } from '../lib/telemetry/index.ts';
 import type { SealDeps } from './changes.ts';
 import { decodeEnvelope, type Envelope, openEnvelope } from './envelope.ts';
 import { LAYOUT_RECORD, type SealLayout, writeUnchanged } from './records.ts';
 import { makeRoot, readEnvelope, sealForKey } from './root.ts';
-import type { KeyringEpochs, OpenedSealWrap, SealWrapState } from './seal.ts';
+import type { KeyringEpochs, OpenedSealWrap, SealOptions, SealWrapState } from './seal.ts';
 import {
   decodeSealWrap,
   encodeSealWrap,
@@ -39,6 +39,7 @@ export class SealWrap implements Disposable {
   readonly #deps: SealDeps;
   readonly #clock: Clock;
   readonly #closed: Gauge;
+  readonly #isUnused: SealOptions['isSealWrapUnused'];
   #open: readonly OpenKey[] = [];
   /** The key of each epoch, the latest first; undefined until it is read from the present record. */
   #assigned: readonly Pick<SealWrapEntry, 'id' | 'fromEpoch'>[] | undefined;
@@ -46,7 +47,8 @@ export class SealWrap implements Disposable {
   /** Counts how often the node was sealed, so that a key that an HSM returns after a sealing is discarded. */
   #forgotten = 0;
 
-  constructor(deps: SealDeps, clock: Clock, metrics: Metrics) {
+  constructor(deps: SealDeps, { clock, metrics, isSealWrapUnused }: SealOptions) {
+    this.#isUnused = isSealWrapUnused;
     this.#deps = deps;
     this.#clock = clock;
     this.#closed = metrics.gauge({
@@ -66,7 +68,7 @@ export class SealWrap implements Disposable {
     for (const key of this.#open) if (key.id === id) return key.secret.reveal();
     throw new StrongroomError(
       'seal.wrap-unavailable',
-      'Cannot decrypt a seal-wrapped mount on this node: no HSM has unwrapped its current key here, or none has in the last hour. Repair the HSM ("strongroom status" shows the problem); all other mounts keep working',
+      'Cannot decrypt a seal-wrapped mount on this node: no HSM has unwrapped its current key here, or none has in the last hour. Repair the HSM ("strongroom status" shows the problem); all other mounts keep working. If it is lost for good, add a new HSM and disable the old seal-wrapped mounts before you enable new ones',
     );
   }
 
@@ -164,6 +166,7 @@ export class SealWrap implements Disposable {
       }
     }
     if (this.hasChanged || this.#open.length === 0) await this.renew();
+    await this.#replaceLost(layout);
     this.keyFor(epoch);
   }
 
@@ -192,6 +195,7 @@ export class SealWrap implements Disposable {
 
   /** Wraps each seal-wrap key with every slot key that does not protect it yet. Called on the leader. */
   async spread(layout: SealLayout): Promise<void> {
+    await this.#replaceLost(layout);
     const before = this.#records();
     const record = before.get(SEAL_WRAP_RECORD);
     if (record === undefined) return;
@@ -214,6 +218,41 @@ export class SealWrap implements Disposable {
     if (isChanged) await this.#write(after, before);
   }
 
+  /**
+   * Replaces the keys that no working HSM opens, once no stored value needs them. Snapshots have their own record.
+   *
+   * No value can come under such a key meanwhile: this node lacks it and cannot open it during this call, and
+   * `isSealWrapUnused` rules out other leaders and restores. Neither the clock nor a local file takes part.
+   */
+  async #replaceLost(layout: SealLayout): Promise<void> {
+    const before = this.#records();
+    const working = this.#workingSlots(layout);
+    // A key counts as lost only after this node has tried to open it.
+    if (this.#isUnused === undefined || working.length === 0 || this.hasChanged) return;
+    const entries = this.#readAssigned();
+    const lost = entries.filter(
+      (entry) =>
+        !this.#open.some(({ id }) => id === entry.id) &&
+        !working.some((slot) => this.#protects(slot, entry)),
+    );
+    const isLost = (epoch: number) => {
+      const entry = entries.find(({ fromEpoch }) => fromEpoch <= epoch);
+      return entry === undefined || lost.includes(entry);
+    };
+    if (lost.length === 0 || !(await this.#isUnused(isLost))) return;
+    const after: Omit<SealWrapEntry, 'id'>[] = [];
+    for (const entry of entries.toReversed()) {
+      const next = lost.includes(entry) ? await this.#make(layout, entry.fromEpoch) : entry;
+      if (next === undefined) return;
+      after.push(next);
+    }
+    // The check is repeated right before the write, because an HSM may take long.
+    if (!(await this.#isUnused(isLost))) return;
+    await this.#write(after, before);
+    this.#deps.log.warn({}, 'Replaced seal-wrap keys that no HSM opens and no stored value needs');
+    await this.renew();
+  }
+
   /** Whether the present key of a slot protects all keys that it should. */
   isSpreadTo(layout: SealLayout, name: string): boolean {
     const record = this.#deps.records.read(SEAL_WRAP_RECORD);
@@ -231,17 +270,22 @@ export class SealWrap implements Disposable {
   requireWithout(layout: SealLayout, name: string): void {
     const record = this.#deps.records.read(SEAL_WRAP_RECORD);
     if (record === undefined) return;
-    const { slots } = this.#deps;
-    const others = this.#hsmSlots(layout).filter(
-      (slot) => slot.name !== name && slots.finding(slot.name).health === 'ok',
-    );
-    const isLast = !decodeSealWrap(record).every((entry) =>
-      others.some((slot) => this.#protects(slot, entry)),
+    if (layout.slots.some((slot) => slot.name === name && slot.kind === 'shamir')) return;
+    const others = this.#workingSlots(layout).filter((slot) => slot.name !== name);
+    const mayOpen = ({ context }: Envelope) =>
+      context.slot === name || context.clusterId !== this.#deps.clusterId;
+    const isLast = decodeSealWrap(record).some(
+      (entry) =>
+        entry.envelopes.some(mayOpen) && !others.some((slot) => this.#protects(slot, entry)),
     );
     if (!isLast) return;
+    const advice =
+      others.length === 0
+        ? 'first add or repair a slot in another HSM'
+        : 'repair its HSM, or if that is lost for good, first disable these mounts ("strongroom operator damaged list" names them)';
     throw new StrongroomError(
       'seal.last-slot',
-      `Cannot remove slot "${name}": no other HSM can decrypt the seal-wrapped mounts, and neither can key shares; first add or repair a slot in another HSM`,
+      `Cannot remove slot "${name}": no other HSM can decrypt the seal-wrapped mounts, and neither can key shares; ${advice}`,
       { details: { slot: name } },
     );
   }
@@ -355,6 +399,12 @@ export class SealWrap implements Disposable {
         return [];
       }
     });
+  }
+
+  #workingSlots(layout: SealLayout): readonly HsmSlot[] {
+    return this.#hsmSlots(layout).filter(
+      ({ name }) => this.#deps.slots.finding(name).health === 'ok',
+    );
   }
 
   #protects(slot: HsmSlot, { envelopes }: SealWrapEntry): boolean {

@@ -79,6 +79,11 @@ export interface SealOptions {
   readonly prestarted?: PrestartedProcesses;
   /** Called when an HSM reports that this node was permanently removed from the cluster. */
   readonly onWrittenOff?: () => void;
+  /**
+   * On the leader: whether the cluster certainly stores no seal-wrapped value under one of these epochs. Without it,
+   * lost seal-wrap keys are never replaced.
+   */
+  readonly isSealWrapUnused?: (isEpoch: (epoch: number) => boolean) => Promise<boolean>;
   /** Passes the root key from the previous seal of this process to this one, and from this one to the next. */
   readonly retainedRoot?: RetainedRoot;
 }
@@ -243,7 +248,7 @@ export interface Seal extends AsyncDisposable {
   prepareSealWrap(epoch: number): Promise<void>;
   /** Called on the leader after each rotation of the keyring: see `SealWrap.rotate`. */
   rotateSealWrap(keyring: KeyringEpochs): Promise<void>;
-  /** Has every slot's present key protect the seal-wrap keys. Called on the leader; cheap if none is missing. */
+  /** On the leader: has every slot protect the seal-wrap keys, and replaces lost ones. Cheap if none is missing. */
   spreadSealWrap(): Promise<void>;
   /** Allows a slot's refused PINs again, because one in 256 right PINs has the same tag as a refused one. */
   forgetRejectedPins(slot: string): Promise<void>;

@@ -119,6 +119,7 @@ export {
   type StorageTransaction,
   type StorageView,
 } from './storage/index.ts';
+export { DAMAGED, unlessDamaged } from './storage/damaged.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';

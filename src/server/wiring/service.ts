@@ -36,7 +36,7 @@ import { Hsms } from '../keys/hsms.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
-import { prepareSealWrap } from '../keys/seal-wrapped-mounts.ts';
+import { isSealWrapUnused, prepareSealWrap } from '../keys/seal-wrapped-mounts.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import { ControlKey } from '../lost-majority/control-key.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
@@ -380,6 +380,7 @@ function openSeal(
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,
+    isSealWrapUnused: (isEpoch) => isSealWrapUnused(foundation, keyring, isEpoch),
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>
         retire(foundation.config.dataDir, identity.node),
