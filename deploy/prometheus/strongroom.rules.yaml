@@ -187,6 +187,14 @@ groups:
           summary: The last verified backup is too old
           description: strongroom status says why.
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/backups.md#when-backups-fail'
+      - alert: StrongroomBackupPartlyUnreadable
+        expr: max by (cluster) (strongroom_backup_unreadable_records) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Some records of the last verified backup cannot be decrypted
+          description: strongroom doctor names them.
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/damaged-records.md#find-them'
       - alert: StrongroomClockWrong
         expr: strongroom_clock_error_seconds != 0
         for: 1m

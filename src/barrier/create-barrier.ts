@@ -65,13 +65,15 @@ export interface BarrierOptions {
   readonly namesCachedMax?: number;
   /** Supplies the key for values of seal-wrapped mounts, which cannot be opened without it. */
   readonly sealWrapKey?: SealWrapKey | undefined;
+  /** Whether the cluster has a newer keyring, so that an unknown epoch proves no damage. */
+  readonly isKeyringOld?: () => boolean;
 }
 
 /** Creates a barrier. `loadSodium()` must have resolved before. */
 export function createBarrier(options: BarrierOptions): Barrier {
-  const { keyring, random, namesCachedMax, sealWrapKey = noSealWrapKey } = options;
+  const { keyring, random, namesCachedMax, sealWrapKey = noSealWrapKey, isKeyringOld } = options;
   const keys = new KeyCache(keyring, options.readKeyRecord ?? (() => undefined));
-  const held = { keys, nonces: new HedgedNonces(random), sealWrapKey };
+  const held = { keys, nonces: new HedgedNonces(random), sealWrapKey, isKeyringOld };
   const { sealed, opened } = NAMES_CACHED_MAX;
   return new KeyringBarrier(held, {
     sealed: namesCachedMax ?? sealed,
@@ -84,6 +86,7 @@ interface SharedDeps {
   keys: KeyCache | undefined;
   readonly nonces: HedgedNonces;
   readonly sealWrapKey: SealWrapKey;
+  readonly isKeyringOld: BarrierOptions['isKeyringOld'];
 }
 
 class KeyringBarrier implements Barrier {
@@ -233,7 +236,7 @@ class KeyringBarrier implements Barrier {
       'barrier.tampered',
       opened.kind === 'changed'
         ? 'Cannot decrypt a stored value: its bytes were changed'
-        : 'Cannot decrypt a stored value: it was encrypted for another location or under another key',
+        : 'Cannot decrypt a stored value: it was encrypted for another location or under another key; "strongroom doctor" says what to do',
       { details: { epoch } },
     );
   }
@@ -326,7 +329,7 @@ class KeyringBarrier implements Barrier {
   /** Returns the key of a value. For a seal-wrapped mount, the caller must overwrite it after use. */
   #valueKey({ epoch, namespace, mount, isWrapped }: ValueContext): Uint8Array {
     const key = this.#unsealed().valueKey(namespace, epoch);
-    if (key === undefined) throw unknownEpoch(epoch);
+    if (key === undefined) throw unknownEpoch(epoch, this.#held.isKeyringOld?.() === true);
     return isWrapped ? wrappedValueKey(this.#held.sealWrapKey(epoch), key, mount) : key;
   }
 
@@ -457,10 +460,10 @@ function tamperedName(): StrongroomError {
   );
 }
 
-function unknownEpoch(epoch: number): StrongroomError {
+function unknownEpoch(epoch: number, isKeyringOld: boolean): StrongroomError {
   return new StrongroomError(
     'barrier.tampered',
-    `Cannot decrypt a stored value: the keyring has no epoch ${epoch}, the value was changed or the keyring is older than it`,
-    { details: { epoch } },
+    `Cannot decrypt a stored value: the keyring has no epoch ${epoch}, the value was changed or the keyring is older than it; "strongroom doctor" says what to do`,
+    { details: { epoch, ...(isKeyringOld && { isKeyringOld }) } },
   );
 }

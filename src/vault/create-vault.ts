@@ -284,6 +284,7 @@ export function createVault<Features extends VaultFeatures>(
       run: async (request, by) => (await requests.handle(requestOnBehalf(request, by))).payload,
     } satisfies ApprovalDeps,
     imports: { plugins: () => plugins, prepare: options.prepareImport, wake: () => worker.wake() },
+    damage: { backend, records, storage, namespaces, plugins: () => plugins },
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
     deletion,

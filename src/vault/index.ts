@@ -48,6 +48,7 @@ export {
 export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
+export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';
 export { asDuty, type EndedContext } from './plugin/duty-context.ts';
 export type { Exported, ReadProtected } from './plugin/exported.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
@@ -109,6 +110,7 @@ export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './record
 export { storedFolders } from './records/stored-folders.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
+export { conditionOf, DAMAGED, unlessDamaged } from './storage/damaged.ts';
 export {
   type Census,
   isUnused,
@@ -119,7 +121,6 @@ export {
   type StorageTransaction,
   type StorageView,
 } from './storage/index.ts';
-export { DAMAGED, unlessDamaged } from './storage/damaged.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';

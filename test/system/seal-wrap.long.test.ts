@@ -1,9 +1,10 @@
-import { renameSync } from 'node:fs';
+import { createReadStream, renameSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const GLASS = { name: 'glass', kind: 'shamir', shares: 3, threshold: 2 };
 
@@ -164,5 +165,66 @@ test.skipIf(!softHsmInstalled)(
     isOver = true;
     await Promise.all(writing);
     for (const path of written) expect((await read(client, 'bank', path)).data).toEqual({ path });
+  },
+);
+
+test.skipIf(!softHsmInstalled)(
+  'a cluster that has lost its only HSM works fully again with a new one',
+  async () => {
+    using lost = new SoftHsm();
+    using next = new SoftHsm();
+    const to = temporaryFolder();
+    const old = await slotOf(lost, 'old');
+    await using cluster = await TestCluster.start({
+      voters: 1,
+      slots: [old],
+      config: { backups: { to } },
+    });
+    const run = (line: string) => strongroom(cluster, line.split(' '));
+    const client = await cluster.client();
+    const node = cluster.node(1);
+    const mount = async (path: string) => {
+      await client.call('namespace.mount', { path, type: 'kv', sealWrap: true });
+      await client.kv.put('db', { a: 1 }, { mount: path });
+      await read(client, path);
+    };
+    await mount('bank');
+    const { shares } = await client.call('seal.addSlot', GLASS);
+    await client.call('seal.addSlot', { ...GLASS, name: 'spare' });
+    expect((await run('operator backup')).out).toContain('compared but not decrypted');
+    const before = (await client.call('cluster.backups', {})).proved?.name ?? '';
+
+    await node.stop();
+    move(lost, 'away');
+    node.configure({ ...node.config, seal: { slots: [old, await slotOf(next, 'new')] } });
+    await node.start();
+    for (const share of shares.slice(0, 2)) await client.call('seal.unseal', { share });
+    await client.call('seal.addSlot', { name: 'new', kind: 'pkcs11' });
+    expect((await run('operator backup')).out).toContain('no HSM opens');
+    expect((await run('operator damaged list')).out).toContain('all seal-wrapped records in bank/');
+    await client.call('seal.removeSlot', { name: 'spare' });
+    // The old HSM may still return, so its key stays while a value needs it.
+    expect(await codeOf(client.call('seal.removeSlot', { name: 'old' }))).toBe('seal.last-slot');
+
+    await client.call('namespace.unmount', { path: 'bank' });
+    await client.call('seal.removeSlot', { name: 'old' });
+    await mount('second');
+    for (let round = 0; round < 2; round++) await client.call('seal.rotateKeyring', {});
+    await client.call('seal.rotateKek', { slot: 'new' });
+    await client.call('seal.rotateRoot', {});
+    expect(await run('operator backup')).toMatchObject({ status: 0, err: '' });
+    expect(await run(`operator snapshot restore ${to} --yes`)).toMatchObject({ status: 0 });
+    await node.stop();
+    await node.start();
+    expect((await insist(() => read(client, 'second'), 'the new HSM opens it')).data).toEqual({
+      a: 1,
+    });
+
+    // An earlier backup brings the lost mount and its key back.
+    await client.restoreSnapshot(createReadStream(`${to}/${before}`), {
+      shares: shares.slice(0, 2),
+    });
+    await client.call('namespace.unmount', { path: 'bank' });
+    await mount('third');
   },
 );

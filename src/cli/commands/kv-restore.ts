@@ -41,6 +41,7 @@ const words: Readonly<Record<string, string>> = {
   changed: 'different',
   deleted: 'deleted',
   missing: 'nothing',
+  damaged: 'damaged',
   destroyed: 'destroyed',
 };
 

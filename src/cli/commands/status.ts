@@ -80,6 +80,7 @@ function backupTable(backups: ResponseOf<'cluster.backups'>): string {
       proved === undefined || proved.result === ''
         ? 'never'
         : `${timeText(proved.takenAtMs)}, by node ${proved.node}: ${proved.name}`,
+    ...(proved?.notDecrypted ? { not_decrypted: proved.notDecrypted } : {}),
     ...(backups.isOverdue ? { overdue: 'the last verified backup is too old' } : {}),
     ...(last?.result === 'failed' || last?.result === 'unproved'
       ? {

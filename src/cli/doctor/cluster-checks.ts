@@ -1,4 +1,5 @@
 import { StrongroomError, shellWord } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
 import { safeForTerminal, textOf } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 import type { Check } from './check.ts';
@@ -304,7 +305,8 @@ export const clusterChecks: readonly Check[] = [
     isOfCluster: true,
     subject: 'backups',
     about: 'Backups are created and verified',
-    problem: 'Backups are missing, unverified or out of date, or depend on one node',
+    problem:
+      'Backups are missing, unverified, partly unreadable or out of date, or depend on one node',
     why: 'Only a backup that has been restored is known to work',
     async look(facts) {
       // Any node can make a backup, if its own configuration names a destination.
@@ -329,7 +331,8 @@ export const clusterChecks: readonly Check[] = [
           : [];
       const { isOverdue, proved, last, revision } = maker[1];
       const isProved = proved?.result === 'proved';
-      if (isProved && isOverdue !== true) return [...only, ...outgrown(proved.revision, revision)];
+      if (isProved && isOverdue !== true)
+        return [...only, ...outgrown(proved.revision, revision), ...partlyUnreadable(proved)];
       const reason = safeForTerminal(last?.reason ?? '');
       const found = isProved
         ? 'The last verified backup is too old'
@@ -353,6 +356,12 @@ function outgrown(backupRevision: number, revision: number) {
   if (changes <= Math.max(backupRevision, CHANGES_OF_START)) return [];
   const found = `The last verified backup lacks most changes: ${changes} of ${revision}`;
   return [{ found, mend: 'strongroom operator backup' }];
+}
+
+function partlyUnreadable({ unreadable, notDecrypted }: messages.ClusterPastBackup) {
+  if (!unreadable) return [];
+  const found = `The last verified backup has ${notDecrypted}`;
+  return [{ found, mend: 'repair these records or their HSM, then: strongroom operator backup' }];
 }
 
 /**

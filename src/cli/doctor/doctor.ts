@@ -9,10 +9,12 @@ import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { Facts } from './facts.ts';
 import { pluginCheck } from './plugin-check.ts';
+import { recordsCheck } from './records-check.ts';
 import { renewalsCheck } from './renewals-check.ts';
 
 const checks: readonly Check[] = [
   ...clusterChecks,
+  recordsCheck,
   alertCheck,
   azureRolesCheck,
   renewalsCheck,

@@ -44,6 +44,8 @@ export interface BackupJobOptions {
   readonly records: Pick<SystemRecords, 'get'>;
   /** Returns the root key; undefined while this node is sealed or behind. Other nodes make the backups then. */
   readonly root: () => Root | undefined;
+  /** Whether a working HSM opens the seal-wrapped mounts on this node. */
+  readonly opensSealWrapped: () => boolean;
   readonly callLeader: (request: PeerRequest) => Promise<Payload>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -124,7 +126,9 @@ export class BackupJob {
     // The field is renamed, because "name" is the node's own name in every log line.
     const { name: backup, ...rest } = outcome;
     const facts = { backup, ...rest, durationMs };
-    if (outcome.result === 'proved')
+    if (outcome.unreadable !== undefined)
+      log.warn(facts, 'Took a backup, but some of its records cannot be decrypted');
+    else if (outcome.result === 'proved')
       log.info(facts, 'Took a backup, and verified it with a test restore');
     else log.error(facts, 'The backup is not proved');
   }
@@ -151,8 +155,13 @@ export class BackupJob {
       return { ...made, result, reason: response.reason.slice(0, REASON_CHARS_MAX) };
     }
     const keep = { ...config.keep, everyMs: config.everyMs };
-    await prune(storage, { clusterId, keep, clock, log }, signal);
-    return { ...made, result: 'proved', reason: '' };
+    const hasDamage = response.undecryptable !== undefined;
+    await prune(storage, { clusterId, keep, clock, log, hasDamage }, signal);
+    return {
+      ...made,
+      result: 'proved',
+      ...notDecrypted(response, this.#options.opensSealWrapped()),
+    };
   }
 
   async #prove(
@@ -237,6 +246,19 @@ export class BackupJob {
       },
     };
   }
+}
+
+/** Says what a proof did not decrypt. It has no names, because it is stored unencrypted. */
+function notDecrypted(
+  { undecryptable = 0, sealWrapped = 0 }: Extract<ProofResponse, { kind: 'proved' }>,
+  hasHsm: boolean,
+): Pick<BackupOutcome, 'reason' | 'unreadable'> {
+  const parts: string[] = [];
+  if (undecryptable > 0) parts.push(`records that no key decrypts: ${undecryptable}`);
+  const why = hasHsm ? 'were compared but not decrypted' : 'no HSM opens on the node';
+  if (sealWrapped > 0) parts.push(`seal-wrapped records that ${why}: ${sealWrapped}`);
+  const unreadable = undecryptable + (hasHsm ? 0 : sealWrapped);
+  return { reason: parts.join('; '), ...(unreadable > 0 && { unreadable }) };
 }
 
 function failed(error: unknown): BackupOutcome {

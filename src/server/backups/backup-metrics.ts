@@ -21,6 +21,10 @@ export function backupMetrics(metrics: Metrics) {
     name: 'strongroom_backup_bytes',
     help: 'Size of the last verified backup',
   });
+  const unreadable = metrics.gauge({
+    name: 'strongroom_backup_unreadable_records',
+    help: 'Records in the last verified backup that could not be decrypted, even with an HSM',
+  });
   return {
     duration: metrics.gauge({
       name: 'strongroom_backup_duration_seconds',
@@ -34,6 +38,7 @@ export function backupMetrics(metrics: Metrics) {
       proved.set((state.proved?.takenAtMs ?? 0) / 1000);
       ageMax.set(provedAgeMaxMs(config) / 1000);
       ok.set(state.last === undefined ? Number.NaN : Number(state.last.result === 'proved'));
+      unreadable.set(state.proved?.unreadable ?? 0);
       bytes.set(state.proved?.bytes ?? 0);
     },
   };

@@ -18,13 +18,15 @@ const turnSchema = z.object({ id: count, node: count, startedAtMs: count });
  */
 export const outcomeSchema = z.object({
   result: z.enum(['proved', 'unproved', 'failed']),
-  /** Why the backup is not proved. Contains no path, address or credential. */
+  /** Why the backup is not proved, or what the proof did not decrypt. Contains no path, address or credential. */
   reason: z.string().max(REASON_CHARS_MAX).default(''),
   name: z.string().max(200).default(''),
   takenAtMs: count.default(0),
   revision: count.default(0),
   records: count.default(0),
   bytes: count.default(0),
+  /** Records that the node could not decrypt, even with its HSMs. A leader of an earlier release drops this field. */
+  unreadable: count.optional(),
 });
 
 const pastSchema = outcomeSchema.extend({ node: count, endedAtMs: count });

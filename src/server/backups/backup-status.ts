@@ -1,7 +1,7 @@
 import type { BackupControls } from '../../vault/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
-import { BACKUP_RECORD, decodeBackupState } from './backup-record.ts';
+import { BACKUP_RECORD, type BackupOutcome, decodeBackupState } from './backup-record.ts';
 
 type Config = NonNullable<NodeConfig['backups']>;
 
@@ -25,7 +25,17 @@ export function backupStatus(
     makingSinceMs: turn?.startedAtMs ?? 0,
     isOverdue:
       config !== undefined && Math.abs(nowMs - (proved?.takenAtMs ?? 0)) > provedAgeMaxMs(config),
-    ...(last === undefined ? {} : { last }),
-    ...(proved === undefined ? {} : { proved }),
+    ...(last === undefined ? {} : { last: shown(last) }),
+    ...(proved === undefined ? {} : { proved: shown(proved) }),
+  };
+}
+
+/** Programs take a reason for a failure, so that of a verified backup has its own field. */
+function shown(backup: BackupOutcome) {
+  const { result, reason, unreadable = 0 } = backup;
+  return {
+    ...backup,
+    unreadable,
+    ...(result === 'proved' && { reason: '', notDecrypted: reason }),
   };
 }

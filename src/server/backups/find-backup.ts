@@ -6,12 +6,13 @@ import {
   StrongroomError,
   systemClock,
 } from '../../lib/index.ts';
-import { ALL_NAMES } from './backup-name.ts';
+import { ALL_NAMES, proofName } from './backup-name.ts';
+import { readNote } from './backup-note.ts';
 import type { BackupStorage } from './backup-storage.ts';
 import { openBackupStorage, storageConfigOf } from './open-backup-storage.ts';
 import { firstComplete } from './pieces/first-complete.ts';
 import { readBackup } from './pieces/read-backup.ts';
-import { backupsAmong } from './stored-backups.ts';
+import { backupsAmong, lastWhole } from './stored-backups.ts';
 
 export interface FoundBackup {
   /** The backup's name in the searched folder, or the path that was entered for a single file. */
@@ -70,14 +71,22 @@ async function lastProved(
     ]);
   }
   const newestFirst = proved.map(({ name }) => name).reverse();
-  const whole = await firstComplete(storage, files, newestFirst, signal, (name, reason) =>
+  const chosen = await firstComplete(storage, files, newestFirst, signal, (name, reason) =>
     warn(`Skipped ${name}. ${reason}`),
   );
-  if (whole !== undefined) return whole;
-  throw choose(
-    `none of the verified backups in ${storage.address} has all its pieces and data`,
-    all,
-  );
+  if (chosen === undefined)
+    throw choose(
+      `none of the verified backups in ${storage.address} has all its pieces and data`,
+      all,
+    );
+  const { undecryptable } = await readNote(storage, proofName(chosen), signal);
+  if (undecryptable !== undefined) {
+    const whole = await lastWhole(storage, files, systemClock.wallMs(), signal);
+    warn(
+      `${chosen} has records that no key decrypts: ${undecryptable}. The last backup without any: ${whole ?? 'none'}`,
+    );
+  }
+  return chosen;
 }
 
 function choose(why: string, from: readonly { readonly name: string }[]): StrongroomError {

@@ -32,7 +32,14 @@ export interface TakenBackup {
 }
 
 export type ProofResponse =
-  | { readonly kind: 'proved'; readonly opened: number }
+  | {
+      readonly kind: 'proved';
+      readonly opened: number;
+      /** Records that are damaged in the cluster itself, if there are any. */
+      readonly undecryptable?: number;
+      /** Records that were only compared, because they need an HSM, if there are any. */
+      readonly sealWrapped?: number;
+    }
   /** The copy cannot be restored, or differs from the cluster's state. */
   | {
       readonly kind: 'damaged';

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import {
   createBarrier,
-  isSealWrapped,
-  type Location,
   loadSodium,
   openKeyring,
+  ownerOfKey,
   SEALED_SPACE,
+  sealedRange,
   systemKey,
 } from '../../barrier/index.ts';
 import {
@@ -23,6 +23,7 @@ import { quietLogger, quietMetrics } from '../../lib/telemetry/index.ts';
 import { decodeLayout, LAYOUT_RECORD } from '../../seal/index.ts';
 import { openStore, type Store } from '../../store/index.ts';
 import {
+  conditionOf,
   decodeRecord,
   KEYRING_RECORD,
   ROOT_NAMESPACE,
@@ -37,7 +38,7 @@ import { READ_ONCE } from './snapshots/read-once.ts';
 import { failureOfFile, openSnapshotFile } from './snapshots/snapshot-file.ts';
 
 const PAGE = 500;
-const NAMESPACE = [1, 17] as const;
+const NAMESPACES = sealedRange(ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind.namespace).start;
 
 /**
  * Restores a backup into a folder of its own, compares it with the state of the cluster when it was taken, and decrypts
@@ -123,7 +124,8 @@ function differenceOf(expected: Compared, found: Compared): string | undefined {
 
 /**
  * Decrypts all records. A namespace may lack its key only once it is marked as being deleted. Seal-wrapped mounts need
- * an HSM, which this process does not use, so their records are compared but not decrypted.
+ * an HSM, which this process does not use, so their records are compared but not decrypted. A record that no key
+ * decrypts is only counted, because the copy equals the cluster's state, and all other records need their backup.
  */
 async function openAll(
   order: ProofOrder,
@@ -147,29 +149,37 @@ async function openAll(
     namesCachedMax: PAGE,
   });
   if (!barrier.hasNamespace(ROOT_NAMESPACE)) return keyless(hex(ROOT_NAMESPACE));
-  let opened = 0;
+  const counts = { intact: 0, damaged: 0, 'seal-wrapped': 0 };
   let start: Uint8Array = Uint8Array.of(SEALED_SPACE);
   for (;;) {
     signal.throwIfAborted();
     const page = await view.range({ start, end: Uint8Array.of(SEALED_SPACE + 1), limit: PAGE });
     for (const { key, value } of page) {
-      if (!barrier.hasNamespace(key.subarray(...NAMESPACE))) continue;
-      const place = barrier.openLocation(key);
-      if (isSealWrapped(place.mount)) continue;
-      const live = barrier.readValue(place, value, (bytes) => liveNamespaceIn(place, bytes));
+      if (!barrier.hasNamespace(ownerOfKey(key).namespace)) continue;
+      const condition = conditionOf(barrier, { key, value });
+      counts[condition]++;
+      if (condition !== 'intact' || !declaresNamespace(key)) continue;
+      const live = barrier.readValue(barrier.openLocation(key), value, liveNamespaceIn);
       if (live !== undefined && !barrier.hasNamespace(fromHex(live))) return keyless(live);
-      opened++;
     }
     const last = page.at(-1);
-    if (last === undefined || page.length < PAGE) return { kind: 'proved', opened };
+    if (last === undefined || page.length < PAGE) break;
     start = concatBytes(last.key, Uint8Array.of(0));
   }
+  return {
+    kind: 'proved',
+    opened: counts.intact,
+    ...(counts.damaged > 0 && { undecryptable: counts.damaged }),
+    ...(counts['seal-wrapped'] > 0 && { sealWrapped: counts['seal-wrapped'] }),
+  };
+}
+
+function declaresNamespace(key: Uint8Array): boolean {
+  return equalBytes(key.subarray(0, NAMESPACES.length), NAMESPACES);
 }
 
 /** The id of the namespace that a record declares, unless that is being deleted. */
-function liveNamespaceIn({ namespace, mount, kind }: Location, bytes: Uint8Array) {
-  const isOwn = equalBytes(namespace, ROOT_NAMESPACE) && equalBytes(mount, SYSTEM_MOUNT);
-  if (!isOwn || kind !== systemKind.namespace) return undefined;
+function liveNamespaceIn(bytes: Uint8Array) {
   const { uuid, deleting } = decodeRecord<{ readonly uuid: string; readonly deleting?: true }>(
     bytes,
   );

@@ -1,4 +1,5 @@
 import { BackgroundJob } from '../../lib/jobs/index.ts';
+import type { Seal } from '../../seal/index.ts';
 import type { PeerRequest } from '../cluster/peer-request.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { Exchange } from '../wiring/exchange.ts';
@@ -10,7 +11,11 @@ const LOOK_MS = 1_000;
 /** Starts the backup job if this node is configured to make backups. */
 export function startBackups(
   foundation: Foundation,
-  { keyring, exchange }: { readonly keyring: KeyringKeeper; readonly exchange: Exchange },
+  {
+    keyring,
+    exchange,
+    seal,
+  }: { readonly seal: Seal; readonly keyring: KeyringKeeper; readonly exchange: Exchange },
 ): readonly BackgroundJob[] {
   const { config, identity, participation, clock, log } = foundation;
   const { dataDir, integrity } = config;
@@ -24,6 +29,10 @@ export function startBackups(
     // Stores of clouds refuse a machine whose clock is wrong.
     root: () =>
       participation.position().healthy && clock.errorMs() === 0 ? keyring.root : undefined,
+    // The key alone proves nothing, because it stays in memory for an hour after its HSM is gone.
+    opensSealWrapped: () =>
+      seal.sealWrapState() === 'open' &&
+      seal.status().slots.some(({ kind, health }) => kind !== 'shamir' && health === 'ok'),
     callLeader: (request: PeerRequest) => exchange.callLeader(request),
     log: log.child({ part: 'backups' }),
   };

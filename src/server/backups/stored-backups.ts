@@ -1,7 +1,9 @@
 import { type Cancellation, type Clock, earliestMs } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { type BackupName, damageName, namesOf, parseBackupName, proofName } from './backup-name.ts';
+import { readNote } from './backup-note.ts';
 import type { BackupStorage, StoredFile } from './backup-storage.ts';
+import { firstComplete } from './pieces/first-complete.ts';
 
 export interface Retention {
   /** Every backup that is not damaged is retained for this many days. */
@@ -96,6 +98,22 @@ export function expiredBackups(
   return backups.filter((backup) => !stays.has(backup));
 }
 
+/** The last proved backup that is complete, and in which the proof found no damaged record. */
+export async function lastWhole(
+  storage: BackupStorage,
+  files: readonly StoredFile[],
+  nowMs: number,
+  signal: Cancellation,
+): Promise<string | undefined> {
+  for (const { name, state } of backupsAmong(files, nowMs).toReversed()) {
+    if (state !== 'proved') continue;
+    const { undecryptable } = await readNote(storage, proofName(name), signal);
+    if (undecryptable !== undefined) continue;
+    if ((await firstComplete(storage, files, [name], signal)) !== undefined) return name;
+  }
+  return undefined;
+}
+
 /** Removes expired backups and their notes, and logs each. */
 export async function prune(
   storage: BackupStorage,
@@ -104,12 +122,19 @@ export async function prune(
     readonly keep: Retention & { readonly everyMs: number };
     readonly clock: Clock;
     readonly log: Logger;
+    /** Whether the cluster has damaged records. The last backup without any then stays, as their only copy. */
+    readonly hasDamage?: boolean;
   },
   signal: Cancellation,
 ): Promise<void> {
   const { clusterId, keep, clock, log } = options;
-  const backups = backupsAmong(await storage.list(namesOf(clusterId), signal), clock.wallMs());
-  const old = expiredBackups(backups, keep, earliestMs(clock));
+  const files = await storage.list(namesOf(clusterId), signal);
+  const backups = backupsAmong(files, clock.wallMs());
+  const whole =
+    options.hasDamage === true
+      ? await lastWhole(storage, files, clock.wallMs(), signal)
+      : undefined;
+  const old = expiredBackups(backups, keep, earliestMs(clock)).filter(({ name }) => name !== whole);
   for (const { name, state } of old) {
     // The backup goes first. A note without its backup is harmless, but a damaged backup without its note would count.
     await storage.remove(name, signal);

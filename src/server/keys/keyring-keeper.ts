@@ -375,6 +375,7 @@ export class KeyringKeeper implements Disposable {
       readKeyRecord: (name) => this.#readKeyRecord(name),
       random: this.#random,
       sealWrapKey: this.#sealWrapKey,
+      isKeyringOld: () => this.#records.get(KEYRING_RECORD)?.revision !== this.#revision,
     });
   }
 

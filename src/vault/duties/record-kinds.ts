@@ -60,7 +60,7 @@ function isOfMounts(kind: number): boolean {
 }
 
 /** The location of the vault's own records, which isn't a mount that someone created. */
-function systemMount(namespace: Uint8Array): MountRef {
+export function systemMount(namespace: Uint8Array): MountRef {
   return {
     uuid: SYSTEM_MOUNT,
     path: '',

@@ -113,7 +113,8 @@ export class NamespaceRegistry {
     const path = this.#records.read(byId, id);
     if (path === undefined) return undefined;
     const found = this.#records.read(byPath, path);
-    return found === undefined || found.record.deleting === true ? undefined : found.ref;
+    // Another namespace may have taken the path of one whose damaged record was deleted.
+    return found?.record.uuid !== id || found.record.deleting === true ? undefined : found.ref;
   }
 }
 

@@ -13,6 +13,7 @@ import {
 } from './common-fields.ts';
 import type { ProcedureContext, ReadContext, WriteContext } from './contexts.ts';
 import { defineOperation, type Operation, type OperationOptions } from './define-operation.ts';
+import { mayDropDamaged } from './drop-damaged.ts';
 import type { MessageOf } from './message.ts';
 import type { HttpForm, MessageSpec } from './operation.ts';
 import { templateParts } from './path-template.ts';
@@ -110,6 +111,8 @@ interface OtherOptions<Stored extends object> {
   readonly deleteRefusal?: (name: string) => StrongroomError | undefined;
   /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
   readonly dropped?: (c: WriteContext, name: string, record: Stored) => unknown;
+  /** Like `dropped`, for a record that can't be decrypted. With `dropped` alone, only an operator can delete that. */
+  readonly droppedDamaged?: (c: WriteContext, name: string) => void;
   /** Returns warnings about what depended on a record that is being deleted. */
   readonly deleteWarnings?: (
     c: WriteContext,
@@ -125,6 +128,10 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   readonly #builtIn: ReadonlyMap<string, Stored>;
   readonly #field: string;
   readonly #noun: string;
+  /** How damaged records are deleted; undefined unless `delete` has declared it. */
+  #ofDamaged:
+    | (Pick<Operation, 'policyPath'> & Pick<OtherOptions<Stored>, 'droppedDamaged'>)
+    | undefined;
 
   constructor(options: NamedRecordsOptions<Stored, Owner>) {
     this.#options = options;
@@ -166,6 +173,18 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     this.#options.store.put(c, this.spelled(name), record);
   }
 
+  /** Deletes the record that a request deletes or overwrites, if `mayDropDamaged` allows it. */
+  dropDamaged(c: WriteContext, request: Payload): void {
+    const { store } = this.#options;
+    const name = this.#folded(this.#nameIn(request));
+    const location = store.locate?.(this.#in(c), name);
+    if (this.#ofDamaged === undefined || location === undefined || !this.#names.isName(name))
+      return;
+    if (!mayDropDamaged(c, location, this.#ofDamaged.policyPath(request))) return;
+    c.storage.delete(location.area, location.path);
+    this.#ofDamaged.droppedDamaged?.(c, name);
+  }
+
   /** All records except the built-in ones. */
   async *all(c: ListIn<Owner>): AsyncIterable<readonly [name: string, kept: Stored]> {
     for (let page: ListedPage = { limit: PAGE_LIMIT_MAX }; ; ) {
@@ -191,6 +210,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'write',
         handle: async (c, payload: Payload) => {
           const name = this.spelled(this.#nameIn(payload));
+          this.dropDamaged(c, payload);
           const before = this.read(this.#in(c), name);
           const input = payload as MessageOf<Input>;
           const record = await changed(c, input, before, name);
@@ -248,6 +268,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   delete({
     delete: summary,
     dropped,
+    droppedDamaged,
     deleteWarnings: missedBy,
     deleteRefusal = () => undefined,
   }: OtherOptions<Stored>): Operation {
@@ -257,7 +278,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       : ', if it exists';
     const response: MessageSpec =
       answers?.delete ?? (missedBy === undefined ? { revision } : { revision, warnings });
-    return defineOperation({
+    const operation = defineOperation({
       ...this.#face('delete'),
       summary: summary ?? `Deletes ${article(this.#noun)}${more}`,
       capability: 'delete',
@@ -267,9 +288,10 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'write',
         handle: async (c, payload: Payload) => {
           const name = this.#folded(this.#nameIn(payload));
+          const refused = deleteRefusal(name) ?? this.#refusalToDelete(name);
+          if (refused === undefined) this.dropDamaged(c, payload);
           const record = this.read(this.#in(c), name);
           if (record === undefined) return {};
-          const refused = deleteRefusal(name) ?? this.#refusalToDelete(name);
           if (refused !== undefined) throw refused;
           const missed = await missedBy?.(c, name, record);
           await dropped?.(c, name, record);
@@ -278,6 +300,12 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         },
       },
     });
+    if (dropped === undefined || droppedDamaged !== undefined)
+      this.#ofDamaged = {
+        policyPath: (payload) => operation.policyPath(payload),
+        ...(droppedDamaged && { droppedDamaged }),
+      };
+    return operation;
   }
 
   #refusalToDelete(name: string): StrongroomError | undefined {

@@ -98,6 +98,11 @@ export interface RecordKind {
   readonly atOnce?: { readonly all: number; readonly inFolder: number };
   /** Like `ended`, for a damaged record. The call counts as failed unless the record is repaired or gone afterwards. */
   endedDamaged?(c: DutyContext, path: readonly string[]): Promise<void>;
+  /** Deletes what belongs to a damaged record, after an operator has deleted that by its id. */
+  droppedDamaged?(
+    c: { readonly storage: StorageTransaction; readonly mount: MountRef; readonly nowMs: number },
+    name: string,
+  ): unknown;
   /** Enables batched removal, for the vault's own records only. `ended` must then check the expiry itself. */
   readonly leftover?: Leftover;
 }

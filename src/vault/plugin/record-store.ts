@@ -27,6 +27,11 @@ export interface RecordStore<Stored, Kind extends OwnerKind> {
   put(c: WriteIn<Kind>, name: string, stored: Stored): void;
   delete(c: WriteIn<Kind>, name: string): void;
   list(c: ListIn<Kind>, page: ListedPage): Promise<Listing>;
+  /** Where an item is stored, if it shares its record with no other. */
+  locate?(
+    c: OwnerOf<Kind>,
+    name: string,
+  ): { readonly area: RecordArea; readonly path: readonly string[] };
 }
 
 /** Stores each item in a record of its own, for kinds that can have many. */
@@ -42,6 +47,7 @@ export function eachAlone<Stored extends object, Kind extends OwnerKind>(
     put: (c, name, stored) => c.storage.put(area(c), [...folder, name], encodeRecord(stored)),
     delete: (c, name) => c.storage.delete(area(c), [...folder, name]),
     list: (c, page) => c.storage.list(area(c), folder, page),
+    locate: (c, name) => ({ area: area(c), path: [...folder, name] }),
   };
 }
 

@@ -3,6 +3,7 @@
  * releases read the policy as before. Such a node can also write or delete a policy without adding a version, so the
  * policy's own record decides what is current.
  */
+
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { WriteContext } from '../plugin/contexts.ts';
@@ -10,6 +11,7 @@ import type { RecordKind } from '../plugin/plugin.ts';
 import type { ReadIn } from '../plugin/record-store.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { DAY_MS } from './stored-uses.ts';
 
 const VERSIONS_MAX = 20;
@@ -34,16 +36,26 @@ interface HistoryRecord {
 
 /** The versions of a policy, the oldest first. The last one is in force. @param current the policy, if it exists. */
 export function versionsOf(
-  { storage, namespace }: ReadIn<'namespace'>,
+  c: ReadIn<'namespace'>,
   name: string,
   current: PolicyRecord | undefined,
 ): readonly PolicyVersion[] {
-  const bytes = storage.get(areaOf(namespace.uuid), [name]);
-  const versions = bytes === undefined ? [] : decodeRecord<HistoryRecord>(bytes).versions;
+  const versions = storedVersions(c, name);
   const last = versions.at(-1);
   if (last?.text === current?.text) return versions;
   const unrecorded = { version: (last?.version ?? 0) + 1, writtenAtMs: 0, writtenBy: '' };
   return [...versions, { ...unrecorded, ...(current && { text: current.text }) }];
+}
+
+/** A damaged history starts again, because it grants nothing, and must not keep a policy from being changed. */
+export function storedVersions(
+  { storage, namespace }: ReadIn<'namespace'>,
+  name: string,
+): readonly PolicyVersion[] {
+  const bytes = unlessDamaged(() => storage.get(areaOf(namespace.uuid), [name]));
+  return bytes === undefined || bytes === DAMAGED
+    ? []
+    : decodeRecord<HistoryRecord>(bytes).versions;
 }
 
 /** Adds a version, and drops the oldest ones beyond the limits. One without a text is a deletion. */

@@ -21,6 +21,7 @@ import {
   checkAndSet,
   currentVersion,
   historyKind,
+  storedVersions,
   versionsOf,
 } from './policy-history.ts';
 import { policyScope } from './policy-scope.ts';
@@ -151,6 +152,13 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         own === ROOT_POLICY_NAME || own === DEFAULT_POLICY_NAME
           ? isProtected('deleted')
           : undefined,
+      droppedDamaged(c, own) {
+        forgetUses(c.storage, c.namespace.uuid, own);
+        addVersion(c, own, storedVersions(c, own), {
+          text: unstoredPolicy(own)?.text,
+          writtenBy: nameOf(c.caller),
+        });
+      },
       dropped(c, own, record) {
         forgetUses(c.storage, c.namespace.uuid, own);
         // The built-in text of a policy returns when the stored one is deleted.

@@ -1,4 +1,7 @@
+import type { Barrier } from '../../barrier/index.ts';
 import { hasCode } from '../../lib/index.ts';
+import type { StoredEntry } from '../../store/index.ts';
+import type { RecordArea, StorageView } from './storage.ts';
 
 /** Represents a record that exists but can't be read. Another node may have an intact copy. */
 export const DAMAGED = 'damaged';
@@ -11,4 +14,41 @@ export function unlessDamaged<T>(read: () => T): T | typeof DAMAGED {
     if (hasCode(error, 'barrier.tampered')) return DAMAGED;
     throw error;
   }
+}
+
+/**
+ * Whether a record exists and no node can decrypt it. Only an attempt tells, because the number of an epoch that a
+ * restore has discarded is used again for another key.
+ * @throws StrongroomError if this node cannot tell, because it lacks an HSM or the latest keyring.
+ */
+export function isDamaged(
+  storage: Pick<StorageView, 'get'>,
+  area: RecordArea,
+  path: readonly string[],
+): boolean {
+  try {
+    storage.get(area, path)?.fill(0);
+    return false;
+  } catch (error) {
+    if (provesDamage(error)) return true;
+    throw error;
+  }
+}
+
+/** Like `isDamaged`, for an entry of the store. `seal-wrapped`: it needs a key that the barrier does not get. */
+export function conditionOf(
+  barrier: Barrier,
+  { key, value }: Pick<StoredEntry, 'key' | 'value'>,
+): 'intact' | typeof DAMAGED | 'seal-wrapped' {
+  try {
+    return barrier.readValue(barrier.openLocation(key), value, () => 'intact' as const);
+  } catch (error) {
+    if (provesDamage(error)) return DAMAGED;
+    if (hasCode(error, 'seal.wrap-unavailable')) return 'seal-wrapped';
+    throw error;
+  }
+}
+
+function provesDamage(error: unknown): boolean {
+  return hasCode(error, 'barrier.tampered') && error.details['isKeyringOld'] !== true;
 }

@@ -26,6 +26,7 @@ import type { BackupControls } from './cluster/backup-operations.ts';
 import type { ClusterControls } from './cluster/cluster-controls.ts';
 import { clusterPlugin } from './cluster/cluster-operations.ts';
 import { cubbyholePlugin } from './cubbyhole/cubbyhole-operations.ts';
+import { type DamageDeps, damagePlugin } from './damage/damage-plugin.ts';
 import { type FactorDeps, factorPlugin } from './identity/factor-plugin.ts';
 import { identityPlugin } from './identity/identity-plugin.ts';
 import { type ImportDeps, importPlugin } from './import/import-plugin.ts';
@@ -43,6 +44,7 @@ export interface OwnParts {
   readonly approvals: ApprovalDeps;
   readonly factors: FactorDeps;
   readonly imports: ImportDeps;
+  readonly damage: DamageDeps;
   readonly backend: VaultBackend;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax: number;
@@ -105,6 +107,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     oauthPlugin(parts.signedTokens),
     factorPlugin(parts.factors),
     importPlugin(parts.imports),
+    damagePlugin(parts.damage),
   ];
 }
 
@@ -123,6 +126,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     approvals: { outlet: nobodyListens } as never,
     factors: idle,
     imports: idle,
+    damage: idle,
     backend: idle,
     deletion: idle,
     namespacesBelowMax: idle,

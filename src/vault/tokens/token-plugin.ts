@@ -35,6 +35,8 @@ export function tokenPlugin(deps: TokenDeps & { readonly endHeld: HeldEnd }): Pl
         number: systemKind.token,
         ended: (context, path) => endToken(context, path, deps),
         leftover: tokenLeftover(deps.ended),
+        droppedDamaged: ({ storage, mount }, hash) =>
+          replaceDamaged(storage, { namespace: mount.area(systemKind.token).namespace, hash }),
         async endedDamaged({ namespace, log, transact }, [hash = '']) {
           log.warn(
             {},

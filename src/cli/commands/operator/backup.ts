@@ -21,7 +21,12 @@ async function backup(cli: Cli): Promise<void> {
     if (made !== undefined && (made.takenAtMs || made.endedAtMs) >= askedAtMs) {
       if (made.result !== 'proved')
         throw new StrongroomError('store.snapshot-invalid', `The backup was ${reasonOf(made)}`);
-      cli.printDone(`Created and verified ${made.name}`, { backup: made });
+      const except = made.notDecrypted === '' ? '' : `, except for ${made.notDecrypted}`;
+      cli.printDone(`Created and verified ${made.name}${except}`, { backup: made });
+      if (made.unreadable > 0)
+        cli.io.err(
+          'Warning: a restore may not bring these records back. "strongroom doctor" names them, and says what to do\n',
+        );
       return;
     }
     await pause(LOOK_MS, undefined, { signal: cli.io.signal });

@@ -5,6 +5,7 @@ import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
 import { consentCommand } from './consent.ts';
+import { damagedCommands } from './damaged.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
 import { recoverCommand } from './recover.ts';
@@ -20,6 +21,7 @@ export const operatorCommands: CommandTable = {
   ...membersCommands,
   ...snapshotCommands('operator'),
   ...backupCommand,
+  ...damagedCommands,
   ...rotateCommands,
   ...slotCommands,
   ...generateRootCommand,

@@ -22,7 +22,7 @@ import {
   writeSecretId,
 } from './records.ts';
 import { roleFieldOperations } from './role-fields.ts';
-import { roleOperations } from './roles.ts';
+import { dropSecretIds, roleOperations } from './roles.ts';
 import { secretIdOperations } from './secret-ids.ts';
 
 /** Secret ids that expire soon, so that somebody can create new ones in time. */
@@ -56,7 +56,7 @@ export function approle(): Plugin {
     importers: { secretId: secretIdImporter },
     errors: { 'approle.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
-      role: { number: kinds.role, policiesOf },
+      role: { number: kinds.role, policiesOf, droppedDamaged: dropSecretIds },
       roleId: { number: kinds.roleId },
       importedKey: { number: kinds.importedKey },
       secretId: {
@@ -106,7 +106,8 @@ function login(): Operation {
         const { storage, mount, nowMs, remoteAddress } = c;
         const name = nameOfRole(storage, mount, request.roleId);
         const role = name === undefined ? undefined : roles.read(c, name);
-        if (name === undefined || role === undefined)
+        // The id of a damaged role stays in the index, and must not lead to a new role of that name.
+        if (name === undefined || role?.roleId !== request.roleId.trim())
           throw wrongCredentials('No role has this role id');
         if (!isWithin(role.secretIdBoundCidrs, remoteAddress))
           throw wrongCredentials('The address is not in secret_id_bound_cidrs of the role');

@@ -1,4 +1,4 @@
-import { invalidRequest, newUuid } from '../../../lib/index.ts';
+import { equalBytes, invalidRequest, newUuid } from '../../../lib/index.ts';
 import {
   changedFields,
   defineOperation,
@@ -31,15 +31,23 @@ export function roleOperations(): readonly Operation[] {
         const { roleId: _, localSecretIds = false, ...rest } = role;
         return { ...rest, localSecretIds };
       },
-      dropped({ storage, mount }, name, { roleId }) {
-        storage.delete(mount.area(kinds.roleId), [roleId]);
-        storage.delete(mount.area(kinds.importedKey), [name]);
-        storage.deleteBelow(mount.area(kinds.secretId), [name]);
-        storage.deleteBelow(mount.area(kinds.accessor), [name]);
+      dropped(c, name, { roleId }) {
+        c.storage.delete(c.mount.area(kinds.roleId), [roleId]);
+        dropSecretIds(c, name);
       },
+      droppedDamaged: dropSecretIds,
     }),
     ...roleIds(),
   ];
+}
+
+export function dropSecretIds(
+  { storage, mount }: Pick<WriteContext, 'storage' | 'mount'>,
+  role: string,
+): void {
+  storage.delete(mount.area(kinds.importedKey), [role]);
+  storage.deleteBelow(mount.area(kinds.secretId), [role]);
+  storage.deleteBelow(mount.area(kinds.accessor), [role]);
 }
 
 /** Applies a request to a role. Settings that the request lacks stay unchanged. */
@@ -82,9 +90,12 @@ function indexRoleId(
     throw invalidRequest(
       'invalid role_id: it must have 1 to 128 letters, digits, "_", "." and "-"',
     );
-  if (storage.get(area, [roleId]) !== undefined) throw invalidRequest('role_id already in use');
+  const entry = encodeRecord({ name });
+  // A damaged role leaves its entry behind, and its successor may take the same id.
+  if (!equalBytes(storage.get(area, [roleId]) ?? entry, entry))
+    throw invalidRequest('role_id already in use');
   if (before !== undefined) storage.delete(area, [before.roleId]);
-  storage.put(area, [roleId], encodeRecord({ name }));
+  storage.put(area, [roleId], entry);
 }
 
 function roleIds(): readonly Operation[] {

@@ -3,6 +3,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
 import { carryOperations } from './carry/carry-operations.ts';
 import { looseKind } from './carry/staging.ts';
+import { purgeSecret, replacingDamaged } from './damaged-secret.ts';
 import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
 import { promote } from './environments/promote.ts';
@@ -84,13 +85,15 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
     importers: kvImporters,
     operations: [
-      put(prepareLinks),
+      replacingDamaged(order, put(prepareLinks)),
       namingFolders(names, patch(prepareLinks)),
       namingFolders(names, getSecret(rotating.rotator)),
       list,
       scan,
       namingFolders(names, rollback),
-      ...[deleteCurrent, deleteVersions, undelete].map((one) => reportingFound(names, one)),
+      ...[replacingDamaged(order, deleteCurrent), deleteVersions, undelete].map((one) =>
+        reportingFound(names, one),
+      ),
       destroy,
       namingFolders(names, getSubkeys),
       namingFolders(names, getMetadata),
@@ -121,7 +124,10 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {
       config: { number: kinds.config },
-      metadata: { number: kinds.metadata },
+      metadata: {
+        number: kinds.metadata,
+        droppedDamaged: (c, path) => purgeSecret(order, c, path),
+      },
       data: { number: kinds.data },
       loose: looseKind,
       rotation: { number: kinds.rotation },

@@ -108,7 +108,8 @@ function put(): Operation {
     capability: 'create-or-update',
     engine,
     addsData: true,
-    exists: (storage, at, request) => read(storage, at, request.path) !== undefined,
+    exists: (storage, at, request) =>
+      storage.has(at.area(SECRET), pathSegments(request.path, 'path')),
     request: { ...pathFields, data },
     response: { revision },
     run: {

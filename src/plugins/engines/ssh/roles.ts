@@ -15,6 +15,7 @@ export function roleOperations(): readonly Operation[] {
     }),
     ...roles.others({
       dropped: dropZeroAddress,
+      droppedDamaged: dropZeroAddress,
       deleteWarnings: remainingLeases,
     }),
   ];

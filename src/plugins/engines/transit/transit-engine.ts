@@ -16,7 +16,7 @@ import { exportOperation } from './operations/export.ts';
 import { exportWrappedOperation } from './operations/export-wrapped.ts';
 import { hmacOperation } from './operations/hmac.ts';
 import { importOperations } from './operations/import.ts';
-import { keyOperations, keys } from './operations/keys.ts';
+import { dropVersions, keyOperations, keys } from './operations/keys.ts';
 import { rewrapOperation } from './operations/rewrap.ts';
 import { settingOperations } from './operations/settings.ts';
 import { signOperation } from './operations/sign.ts';
@@ -65,6 +65,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     records: {
       key: {
         number: KEY,
+        droppedDamaged: dropVersions,
         // Until the cut-over, the old vault creates the versions of an imported key. They would replace those from here.
         changesOutside: () => true,
         /** Rotates a key automatically when its latest version has reached its maximum age. */

@@ -1,12 +1,10 @@
-import * as z from 'zod';
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { isDamageNote } from '../backup-name.ts';
+import { readNote } from '../backup-note.ts';
 import type { BackupStorage, StoredFile } from '../backup-storage.ts';
 import { openSnapshotFile } from '../snapshots/snapshot-file.ts';
 import { packsOf } from './piece-list.ts';
 import { readBackup } from './read-backup.ts';
-
-const noteSchema = z.object({ pack: z.string().optional() });
 
 /**
  * The first of these backups that is complete. A proved backup may need a pack that was removed later, or one that the
@@ -26,7 +24,11 @@ export async function firstComplete(
       const packs = await packsOf(storage.read(name, signal));
       if (packs.some((pack) => sizes.get(pack.name) !== pack.bytes)) continue;
       const file = readBackup(storage, name, signal);
-      await openSnapshotFile(file).finally(() => file.return(undefined));
+      try {
+        await openSnapshotFile(file);
+      } finally {
+        await file.return(undefined);
+      }
       return name;
     } catch (error) {
       if (!hasCode(error, 'store.snapshot-invalid')) throw error;
@@ -43,19 +45,8 @@ async function damagedPacks(
 ): Promise<readonly string[]> {
   const packs: string[] = [];
   for (const { name } of files.filter((file) => isDamageNote(file.name))) {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of storage.read(name, signal)) chunks.push(chunk);
-    const { pack } = parseNote(Buffer.concat(chunks).toString('utf8'));
+    const { pack } = await readNote(storage, name, signal);
     if (pack !== undefined) packs.push(pack);
   }
   return packs;
-}
-
-/** Parses the note next to a damaged backup. An unreadable note counts as a note without packs. */
-function parseNote(text: string): z.infer<typeof noteSchema> {
-  try {
-    return noteSchema.parse(JSON.parse(text));
-  } catch {
-    return {};
-  }
 }

@@ -20,9 +20,11 @@ import {
 import type { Store } from '../../../store/index.ts';
 import {
   type BackupControls,
+  DAMAGED,
   type RestoreSecretsRequest,
   type RestoreSecretsResponse,
   ROOT_NAMESPACE,
+  unlessDamaged,
   type Vault,
 } from '../../../vault/index.ts';
 import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
@@ -33,8 +35,12 @@ type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
 
+const DAMAGED_THEN = 'it cannot be decrypted in this snapshot; use an earlier one';
+
 const ABOUT_ONE = [
   'auth.permission-denied',
+  'barrier.tampered',
+  'kv.check-and-set-required',
   'kv.check-and-set-mismatch',
   'kv.field-is-linked',
   'kv.hidden-fields',
@@ -55,7 +61,9 @@ interface Candidate {
   readonly version: number;
   readonly stored: StoredVersion | undefined;
   readonly present: SecretRecord | undefined;
-  readonly state: 'there' | 'deleted' | 'missing' | 'destroyed' | 'gone';
+  readonly state: 'there' | 'deleted' | 'missing' | 'destroyed' | 'gone' | typeof DAMAGED;
+  /** Why the snapshot cannot provide the secret, although it has it. */
+  readonly reason?: string;
 }
 
 /**
@@ -185,11 +193,17 @@ async function takeOne(
 ): Promise<RestoredSecret> {
   const { backup, present, mount } = states;
   const { request, context } = input;
-  const data = one.stored && backup.data(backup.dataPlace(mount, one.path, one.stored.place));
+  const data = unlessDamaged(
+    () => one.stored && backup.data(backup.dataPlace(mount, one.path, one.stored.place)),
+  );
+  if (data === DAMAGED) return { ...resultOf(one), state: 'gone', reason: DAMAGED_THEN };
   if (data === undefined) return { ...resultOf(one), state: 'gone' };
   context.signal.throwIfAborted();
   try {
-    const state = one.state === 'there' ? compared(present, request, one, data) : one.state;
+    const state =
+      one.state === 'there'
+        ? unlessDamaged(() => compared(present, request, one, data))
+        : one.state;
     const response = { ...resultOf(one), state };
     // A destroyed secret is neither written nor shown, because reading it from a backup would bring it back as well.
     if ((state === 'destroyed' || states.isRecreated) && !request.reviveDestroyed) {
@@ -205,7 +219,7 @@ async function takeOne(
       // A version comes back with exactly its own links, and only if their sources allow them now.
       ...(content.links.size === 0 ? {} : { links: Object.fromEntries(content.links) }),
       ...(one.present?.versions.at(-1)?.writtenAs === undefined ? {} : { replaceLinks: true }),
-      cas: one.present?.currentVersion ?? 0,
+      ...(one.state === DAMAGED ? {} : { cas: one.present?.currentVersion ?? 0 }),
     });
     return { ...response, ...visible, written: version?.version ?? 0 };
   } catch (error) {
@@ -275,15 +289,31 @@ function candidate(
   request: RestoreSecretsRequest,
   path: readonly string[],
 ): Candidate {
-  const history = states.backup.history(states.mount, path);
+  const history = unlessDamaged(() => states.backup.history(states.mount, path));
+  if (history === DAMAGED)
+    return {
+      path,
+      version: 0,
+      stored: undefined,
+      present: undefined,
+      state: 'gone',
+      reason: DAMAGED_THEN,
+    };
   const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
   const stored = history === undefined ? undefined : versionOf(history, version);
   const now = presentMount(states.present, request);
-  const present = now === undefined ? undefined : states.present.history(now, path);
+  const found = now && unlessDamaged(() => states.present.history(now, path));
+  const present = found === DAMAGED ? undefined : found;
   if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
     return { path, version, stored: undefined, present, state: 'gone' };
   }
-  return { path, version, stored, present, state: stateOf(present, stored) };
+  return {
+    path,
+    version,
+    stored,
+    present,
+    state: found === DAMAGED ? DAMAGED : stateOf(present, stored),
+  };
 }
 
 function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candidate['state'] {
@@ -317,8 +347,8 @@ function presentMount(
   return namespace === undefined ? undefined : present.mount(namespace, request.mount);
 }
 
-function resultOf({ path, version, stored, state }: Candidate): RestoredSecret {
-  return { path: path.join('/'), version, createdAtMs: stored?.createdAtMs ?? 0, state };
+function resultOf({ path, version, stored, state, reason = '' }: Candidate): RestoredSecret {
+  return { path: path.join('/'), version, createdAtMs: stored?.createdAtMs ?? 0, state, reason };
 }
 
 function rangeOf(backup: SecretLocator, mount: SecretMount, path: string) {

@@ -34,7 +34,7 @@ const secret = message('ClusterRestoredSecret', {
   state: {
     type: 'string',
     about:
-      'The current state: same, changed, deleted, missing or destroyed; gone: not in the snapshot either',
+      'The current state: same, changed, deleted, missing, damaged or destroyed; gone: not in the snapshot either',
   },
   written: { type: 'uint32', about: 'The new version; 0: none was written' },
   reason: { type: 'string', about: 'Why none was written' },
@@ -92,6 +92,11 @@ const past = message('ClusterPastBackup', {
   revision: { type: 'uint64', about: 'Revision of its state' },
   records: { type: 'uint64', about: 'Number of records' },
   bytes: { type: 'uint64', about: 'Its size' },
+  notDecrypted: { type: 'string', about: 'What its verification did not decrypt; empty: nothing' },
+  unreadable: {
+    type: 'uint64',
+    about: 'Number of records that its node could not decrypt, even with an HSM',
+  },
 });
 
 const backupsRequest = {} as const satisfies MessageSpec;

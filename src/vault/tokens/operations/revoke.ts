@@ -2,10 +2,13 @@ import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts'
 import type { WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
+import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
+import { isDamaged } from '../../storage/damaged.ts';
+import { replaceDamaged } from '../damaged-token.ts';
 import { byTokenOrAccessor, findToken, locationOf, type TokenDeps } from '../find-token.ts';
 import * as messages from '../token-messages.ts';
-import { badToken, readToken } from '../token-store.ts';
+import { badToken, locationOfAccessor, readToken } from '../token-store.ts';
 import { putToken } from '../token-uses.ts';
 import { findWrapped, wrappedArea } from '../wrapped-response.ts';
 
@@ -49,6 +52,8 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
           try {
             return revoke(context, findToken(deps, context, request).caller, how);
           } catch (error) {
+            const isUnreadable = hasCode(error, 'barrier.tampered') && how === 'with-children';
+            if (isUnreadable && revokeDamaged(deps, context, request)) return {};
             if (!hasCode(error, 'auth.bad-token')) throw error;
             const wrapped = findWrapped(context, request);
             if (wrapped === undefined) {
@@ -80,6 +85,23 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
       },
     }),
   ];
+}
+
+/** Revokes a token of the request's namespace if its own record is damaged. @returns whether it was. */
+function revokeDamaged(
+  deps: TokenDeps,
+  context: WriteContext,
+  { token, accessor }: Parameters<typeof findToken>[2],
+): boolean {
+  const { storage, namespace } = context;
+  const hash =
+    token === ''
+      ? locationOfAccessor(storage, namespace, accessor).hash
+      : deps.authenticator.hash(token);
+  if (!isDamaged(storage, systemArea(namespace.uuid, systemKind.token), [hash])) return false;
+  replaceDamaged(storage, { namespace: namespace.uuid, hash });
+  context.afterCommit(deps.revoked);
+  return true;
 }
 
 /** The error for a token of another namespace. It is still valid, so the caller must not believe that it has ended. */

@@ -8,6 +8,7 @@ import {
   type RotationOrder,
   requesterIn,
 } from '../../../account-rotation/index.ts';
+import { mayPurgeDamaged, purgeSecret } from '../damaged-secret.ts';
 import { deleteRecord } from '../links/refresh.ts';
 import * as messages from '../messages.ts';
 import { foundAt, secretNames } from '../missing-secrets.ts';
@@ -28,10 +29,13 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
     run: {
       kind: 'procedure',
       async handle(context, { path }) {
-        const { mount, nowMs } = context;
+        const { mount, nowMs, caller, namespace, wrapMs } = context;
+        const isDamaged = (storage: StorageTransaction) =>
+          mayPurgeDamaged({ storage, mount, nowMs, caller, namespace, wrapMs }, path);
         // The newest versions are deleted last, together with the secret, so that a retry can complete an interrupted
         // request.
         const dropOldest = (storage: StorageTransaction) => {
+          if (isDamaged(storage)) return false;
           const secret = new Secret(storage, mount, path);
           const record = secret.record();
           if (record === undefined || record.versions.length <= DROPS_MAX) return false;
@@ -46,6 +50,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           return true;
         };
         const removeAll = async (storage: StorageTransaction) => {
+          if (isDamaged(storage)) await purgeSecret(order, { storage, mount, nowMs }, path);
           const secret = new Secret(storage, mount, path);
           const record = secret.record();
           if (record === undefined) return {};

@@ -5,6 +5,7 @@ import {
   type ManagedKeys,
   NamedRecords,
   type Operation,
+  type WriteContext,
 } from '../../../../vault/index.ts';
 import type { PrepareUse } from '../../first-use.ts';
 import { describeChangedKey, describeKey, keyResponse } from '../keys/describe-key.ts';
@@ -53,6 +54,7 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
       kind: 'write',
       async handle(c, request) {
         const name = keys.spelled(request.name);
+        keys.dropDamaged(c, request);
         const known = keys.read(c, name);
         if (known === undefined) {
           const key =
@@ -92,7 +94,12 @@ function remove(): Operation {
       'Deletes a key with all versions, if this is allowed; everything it has encrypted is lost',
     dropped(c, name, { mayDelete = false }) {
       if (!mayDelete) throw refused('delete', 'deletion is not allowed for this key');
-      c.storage.deleteBelow(c.mount.area(VERSION), [name]);
+      dropVersions(c, name);
     },
+    droppedDamaged: dropVersions,
   });
+}
+
+export function dropVersions(c: Pick<WriteContext, 'storage' | 'mount'>, name: string): void {
+  c.storage.deleteBelow(c.mount.area(VERSION), [name]);
 }

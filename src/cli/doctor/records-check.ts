@@ -1,0 +1,47 @@
+import { hasCode } from '../../lib/index.ts';
+import { damagedRecords, titleOf } from '../backups/damaged-records.ts';
+import type { Check, Trouble } from './check.ts';
+
+const NAMED_MAX = 20;
+const LIST = 'strongroom operator damaged list';
+const OF_DAMAGED = `restore it from a backup, write it again, or delete it (docs/damaged-records.md). For its id: ${LIST}`;
+const OF_WRAPPED =
+  'repair its HSM. If that is lost for good, add a new one and disable the mount (docs/hsm.md)';
+
+export const recordsCheck: Check = {
+  id: 'records',
+  fromDay: 0,
+  isOfCluster: true,
+  subject: 'stored records',
+  about: 'The leader can decrypt every stored record',
+  problem: 'Some stored records cannot be decrypted',
+  why: 'Requests that need them fail, and new backups cannot bring them back',
+  toInclude: 'records needs "read" on sys/damaged-records, and nodes of this release',
+  async look({ cli }) {
+    const troubles: Trouble[] = [];
+    let more = 0;
+    try {
+      for await (const record of damagedRecords(cli)) {
+        if (troubles.length >= NAMED_MAX) more++;
+        else
+          troubles.push({
+            found: titleOf(record),
+            mend: record.state === 'damaged' ? OF_DAMAGED : OF_WRAPPED,
+          });
+      }
+    } catch (error) {
+      // Tokens that were made for the doctor of an earlier release lack this right.
+      const isUnavailable = hasCode(error, 'auth.permission-denied', 'request.unknown-operation');
+      if (isUnavailable && troubles.length === 0) return 'skipped';
+      throw error;
+    }
+    if (more === 0) return troubles;
+    return [
+      ...troubles,
+      {
+        found: `${more} more`,
+        mend: `if a restore caused this, restore the same snapshot again. To see all: ${LIST}`,
+      },
+    ];
+  },
+};

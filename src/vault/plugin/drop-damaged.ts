@@ -1,0 +1,23 @@
+import { isDamaged } from '../storage/damaged.ts';
+import type { RecordArea } from '../storage/storage.ts';
+import { CallerRights } from '../tokens/caller-rights.ts';
+import type { WriteContext } from './contexts.ts';
+
+export type DroppingContext = Pick<WriteContext, 'storage' | 'caller' | 'namespace' | 'wrapMs'>;
+
+/**
+ * Whether a request that deletes or overwrites this very record may drop it, because nobody can decrypt it.
+ *
+ * For every other request such a record is an error, and never absent, because it may have forbidden something. An
+ * overwrite loses its restrictions, too, so it needs the right to delete the record. The transaction has read the
+ * record, so it conflicts if a restore or another leader replaces that meanwhile.
+ *
+ * @param deletedAt the path for policies at which the record is deleted.
+ */
+export function mayDropDamaged(
+  c: DroppingContext,
+  { area, path }: { readonly area: RecordArea; readonly path: readonly string[] },
+  deletedAt: string,
+): boolean {
+  return isDamaged(c.storage, area, path) && new CallerRights(c).may(deletedAt, 'delete');
+}

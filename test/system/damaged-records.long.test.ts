@@ -1,0 +1,80 @@
+import { createReadStream } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { SEALED_SPACE, systemKey } from '../../src/barrier/index.ts';
+import { RESTORING_RECORD } from '../../src/server/backups/snapshots/retained-records.ts';
+import { fileOf, openSnapshotFile } from '../../src/server/backups/snapshots/snapshot-file.ts';
+import type { Store } from '../../src/store/index.ts';
+import { TestCluster } from '../harness/cluster.ts';
+import { strongroom } from '../harness/command.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { commit, open } from '../store/harness.ts';
+
+/** Changes the state in a snapshot file, as the faults of earlier releases did. */
+async function rewrite(file: string, change: (store: Store) => unknown): Promise<void> {
+  await using store = await open(temporaryFolder());
+  const { header, meta, chunks } = await openSnapshotFile(createReadStream(file));
+  await store.installSnapshot(meta, chunks);
+  await change(store);
+  await using source = await store.openSnapshot();
+  await writeFile(
+    file,
+    fileOf(Buffer.from(JSON.stringify({ ...header, ...source.meta })), source.chunks()),
+  );
+}
+
+test('damaged secrets are named, stop no backup, and come back from the last whole one', async () => {
+  const to = temporaryFolder();
+  const file = join(temporaryFolder(), 'damaged.snapshot');
+  await using cluster = await TestCluster.start({ voters: 1, config: { backups: { to } } });
+  const run = (line: string) => strongroom(cluster, line.split(' '));
+  const client = await cluster.client();
+  await client.kv.put('team/intact', { a: 1 });
+  const { revision } = await client.kv.put('team/db', { a: 2 });
+  await run('operator backup');
+  const whole = (await client.call('cluster.backups', {})).proved?.name ?? '';
+  await run(`operator snapshot save ${file}`);
+  await rewrite(file, async (store) => {
+    using view = store.view();
+    const sealed = { start: Uint8Array.of(SEALED_SPACE), end: Uint8Array.of(SEALED_SPACE + 1) };
+    for (const entry of await view.range({ ...sealed, limit: 1_000 })) {
+      const value = Buffer.from(entry.value);
+      value.writeUInt32BE(2, 1);
+      if (entry.revision === revision)
+        commit(store, { writes: [{ kind: 'put', key: entry.key, value }] });
+    }
+  });
+  expect(await run(`operator snapshot restore ${file} --yes`)).toMatchObject({ status: 0 });
+  expect((await run('operator damaged list')).out).toContain('metadata "team/db" in secret/');
+
+  // The number of the discarded epoch now has another key.
+  await client.call('seal.rotateKeyring', {});
+  expect(await run('operator backup')).toMatchObject({
+    status: 0,
+    out: expect.stringContaining('except for records that no key decrypts: 2'),
+  });
+  const { out } = await run('doctor');
+  expect(out).toContain('metadata "team/db" in secret/');
+  expect(out).toContain('The last verified backup has records that no key decrypts');
+  const latest = await run(`kv restore secret/team/ --from ${to} --yes`);
+  expect(latest.err).toContain(`The last backup without any: ${whole}`);
+  expect(latest.out).toContain('cannot be decrypted in this snapshot');
+
+  expect(await run(`kv restore secret/team/ --from ${join(to, whole)} --yes`)).toMatchObject({
+    status: 0,
+  });
+  expect((await run('operator damaged list')).out).toContain('Every record can be decrypted');
+  expect((await run('operator backup')).out).not.toContain('except');
+
+  const marker = {
+    kind: 'put',
+    key: systemKey(RESTORING_RECORD),
+    value: Uint8Array.of(1),
+  } as const;
+  await rewrite(file, (store) => commit(store, { writes: [marker] }));
+  expect((await run(`operator snapshot restore ${file} --yes`)).err).toContain(
+    'taken during a restore',
+  );
+  expect((await client.kv.get('team/db')).data).toEqual({ a: 2 });
+});

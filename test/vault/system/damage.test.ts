@@ -1,0 +1,177 @@
+import { describe, expect, it } from 'vitest';
+import { SEALED_SPACE } from '../../../src/barrier/index.ts';
+import { CancelSource, utf8Bytes } from '../../../src/lib/index.ts';
+import { plugins } from '../../../src/server/plugins.ts';
+import { startVault, type VaultFixture } from '../../harness/vault.ts';
+
+const TAMPERED = 'barrier.tampered';
+const data = utf8Bytes('{"a":1}');
+const db = { mount: 'secret', path: 'team/db' };
+const allow = (path: string, ...capabilities: string[]) =>
+  `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`;
+
+async function start(): Promise<VaultFixture> {
+  const secrets = ['kv1', 'transit'];
+  const auth = ['userpass', 'approle'];
+  const v = await startVault({
+    plugins: plugins().filter(({ type }) => [...secrets, ...auth].includes(type)),
+  });
+  for (const type of secrets) await v.call('namespace.mount', { path: type, type });
+  for (const type of auth) await v.call('namespace.enableAuth', { path: type, type });
+  return v;
+}
+
+/** Puts the records of the last transaction under epoch 2, which the keyring lacks. @param kind only those of it. */
+async function damageLast(v: VaultFixture, kind?: number): Promise<void> {
+  const writes = (v.proposals.at(-1)?.writes ?? []).flatMap((write) => {
+    if (write.kind !== 'put' || write.key[0] !== SEALED_SPACE) return [];
+    if (kind !== undefined && write.key[33] !== kind) return [];
+    const value = Buffer.from(write.value);
+    value.writeUInt32BE(2, 1);
+    // Another nonce, because decoded values are cached by it.
+    return [{ ...write, value: value.fill(0, 5, 13) }];
+  });
+  await v.backend.commit({ reads: [], writes }, new CancelSource());
+}
+
+const found = async (v: VaultFixture, token = v.rootToken) =>
+  (await v.call('damage.find', {}, { token })).records;
+
+async function deleteAll(v: VaultFixture): Promise<void> {
+  for (const { id } of await found(v)) await v.call('damage.delete', { id });
+  expect(await found(v)).toEqual([]);
+}
+
+describe.each([
+  ['kv.put', 'kv.get', 'kv.deleteMetadata', db, { data }],
+  ['kv.put', 'kv.get', 'kv.delete', db, { data }],
+  ['kv1.put', 'kv1.get', 'kv1.delete', { mount: 'kv1', path: 'db' }, { data }],
+  [
+    'userpass.putUser',
+    'userpass.getUser',
+    'userpass.deleteUser',
+    { mount: 'userpass', user: 'ana' },
+    { password: 'p' },
+  ],
+  ['transit.createKey', 'transit.getKey', 'transit.deleteKey', { mount: 'transit', name: 'k' }, {}],
+  ['policy.put', 'policy.get', 'policy.delete', { name: 'p' }, { policy: allow('a', 'read') }],
+  ['token.putRole', 'token.getRole', 'token.deleteRole', { role: 'r' }, {}],
+])('%s, %s and %s', (put, get, remove, name, fields) => {
+  it('overwrite and delete a damaged record, and never read it as absent', async () => {
+    await using v = await start();
+    await v.call<string>(put, { ...name, ...fields });
+    await damageLast(v);
+    expect(await v.codeOf<string>(get, name)).toBe(TAMPERED);
+    await v.call<string>(put, { ...name, ...fields });
+    expect(await v.codeOf<string>(get, name)).toBe('ok');
+    expect(await found(v)).toEqual([]);
+    await damageLast(v);
+    await v.call<string>(remove, name);
+    expect(await v.codeOf<string>(get, name)).toMatch(/not-found/);
+    expect(await found(v)).toEqual([]);
+  });
+});
+
+it('an overwrite needs the right to delete, passes no check-and-set, and spares the secrets below', async () => {
+  await using v = await start();
+  const token = await v.tokenWith(allow('secret/data/*', 'create', 'update', 'delete'));
+  const below = { ...db, path: 'team/db/v1' };
+  await v.call('kv.put', { ...below, data });
+  await v.call('kv.put', { ...db, data });
+  await damageLast(v);
+  expect(await v.codeOf('kv.put', { ...db, data }, { token })).toBe(TAMPERED);
+  expect(await v.codeOf('kv.delete', db, { token })).toBe(TAMPERED);
+  expect(await v.codeOf('kv.put', { ...db, data, cas: 0 })).toBe(TAMPERED);
+  await v.call('kv.put', { ...db, data });
+  expect(await v.codeOf('kv.get', below)).toBe('ok');
+});
+
+it('a request that only uses a damaged key, setting or policy fails', async () => {
+  await using v = await start();
+  const key = { mount: 'transit', name: 'k' };
+  await v.call('transit.createKey', key);
+  await damageLast(v);
+  expect(await v.codeOf<string>('transit.encrypt', { ...key, plaintext: data })).toBe(TAMPERED);
+  await v.call('kv.putConfig', { mount: 'secret', casRequired: true });
+  await damageLast(v);
+  expect(await v.codeOf('kv.put', { ...db, path: 'config', data })).toBe(TAMPERED);
+  const token = await v.tokenWith(allow('*', 'read'));
+  await v.call('policy.put', { name: 'default', policy: allow('sys/*', 'deny') });
+  await damageLast(v);
+  expect(await v.codeOf('namespace.listMounts', {}, { token })).toBe(TAMPERED);
+});
+
+it('the ids of a damaged AppRole do not work for its successor', async () => {
+  await using v = await start();
+  const role = { mount: 'approle', role: 'app' };
+  await v.call('approle.putRole', { ...role, roleId: 'old' });
+  const { secretId } = await v.call('approle.createSecretId', role);
+  await v.call('approle.putRole', role);
+  await damageLast(v);
+  await v.call('approle.putRole', { ...role, roleId: 'new' });
+  const next = await v.call('approle.createSecretId', role);
+  const login = (roleId: string, id: string) =>
+    v.codeOf('approle.login', { mount: 'approle', roleId, secretId: id });
+  expect(await login('new', next.secretId)).toBe('ok');
+  expect(await login('new', secretId)).not.toBe('ok');
+  expect(await login('old', next.secretId)).not.toBe('ok');
+});
+
+it('a damaged token can be revoked', async () => {
+  await using v = await start();
+  const token = await v.tokenWith(allow('a', 'read'));
+  await damageLast(v);
+  await v.call('token.revoke', { token });
+  expect(await v.codeOf('token.lookup', { token })).toBe('auth.bad-token');
+  await deleteAll(v);
+});
+
+it.each([
+  ['namespace.mount', { path: 'more', type: 'kv' }],
+  ['namespace.create', { path: 'shop' }],
+  ['kv.putConfig', { mount: 'secret', casRequired: true }],
+  ['token.create', {}],
+])('the damaged records of %s can be deleted by their ids', async (operation, request) => {
+  await using v = await start();
+  await v.call<string>(operation, request);
+  await damageLast(v);
+  expect(await found(v)).not.toEqual([]);
+  await deleteAll(v);
+  await v.call<string>(operation, request);
+});
+
+it('names are shown as far as the caller may list them, and a deletion by id needs sudo and damage', async () => {
+  await using v = await start();
+  const own = allow('sys/damaged-records', 'read', 'delete');
+  await v.call('kv.put', { ...db, data });
+  await damageLast(v, 2);
+  const id = (await found(v))[0]?.id ?? '';
+  await v.call('userpass.putUser', { mount: 'userpass', user: 'ana', password: 'p' });
+  await damageLast(v);
+  const names = async (token?: string) =>
+    (await found(v, token)).map(({ mount, kind, name }) => `${mount} ${kind} ${name}`).sort();
+  expect(await names()).toEqual(['auth/userpass user ana', 'secret metadata team/db']);
+  expect(await names(await v.tokenWith(own))).toEqual(['auth/userpass user ', 'secret metadata ']);
+  const token = await v.tokenWith(
+    own + allow('*', 'list') + allow('secret/metadata/team/*', 'deny'),
+  );
+  expect(await names(token)).toEqual(['auth/userpass user ana', 'secret metadata team/']);
+  expect(await v.codeOf('damage.delete', { id }, { token })).toBe('auth.permission-denied');
+  await v.call('kv.put', { ...db, data });
+  for (const wrong of [id, '', Buffer.from('\x01keyring').toString('base64url')])
+    expect(await v.codeOf('damage.delete', { id: wrong })).toBe('request.invalid');
+});
+
+it('a record that only lacks its HSM is neither overwritten nor deleted as a damaged one', async () => {
+  await using v = await start();
+  const secret = { mount: 'bank', path: 'db' };
+  await v.call('namespace.mount', { path: 'bank', type: 'kv', sealWrap: true });
+  await v.call('kv.put', { ...secret, data });
+  v.set.hsmAway = true;
+  expect(await v.codeOf('kv.deleteMetadata', secret)).toBe('seal.wrap-unavailable');
+  expect(await found(v)).toMatchObject([{ mount: 'bank', state: 'seal-wrapped' }]);
+  const id = (await found(v))[0]?.id ?? '';
+  expect(await v.codeOf('damage.delete', { id })).toBe('request.invalid');
+  await v.call('damage.delete', { id, sealWrapped: true });
+  expect(await found(v)).toEqual([]);
+});
