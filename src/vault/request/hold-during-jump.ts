@@ -1,4 +1,5 @@
 import { StrongroomError, sleep } from '../../lib/index.ts';
+import type { VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { throwIfAborted } from '../storage/transaction-runner.ts';
 import type { RequestDeps, RunRequest } from './request-deps.ts';
@@ -13,26 +14,36 @@ const LOOK_MS = 50;
  * If the voters cannot decide, only writes that extend no lifetime go on, with a token that is valid by both times.
  */
 export function holdDuringJump(
-  { clock, backend, authenticator }: RequestDeps,
+  { clock, backend, authenticator, namespaces }: RequestDeps,
   operation: Operation,
   run: RunRequest,
 ): RunRequest {
+  const requireHarmless = async (request: VaultRequest, aheadMs: number) => {
+    // An anonymous operation relies on a credential in its payload, whatever token comes with it.
+    if (operation.access === 'anonymous' || extendsLifetime(operation)) throw undecided(operation);
+    const { token = '' } = request;
+    const namespace = namespaces.find(request.namespace);
+    await authenticator.prepare(token, namespace, clock.wallMs());
+    if (authenticator.find(token, clock.wallMs() + aheadMs, namespace) === undefined)
+      throw undecided(operation);
+  };
   const held: RunRequest = (request, payload) => {
     const jump = clock.undecidedJump?.();
     if (jump === undefined || !backend.isLeader()) return run(request, payload);
-    const { signal, token = '' } = request;
+    const { signal } = request;
     throwIfAborted(signal);
     if (clock.monotonicMs() - jump.sinceMs < HOLD_MS)
       return sleep(clock, LOOK_MS, signal).then(() => held(request, payload));
-    const laterMs = clock.wallMs() + jump.aheadMs;
-    if (!extendsLifetime(operation) && authenticator.find(token, laterMs) !== undefined)
-      return run(request, payload);
-    throw new StrongroomError(
-      'raft.no-leader',
-      `Cannot run ${operation.name}: the leader's clock has jumped ahead, and the voters do not agree on the time. Retry, and check their clocks`,
-    );
+    return requireHarmless(request, jump.aheadMs).then(() => run(request, payload));
   };
   return held;
+}
+
+function undecided(operation: Operation): StrongroomError {
+  return new StrongroomError(
+    'raft.no-leader',
+    `Cannot run ${operation.name}: the leader's clock has jumped ahead, and the voters do not agree on the time. Retry, and check their clocks`,
+  );
 }
 
 function extendsLifetime({ name, run }: Operation): boolean {

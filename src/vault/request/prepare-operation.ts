@@ -11,6 +11,8 @@ import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
 import { runAudited } from './run-audited.ts';
 
 const EVENTUAL: Consistency = { kind: 'eventual' };
+/** Joins, unseals and recoveries never wait for the voters to judge the time, because they bring voters back. */
+const REPAIRS = /^(cluster|seal|recovery)\./;
 
 export interface OperationDeps extends RunDeps {
   readonly logins: Logins;
@@ -26,8 +28,12 @@ export function prepareOperation(
   operation: Operation,
 ): RunRequest {
   const { run, access, engine } = operation;
-  if (access === 'anonymous' && engine === undefined && run.kind === 'node')
-    return (request, payload) => handleOpen(deps, operation, request, payload);
+  if (access === 'anonymous' && engine === undefined && run.kind === 'node') {
+    const open: RunRequest = (request, payload) => handleOpen(deps, operation, request, payload);
+    const isHeld =
+      run.at === 'leader' && operation.effect === 'write' && !REPAIRS.test(operation.name);
+    return isHeld ? holdDuringJump(deps, operation, open) : open;
+  }
   const here = atAnsweringNode(deps, operation, onThisNode(deps, runParts, operation));
   if (!runsOnLeader(operation)) return here;
   const onFollower: RunRequest =

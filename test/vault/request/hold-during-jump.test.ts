@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { approle } from '../../../src/plugins/auth/index.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { SignedAgents } from '../../harness/signed-agents.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
-import { startVault, type VaultFixture } from '../../harness/vault.ts';
+import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const HOUR_MS = 3_600_000;
 const JUMP_MS = 120 * HOUR_MS;
@@ -59,4 +60,36 @@ it('if the voters cannot judge a jump, renewals are to be retried, and a token t
   v.clock.advance(3_000);
   expect(await Promise.all(requests)).toEqual(requests.map(() => 'raft.no-leader'));
   expect(await v.codeOf('namespace.mount', { path: 'more', type: 'kv' })).toBe('ok');
+});
+
+it.each(['wrapping.unwrap', 'wrapping.rewrap', 'mfa.validate'])(
+  '%s is held during a jump, also if a lasting token comes with it',
+  async (operation) => {
+    v.clock.undecided = { aheadMs: JUMP_MS, sinceMs: v.clock.nowMs - 3_000 };
+    expect(await v.codeOf<string>(operation, {})).toBe('raft.no-leader');
+  },
+);
+
+it.each(['cluster.join', 'seal.unseal', 'recovery.begin'])(
+  '%s is not held during a jump',
+  async (operation) => {
+    v.clock.undecided = { aheadMs: JUMP_MS, sinceMs: v.clock.nowMs - 3_000 };
+    expect(await v.codeOf<string>(operation, {}).catch(String)).not.toBe('raft.no-leader');
+  },
+);
+
+it('a signed token that is first seen during a jump writes if it outlasts that', async () => {
+  await using agents = await SignedAgents.start();
+  const { vault } = agents;
+  const token = await agents.sign('robot');
+  const write = (aheadMs: number) => {
+    vault.clock.undecided = { aheadMs, sinceMs: vault.clock.nowMs - 3_000 };
+    return vault.codeOf(
+      'kv.put',
+      { mount: 'secret', path: 'reports/may', data: json({ a: 2 }) },
+      { token },
+    );
+  };
+  expect(await write(1_000)).toBe('ok');
+  expect(await write(JUMP_MS)).toBe('raft.no-leader');
 });
