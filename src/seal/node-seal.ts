@@ -280,6 +280,10 @@ class NodeSeal implements Seal {
     return this.#sealWrap.state;
   }
 
+  isSealWrapLost(epoch: number): boolean {
+    return this.#sealWrap.isLost(this.#layout(), epoch);
+  }
+
   async prepareSealWrap(epoch: number): Promise<void> {
     return this.#exclusively(() => this.#keys.prepareSealWrap(epoch));
   }

@@ -230,11 +230,7 @@ export class SealWrap implements Disposable {
     // A key counts as lost only after this node has tried to open it.
     if (this.#isUnused === undefined || working.length === 0 || this.hasChanged) return;
     const entries = this.#readAssigned();
-    const lost = entries.filter(
-      (entry) =>
-        !this.#open.some(({ id }) => id === entry.id) &&
-        !working.some((slot) => this.#protects(slot, entry)),
-    );
+    const lost = entries.filter((entry) => !this.#isAvailable(entry, working));
     const isLost = (epoch: number) => {
       const entry = entries.find(({ fromEpoch }) => fromEpoch <= epoch);
       return entry === undefined || lost.includes(entry);
@@ -251,6 +247,20 @@ export class SealWrap implements Disposable {
     await this.#write(after, before);
     this.#deps.log.warn({}, 'Replaced seal-wrap keys that no HSM opens and no stored value needs');
     await this.renew();
+  }
+
+  /** Whether this node has tried in vain to open the key of an epoch, and no working slot protects it. */
+  isLost(layout: SealLayout, epoch: number): boolean {
+    if (this.hasChanged) return false;
+    const entry = this.#readAssigned().find(({ fromEpoch }) => fromEpoch <= epoch);
+    return entry === undefined || !this.#isAvailable(entry, this.#workingSlots(layout));
+  }
+
+  #isAvailable(entry: SealWrapEntry, working: readonly HsmSlot[]): boolean {
+    return (
+      this.#open.some(({ id }) => id === entry.id) ||
+      working.some((slot) => this.#protects(slot, entry))
+    );
   }
 
   /** Whether the present key of a slot protects all keys that it should. */

@@ -240,6 +240,8 @@ export interface Seal extends AsyncDisposable {
   openSnapshotSealWrap(record: Uint8Array | undefined): Promise<OpenedSealWrap>;
   /** Whether this node can open seal-wrapped mounts; `unused` if there cannot be any. */
   sealWrapState(): SealWrapState;
+  /** Whether this node has tried in vain to open the seal-wrap key of an epoch, and no working slot protects it. */
+  isSealWrapLost(epoch: number): boolean;
   /**
    * Creates the first seal-wrap key on the leader, before the first mount that needs it.
    * @param epoch the keyring's present one.

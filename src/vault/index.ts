@@ -110,7 +110,15 @@ export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './record
 export { storedFolders } from './records/stored-folders.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
-export { conditionOf, DAMAGED, unlessDamaged } from './storage/damaged.ts';
+export {
+  conditionOf,
+  DAMAGED,
+  hasIntactRecord,
+  provesDamage,
+  recordsIn,
+  unlessDamaged,
+  unlessProvedDamaged,
+} from './storage/damaged.ts';
 export {
   type Census,
   isUnused,
@@ -155,6 +163,7 @@ export { awaitsCutOver } from './system/import/awaits-cut-over.ts';
 export { declaredPlugins, operationsOf } from './system/own-plugins.ts';
 export type { RecoveryControls } from './system/recovery/recovery-operations.ts';
 export type { SealControls } from './system/seal/seal-controls.ts';
+export { TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';
 export { knownName } from './tokens/known-name.ts';

@@ -113,6 +113,20 @@ describe('the key of seal-wrapped mounts', () => {
     expect(keyOf(seal)).toBe(key);
   });
 
+  it('counts as lost only if it was tried, is not cached, and has no working slot', async () => {
+    const seal = await prepared([slot('a')]);
+    expect(node([slot('a')]).isSealWrapLost(1)).toBe(false);
+    await seal.prove();
+    clock.advance(SEAL_WRAP_CACHE_MS);
+    expect([seal.sealWrapState(), seal.isSealWrapLost(1)]).toEqual(['closed', false]);
+    await seal.prove();
+    away('a');
+    await seal.prove();
+    expect(seal.isSealWrapLost(1)).toBe(false);
+    clock.advance(SEAL_WRAP_CACHE_MS);
+    expect(seal.isSealWrapLost(1)).toBe(true);
+  });
+
   it('is gone from a node that is sealed', async () => {
     const seal = await prepared([slot('a')]);
     await seal.sealByHand();

@@ -29,6 +29,7 @@ import {
   ROOT_NAMESPACE,
   SYSTEM_MOUNT,
   systemKind,
+  TOKEN_KEY_LOCATION,
 } from '../../vault/index.ts';
 import { contextOf } from '../keys/keyring-keeper.ts';
 import { openBackupStorage } from './open-backup-storage.ts';
@@ -126,6 +127,7 @@ function differenceOf(expected: Compared, found: Compared): string | undefined {
  * Decrypts all records. A namespace may lack its key only once it is marked as being deleted. Seal-wrapped mounts need
  * an HSM, which this process does not use, so their records are compared but not decrypted. A record that no key
  * decrypts is only counted, because the copy equals the cluster's state, and all other records need their backup.
+ * But a backup is useless if nothing in it decrypts, or if no token would work after a restore.
  */
 async function openAll(
   order: ProofOrder,
@@ -149,6 +151,7 @@ async function openAll(
     namesCachedMax: PAGE,
   });
   if (!barrier.hasNamespace(ROOT_NAMESPACE)) return keyless(hex(ROOT_NAMESPACE));
+  const tokenKey = barrier.sealLocation(TOKEN_KEY_LOCATION);
   const counts = { intact: 0, damaged: 0, 'seal-wrapped': 0 };
   let start: Uint8Array = Uint8Array.of(SEALED_SPACE);
   for (;;) {
@@ -157,6 +160,8 @@ async function openAll(
     for (const { key, value } of page) {
       if (!barrier.hasNamespace(ownerOfKey(key).namespace)) continue;
       const condition = conditionOf(barrier, { key, value });
+      if (condition === 'damaged' && equalBytes(key, tokenKey))
+        return { kind: 'damaged', reason: 'the key of its tokens cannot be decrypted' };
       counts[condition]++;
       if (condition !== 'intact' || !declaresNamespace(key)) continue;
       const live = barrier.readValue(barrier.openLocation(key), value, liveNamespaceIn);
@@ -166,6 +171,8 @@ async function openAll(
     if (last === undefined || page.length < PAGE) break;
     start = concatBytes(last.key, Uint8Array.of(0));
   }
+  if (counts.intact === 0 && counts.damaged > 0)
+    return { kind: 'damaged', reason: 'none of its records can be decrypted' };
   return {
     kind: 'proved',
     opened: counts.intact,

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Barrier, Location } from '../../barrier/index.ts';
-import { equalBytes, hasCode } from '../../lib/index.ts';
-import { ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind } from '../../vault/index.ts';
+import { equalBytes, hasCode, StrongroomError } from '../../lib/index.ts';
+import { provesDamage, ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind } from '../../vault/index.ts';
 import { readAuthority, signerOf } from './authority.ts';
 import type { SystemRecords } from './system-records.ts';
 
@@ -52,6 +52,27 @@ export function isNextKeyLost(records: Pick<SystemRecords, 'get'>, barrier: Barr
 /** Whether a key is lost that signs now, or has to after the replacement in progress. */
 export function isCaKeyLost(records: Pick<SystemRecords, 'get'>, barrier: Barrier): boolean {
   return !canSign(records, barrier) || isNextKeyLost(records, barrier);
+}
+
+/**
+ * Call this before a key is replaced as lost, because an intact one also looks lost to a node with an old keyring.
+ * @throws StrongroomError `seal.sealed`
+ */
+export function requireKeyringForCa(records: Pick<SystemRecords, 'get'>, barrier: Barrier): void {
+  for (const { name, place } of [caKey, nextCaKey]) {
+    const sealed = records.get(name)?.value;
+    try {
+      if (sealed !== undefined) barrier.readValue(place, sealed, () => undefined);
+    } catch (error) {
+      if (provesDamage(error) || hasCode(error, 'barrier.no-namespace-key')) continue;
+      if (!hasCode(error, 'barrier.tampered')) throw error;
+      throw new StrongroomError(
+        'seal.sealed',
+        'Cannot replace the CA: the leader has not opened the latest keyring yet; retry',
+        { cause: error },
+      );
+    }
+  }
 }
 
 /** The last match of each key record. It saves parsing both for each status, which anybody may request. */

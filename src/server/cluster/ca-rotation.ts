@@ -20,7 +20,14 @@ import {
   signerOf,
   trustedOf,
 } from './authority.ts';
-import { caKey, canSign, isCaKeyLost, isNextKeyLost, nextCaKey } from './ca-key.ts';
+import {
+  caKey,
+  canSign,
+  isCaKeyLost,
+  isNextKeyLost,
+  nextCaKey,
+  requireKeyringForCa,
+} from './ca-key.ts';
 import type { Member } from './member.ts';
 import type { SystemRecords } from './system-records.ts';
 import { certificatesIn, issuerAmong } from './trusted.ts';
@@ -79,7 +86,7 @@ export class CaRotation {
   }
 
   /**
-   * Starts a replacement, or continues the one in progress. One that has lost a key starts again.
+   * Starts a replacement, or continues the one in progress. One that has lost a key starts again, but never on `finish`.
    *
    * @param request.finish clients have the new CA, so the replacement waits only for nodes.
    * @throws StrongroomError `request.invalid`, `cluster.change-refused`, `seal.sealed`
@@ -88,17 +95,23 @@ export class CaRotation {
     request: { readonly keepFormerMs: number; readonly finish: boolean },
     signal: Cancellation,
   ): Promise<CaStatus> {
-    const authority = readAuthority(this.#deps.records);
+    const { records } = this.#deps;
+    const authority = readAuthority(records);
     const since = this.#revision();
     const isUnderWay = authority !== undefined && authority.stage !== 'done';
     const barrier = this.#deps.barrier();
-    if (isUnderWay && barrier !== undefined && isCaKeyLost(this.#deps.records, barrier)) {
-      await this.#begin(authority, since, request.keepFormerMs, signal);
-    } else if (request.finish) {
+    if (barrier !== undefined) requireKeyringForCa(records, barrier);
+    if (request.finish) {
+      if (barrier !== undefined && isNextKeyLost(records, barrier)) {
+        throw new StrongroomError(
+          'cluster.change-refused',
+          'Cannot finish replacing the CA: the key of the new CA is lost. Start again without --finish, and give clients the CA that this creates',
+        );
+      }
       if (isUnderWay && !authority.isFinishing) {
         await this.#write({ ...authority, isFinishing: true }, since);
       }
-    } else if (!isUnderWay) {
+    } else if (!isUnderWay || (barrier !== undefined && isCaKeyLost(records, barrier))) {
       await this.#begin(authority, since, request.keepFormerMs, signal);
     }
     await this.advance(signal);
@@ -170,6 +183,7 @@ export class CaRotation {
     const rotation = (before?.rotation ?? 0) + 1;
     const ca = await createClusterCa({ clusterId, rotation, clock, random });
     const nowMs = clock.wallMs();
+    requireKeyringForCa(records, barrier);
     const authority: Authority = {
       rotation,
       stage: 'trust',

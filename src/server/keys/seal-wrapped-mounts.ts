@@ -5,7 +5,7 @@ import {
   SEALED_SPACE,
   sealedRange,
 } from '../../barrier/index.ts';
-import { type Cancellation, concatBytes } from '../../lib/index.ts';
+import { type Cancellation, concatBytes, StrongroomError } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { Revision, View } from '../../store/index.ts';
 import { DAMAGED, unlessDamaged } from '../../vault/index.ts';
@@ -32,6 +32,42 @@ export async function prepareSealWrap(
 ): Promise<void> {
   await requireAllNodesKnow(deps, SEAL_WRAPPED, signal);
   await deps.seal.prepareSealWrap(deps.keyring.epochs.at(-1) ?? 0);
+}
+
+/**
+ * On the leader: checks that the seal-wrap key of an epoch is not just closed on this node, or for the moment.
+ * @throws StrongroomError `cluster.change-refused`
+ */
+export async function requireSealWrapLost(
+  {
+    seal,
+    reports,
+  }: Pick<FormatDeps, 'reports'> & {
+    readonly seal: Pick<Seal, 'isSealWrapLost' | 'sealWrapState'>;
+  },
+  epoch: number,
+  signal: Cancellation,
+): Promise<void> {
+  const refused = (why: string) =>
+    new StrongroomError(
+      'cluster.change-refused',
+      `Cannot delete the records of the seal-wrapped mount: ${why}`,
+    );
+  // Without a record of the keys, no node opens the mount, although none reports it as closed.
+  if (seal.sealWrapState() !== 'unused') {
+    for (const [node, report] of await reports(signal)) {
+      if (report === undefined)
+        throw refused(
+          `node ${node} is unreachable, and may still have their key. Start or remove it`,
+        );
+      if (report.details.isSealWrapClosed !== true)
+        throw refused(
+          `node ${node} can still decrypt them. Let it lead, or repair the leader's HSM`,
+        );
+    }
+  }
+  if (!seal.isSealWrapLost(epoch))
+    throw refused('an HSM may still open their key. Check "strongroom status", and retry');
 }
 
 /**

@@ -18,7 +18,7 @@ export function clusterAccessOf(
   foundation: Foundation,
   keyring: KeyringKeeper,
   calls: Pick<PeerCalls, 'forward' | 'forwardTo'>,
-  prepareSealWrap: NonNullable<VaultBackend['prepareSealWrap']>,
+  sealWrap: Required<Pick<VaultBackend, 'prepareSealWrap' | 'requireSealWrapLost'>>,
   vault: () => RunningVault | undefined,
 ): ClusterAccess {
   const { participation, identity, config, records } = foundation;
@@ -44,7 +44,7 @@ export function clusterAccessOf(
       if (own === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
       return own.handle(request);
     },
-    prepareSealWrap,
+    ...sealWrap,
     allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
     namespaceKeys: keyring.namespaceKeys,
   };

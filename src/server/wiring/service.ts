@@ -36,7 +36,11 @@ import { Hsms } from '../keys/hsms.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
-import { isSealWrapUnused, prepareSealWrap } from '../keys/seal-wrapped-mounts.ts';
+import {
+  isSealWrapUnused,
+  prepareSealWrap,
+  requireSealWrapLost,
+} from '../keys/seal-wrapped-mounts.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import { ControlKey } from '../lost-majority/control-key.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
@@ -175,7 +179,10 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     foundation,
     keyring,
     exchange.calls,
-    (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
+    {
+      prepareSealWrap: (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
+      requireSealWrapLost: (epoch, signal) => requireSealWrapLost({ seal, reports }, epoch, signal),
+    },
     vaultOf,
   );
   const caRotation = openCaRotation(foundation, keyring, exchange);

@@ -39,6 +39,11 @@ export interface VaultBackend {
    * @throws StrongroomError `seal.slot-unfit`, `seal.wrap-unavailable`, `cluster.change-refused`
    */
   prepareSealWrap?(signal: Cancellation): Promise<void>;
+  /**
+   * Checks that no node and no working HSM can open the seal-wrap key of an epoch. Absent if there is no seal.
+   * @throws StrongroomError `cluster.change-refused`
+   */
+  requireSealWrapLost?(epoch: number, signal: Cancellation): Promise<void>;
   /** Whether the cluster stores the format for many namespaces, so that no node of an earlier release can be in it. */
   allowsManyNamespaces(): boolean;
   /** Records which program has received which version of a secret. Optional. */

@@ -1,6 +1,7 @@
 import { invalidRequest, type Payload, StrongroomError } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
+import { unlessDamaged } from '../storage/damaged.ts';
 import { checkName, isName } from '../storage/paths.ts';
 import type { ListedPage, StorageView } from '../storage/storage.ts';
 import {
@@ -112,7 +113,7 @@ interface OtherOptions<Stored extends object> {
   /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
   readonly dropped?: (c: WriteContext, name: string, record: Stored) => unknown;
   /** Like `dropped`, for a record that can't be decrypted. With `dropped` alone, only an operator can delete that. */
-  readonly droppedDamaged?: (c: WriteContext, name: string) => void;
+  readonly droppedDamaged?: (c: WriteContext, name: string) => unknown;
   /** Returns warnings about what depended on a record that is being deleted. */
   readonly deleteWarnings?: (
     c: WriteContext,
@@ -173,16 +174,21 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     this.#options.store.put(c, this.spelled(name), record);
   }
 
-  /** Deletes the record that a request deletes or overwrites, if `mayDropDamaged` allows it. */
-  dropDamaged(c: WriteContext, request: Payload): void {
+  /** Deletes the record that a request deletes or overwrites, if `mayDropDamaged` allows it. @returns warnings */
+  async dropDamaged(c: WriteContext, request: Payload): Promise<readonly string[]> {
+    // The current version is unknown, so no check-and-set can succeed.
+    if (request['cas'] !== undefined) return [];
     const { store } = this.#options;
     const name = this.#folded(this.#nameIn(request));
     const location = store.locate?.(this.#in(c), name);
     if (this.#ofDamaged === undefined || location === undefined || !this.#names.isName(name))
-      return;
-    if (!mayDropDamaged(c, location, this.#ofDamaged.policyPath(request))) return;
+      return [];
+    if (!mayDropDamaged(c, location, this.#ofDamaged.policyPath(request))) return [];
     c.storage.delete(location.area, location.path);
-    this.#ofDamaged.droppedDamaged?.(c, name);
+    await this.#ofDamaged.droppedDamaged?.(c, name);
+    const warning = `The previous ${this.#noun} could not be decrypted, and was deleted with all its settings and restrictions`;
+    c.afterCommit(() => c.log.warn({ type: this.#options.type }, warning));
+    return [warning];
   }
 
   /** All records except the built-in ones. */
@@ -202,7 +208,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const { request, answers } = this.#options;
     const response: MessageSpec =
       answers?.put ?? (warningsFor === undefined ? { revision } : { revision, warnings });
-    return defineOperation({
+    const operation: Operation = defineOperation({
       ...this.#putFace(summary, options.addsData),
       request: { ...request, ...options.requestFields } as MessageSpec,
       response,
@@ -210,18 +216,24 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'write',
         handle: async (c, payload: Payload) => {
           const name = this.spelled(this.#nameIn(payload));
-          this.dropDamaged(c, payload);
+          const ofDamage = await this.dropDamaged(c, payload);
           const before = this.read(this.#in(c), name);
           const input = payload as MessageOf<Input>;
           const record = await changed(c, input, before, name);
           this.write(this.#in(c), name, record);
           const answer = options.answer?.(c, record, name) ?? {};
-          return warningsFor === undefined
-            ? answer
-            : { ...answer, warnings: await warningsFor(c, record, name, input) };
+          if (warningsFor === undefined)
+            return ofDamage.length > 0 && 'warnings' in operation.response
+              ? { ...answer, warnings: ofDamage }
+              : answer;
+          return {
+            ...answer,
+            warnings: [...ofDamage, ...(await warningsFor(c, record, name, input))],
+          };
         },
       },
     });
+    return operation;
   }
 
   /** Like `put`, for records that need a call to another server before they can be stored. */
@@ -289,7 +301,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         handle: async (c, payload: Payload) => {
           const name = this.#folded(this.#nameIn(payload));
           const refused = deleteRefusal(name) ?? this.#refusalToDelete(name);
-          if (refused === undefined) this.dropDamaged(c, payload);
+          if (refused === undefined) await this.dropDamaged(c, payload);
           const record = this.read(this.#in(c), name);
           if (record === undefined) return {};
           if (refused !== undefined) throw refused;
@@ -403,7 +415,9 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       addsData,
       isCreatedByEither,
       exists: (storage: StorageView, mount: MountRef, payload: Payload, namespace: NamespaceRef) =>
-        this.read(this.#in({ storage, mount, namespace }), this.#nameIn(payload)) !== undefined,
+        unlessDamaged(() =>
+          this.read(this.#in({ storage, mount, namespace }), this.#nameIn(payload)),
+        ) !== undefined,
     } as const;
   }
 

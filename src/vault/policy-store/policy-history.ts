@@ -11,7 +11,7 @@ import type { RecordKind } from '../plugin/plugin.ts';
 import type { ReadIn } from '../plugin/record-store.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
 import { DAY_MS } from './stored-uses.ts';
 
 const VERSIONS_MAX = 20;
@@ -52,7 +52,7 @@ export function storedVersions(
   { storage, namespace }: ReadIn<'namespace'>,
   name: string,
 ): readonly PolicyVersion[] {
-  const bytes = unlessDamaged(() => storage.get(areaOf(namespace.uuid), [name]));
+  const bytes = unlessProvedDamaged(() => storage.get(areaOf(namespace.uuid), [name]));
   return bytes === undefined || bytes === DAMAGED
     ? []
     : decodeRecord<HistoryRecord>(bytes).versions;

@@ -1,10 +1,12 @@
 import type { Barrier } from '../../barrier/index.ts';
 import { hasCode } from '../../lib/index.ts';
 import type { StoredEntry } from '../../store/index.ts';
-import type { RecordArea, StorageView } from './storage.ts';
+import type { Listing, RecordArea, StorageView } from './storage.ts';
 
 /** Represents a record that exists but can't be read. Another node may have an intact copy. */
 export const DAMAGED = 'damaged';
+
+const PAGE = 1_000;
 
 /** Returns `DAMAGED` if the record is damaged, for callers that continue with other records. */
 export function unlessDamaged<T>(read: () => T): T | typeof DAMAGED {
@@ -12,6 +14,16 @@ export function unlessDamaged<T>(read: () => T): T | typeof DAMAGED {
     return read();
   } catch (error) {
     if (hasCode(error, 'barrier.tampered')) return DAMAGED;
+    throw error;
+  }
+}
+
+/** Like `unlessDamaged`, for callers that then overwrite something. It throws if this node only lacks the latest keyring. */
+export function unlessProvedDamaged<T>(read: () => T): T | typeof DAMAGED {
+  try {
+    return read();
+  } catch (error) {
+    if (provesDamage(error)) return DAMAGED;
     throw error;
   }
 }
@@ -26,13 +38,31 @@ export function isDamaged(
   area: RecordArea,
   path: readonly string[],
 ): boolean {
-  try {
-    storage.get(area, path)?.fill(0);
-    return false;
-  } catch (error) {
-    if (provesDamage(error)) return true;
-    throw error;
+  return unlessProvedDamaged(() => storage.get(area, path)?.fill(0)) === DAMAGED;
+}
+
+/** The paths of the records directly in a folder. No value is decrypted. */
+export async function* recordsIn(
+  storage: StorageView,
+  area: RecordArea,
+  folder: readonly string[],
+): AsyncGenerator<readonly string[]> {
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const page: Listing = await storage.list(area, folder, { after, limit: PAGE });
+    for (const name of page.names) if (!name.endsWith('/')) yield [...folder, name];
+    after = page.more ? page.names.at(-1) : undefined;
   }
+}
+
+/** Whether any record directly in a folder can be decrypted. @throws StrongroomError like `isDamaged` */
+export async function hasIntactRecord(
+  storage: StorageView,
+  area: RecordArea,
+  folder: readonly string[],
+): Promise<boolean> {
+  for await (const path of recordsIn(storage, area, folder))
+    if (!isDamaged(storage, area, path)) return true;
+  return false;
 }
 
 /** Like `isDamaged`, for an entry of the store. `seal-wrapped`: it needs a key that the barrier does not get. */
@@ -49,6 +79,6 @@ export function conditionOf(
   }
 }
 
-function provesDamage(error: unknown): boolean {
+export function provesDamage(error: unknown): boolean {
   return hasCode(error, 'barrier.tampered') && error.details['isKeyringOld'] !== true;
 }

@@ -55,16 +55,17 @@ export interface RefusedToken {
 }
 
 export const TOKEN_KEY_PATH = ['token-key'] as const;
+export const TOKEN_KEY_LOCATION = {
+  namespace: ROOT_NAMESPACE,
+  mount: SYSTEM_MOUNT,
+  kind: systemKind.single,
+  path: TOKEN_KEY_PATH,
+};
 
 const tokenKeyKind: RecordKind<Uint8Array> = {
   prefix: 'token-key:',
   dropsAll: true,
-  location: () => ({
-    namespace: ROOT_NAMESPACE,
-    mount: SYSTEM_MOUNT,
-    kind: systemKind.single,
-    path: TOKEN_KEY_PATH,
-  }),
+  location: () => TOKEN_KEY_LOCATION,
   decode: (bytes) => bytes,
 };
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { namespaceKeyRecord, systemKey } from '../../../src/barrier/index.ts';
+import { namespaceKeyRecord, sealedRange, systemKey } from '../../../src/barrier/index.ts';
 import { CancelSource, hex } from '../../../src/lib/index.ts';
 import { proveInProcess } from '../../../src/server/backups/proof-process.ts';
 import { prove } from '../../../src/server/backups/prove.ts';
@@ -10,6 +10,7 @@ import {
   ROOT_NAMESPACE,
   SYSTEM_MOUNT,
   systemKind,
+  TOKEN_KEY_LOCATION,
 } from '../../../src/vault/index.ts';
 import { tenant } from '../../barrier/fixture.ts';
 import { commit } from '../../store/harness.ts';
@@ -99,3 +100,20 @@ it('a proof reports that it could not run if there is no space, no copy, or no w
   expect(await proveInProcess(order, stopped)).toMatchObject({ kind: 'failed' });
   expect(readdirSync(state.folder).sort()).toEqual(['depot', 'state']);
 });
+
+it.each([
+  { intact: 5, path: TOKEN_KEY_LOCATION.path, kind: 'damaged' },
+  { intact: 0, path: ['other'], kind: 'damaged' },
+  { intact: 5, path: ['other'], kind: 'proved' },
+])(
+  'a backup with $intact intact records and an undecryptable $path is $kind',
+  async ({ intact, path, kind }) => {
+    await using state = await backedUpState(intact);
+    state.putSealed({ ...TOKEN_KEY_LOCATION, path }, Uint8Array.of(1));
+    using view = state.store.view();
+    const range = sealedRange(ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind.single);
+    for (const { key } of await view.range({ ...range, limit: 1 }))
+      state.put(key, Uint8Array.of(1));
+    expect(await prove(await state.take(), signal)).toMatchObject({ kind });
+  },
+);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import {
+  addEpoch,
   addNamespaceKey,
   createBarrier,
   loadSodium,
@@ -31,11 +32,12 @@ it.each([
     await using store = await open(temporaryFolder());
     const records = new SystemRecords(store, (tx) => Promise.resolve(commit(store, tx)));
     using keyring = addNamespaceKey(newKeyring(deps.random), ROOT_NAMESPACE, deps.random);
-    using barrier = createBarrier({ ...deps, keyring });
+    using barrier = createBarrier({ ...deps, keyring, isKeyringOld: () => true });
+    using later = createBarrier({ ...deps, keyring: addEpoch(keyring, deps.random) });
     const first = await createClusterCa(deps);
-    const storeFirstKey = ({ name, place }: typeof caKey) =>
+    const storeFirstKey = ({ name, place }: typeof caKey, under = barrier) =>
       records.update(
-        new Map([[name, barrier.sealValue(place, utf8Bytes(first.privateKeyPem))]]),
+        new Map([[name, under.sealValue(place, utf8Bytes(first.privateKeyPem))]]),
         signal,
       );
     const rotation = new CaRotation({
@@ -53,7 +55,11 @@ it.each([
     while (readAuthority(records)?.stage !== stage) await rotate(true);
     expect(isCaKeyLost(records, barrier)).toBe(false);
 
+    await storeFirstKey(lost, later);
+    await expect(rotate(false)).rejects.toThrow('latest keyring');
+
     await storeFirstKey(lost);
+    if (lost === nextCaKey) await expect(rotate(true)).rejects.toThrow('without --finish');
     expect(isCaKeyLost(records, barrier)).toBe(true);
     await rotation.advance(signal);
     expect(readAuthority(records)?.stage).toBe(stage);

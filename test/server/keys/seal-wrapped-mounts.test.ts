@@ -18,7 +18,10 @@ import {
 import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
 import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
 import type { NodeConfig } from '../../../src/server/config/index.ts';
-import { prepareSealWrap } from '../../../src/server/keys/seal-wrapped-mounts.ts';
+import {
+  prepareSealWrap,
+  requireSealWrapLost,
+} from '../../../src/server/keys/seal-wrapped-mounts.ts';
 import {
   encodeTransaction,
   openStore,
@@ -162,4 +165,22 @@ it('the admission of an older node conflicts with a first link since it was chec
   expect(await records.write(new Map([['members/2', Uint8Array.of(1)]]), expected, signal)).toBe(
     false,
   );
+});
+
+it('a seal-wrap key is lost only if the seal and every node say so', async () => {
+  const reporting = (isSealWrapClosed: boolean) =>
+    ({ details: { isSealWrapClosed } }) as NodeReport;
+  const check = (report: NodeReport | undefined, isLost = true) =>
+    requireSealWrapLost(
+      {
+        seal: { sealWrapState: () => 'closed', isSealWrapLost: () => isLost },
+        reports: () => Promise.resolve(new Map([[2, report]])),
+      },
+      1,
+      signal,
+    );
+  await expect(check(reporting(false))).rejects.toThrow('node 2 can still decrypt');
+  await expect(check(undefined)).rejects.toThrow('node 2 is unreachable');
+  await expect(check(reporting(true), false)).rejects.toThrow('may still open');
+  await check(reporting(true));
 });

@@ -7,7 +7,7 @@ import {
   newKeyring,
 } from '../../../src/barrier/index.ts';
 import { SystemRandom } from '../../../src/lib/index.ts';
-import { conditionOf } from '../../../src/vault/index.ts';
+import { conditionOf, unlessProvedDamaged } from '../../../src/vault/index.ts';
 import { locationOf } from '../../barrier/fixture.ts';
 
 it('a node that lacks the latest keyring never calls a record of an unknown epoch damaged', async () => {
@@ -23,6 +23,9 @@ it('a node that lacks the latest keyring never calls a record of an unknown epoc
   let isOld = true;
   using barrier = createBarrier({ keyring, random, isKeyringOld: () => isOld });
   expect(() => conditionOf(barrier, entry)).toThrow('no epoch 2');
+  expect(() => unlessProvedDamaged(() => barrier.openValue(location, entry.value))).toThrow(
+    'no epoch 2',
+  );
   isOld = false;
   expect(conditionOf(barrier, entry)).toBe('damaged');
 });

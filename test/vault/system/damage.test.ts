@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { SEALED_SPACE } from '../../../src/barrier/index.ts';
-import { CancelSource, utf8Bytes } from '../../../src/lib/index.ts';
+import { CancelSource, invariant, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
+import { KEY } from '../../../src/plugins/engines/transit/keys/key-record.ts';
+import { secretsRestorer } from '../../../src/server/backups/secret-restore/restore-secrets.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -172,6 +174,107 @@ it('a record that only lacks its HSM is neither overwritten nor deleted as a dam
   expect(await found(v)).toMatchObject([{ mount: 'bank', state: 'seal-wrapped' }]);
   const id = (await found(v))[0]?.id ?? '';
   expect(await v.codeOf('damage.delete', { id })).toBe('request.invalid');
+  v.backend.requireSealWrapLost = () =>
+    Promise.reject(new StrongroomError('cluster.change-refused', 'Another node opens it'));
+  expect(await v.codeOf('damage.delete', { id, sealWrapped: true })).toBe('cluster.change-refused');
+  v.backend.requireSealWrapLost = () => Promise.resolve();
   await v.call('damage.delete', { id, sealWrapped: true });
   expect(await found(v)).toEqual([]);
+});
+
+it('only a forced restore or a deletion by id removes the intact versions of a damaged key', async () => {
+  await using v = await start();
+  const key = { mount: 'transit', name: 'k' };
+  await v.call<string>('transit.createKey', {
+    ...key,
+    exportable: true,
+    allowPlaintextBackup: true,
+  });
+  const { backup } = await v.call('transit.backUpKey', key);
+  await damageLast(v, KEY);
+  expect(await v.codeOf('transit.createKey', key)).toBe('transit.refused');
+  await expect(v.call('transit.deleteKey', key)).rejects.toThrow('operator damaged delete');
+  await v.call('transit.restoreKey', { ...key, backup, force: true });
+  expect(await found(v)).toEqual([]);
+  await damageLast(v, KEY);
+  await deleteAll(v);
+  await v.call('transit.createKey', key);
+});
+
+it('a soft delete spares the intact versions of a damaged secret, and a purge warns', async () => {
+  await using v = await start();
+  const purged = { warnings: [expect.stringContaining('deleted for good')] };
+  await v.call('kv.put', { ...db, data });
+  await damageLast(v, 2);
+  await expect(v.call('kv.delete', db)).rejects.toThrow('kv metadata delete');
+  expect(await v.call('kv.deleteMetadata', db)).toMatchObject(purged);
+  await v.call('kv.put', { ...db, data });
+  await damageLast(v);
+  expect(await v.call('kv.delete', db)).toMatchObject(purged);
+});
+
+it.each([
+  ['userpass.putUser', { mount: 'userpass', user: 'ana', password: 'p' }],
+  ['approle.putRole', { mount: 'approle', role: 'app' }],
+  ['token.putRole', { role: 'r' }],
+])('%s replaces a damaged record without the right to create, and warns', async (put, request) => {
+  await using v = await start();
+  const token = await v.tokenWith(allow('*', 'update', 'delete', 'sudo'));
+  await v.call<string>(put, request);
+  await damageLast(v);
+  expect(await v.call<string>(put, request, { token })).toMatchObject({
+    warnings: [expect.stringContaining('restrictions')],
+  });
+});
+
+it('a write with check-and-set does not replace a damaged policy', async () => {
+  await using v = await start();
+  const policy = { name: 'p', policy: allow('a', 'read') };
+  await v.call('policy.put', policy);
+  await damageLast(v);
+  expect(await v.codeOf('policy.put', { ...policy, cas: 0 })).toBe(TAMPERED);
+});
+
+it('a restore over damaged metadata revives a destroyed version only on request, and explains cas_required', async () => {
+  await using v = await start();
+  const barrier = v.barrier();
+  invariant(barrier !== undefined, 'The vault is unsealed');
+  await v.call('kv.put', { ...db, data });
+  using view = v.store.view();
+  const records = await view.range({
+    start: Uint8Array.of(SEALED_SPACE),
+    end: Uint8Array.of(SEALED_SPACE + 1),
+    limit: 1_000,
+  });
+  const restorer = secretsRestorer({
+    store: v.store,
+    barrier: v.barrier,
+    opened: { barrierOf: async () => barrier },
+    vault: () => v.vault,
+  });
+  const restore = async (reviveDestroyed: boolean) => {
+    const call = [
+      { token: v.rootToken, remoteAddress: '127.0.0.1:1', signal: new CancelSource() },
+      {
+        ...db,
+        namespace: '',
+        step: 'data',
+        records,
+        version: 0,
+        takenAtMs: 0,
+        write: true,
+        reviveDestroyed,
+      },
+    ] as unknown as Parameters<typeof restorer>;
+    return (await restorer(...call)).secrets?.[0];
+  };
+  await damageLast(v, 2);
+  expect(await restore(false)).toMatchObject({ written: 1 });
+  await v.call('kv.destroy', { ...db, versions: [1] });
+  await damageLast(v, 2);
+  expect((await restore(false))?.reason).toContain('--revive-destroyed');
+  await v.call('kv.putConfig', { mount: 'secret', casRequired: true });
+  expect((await restore(true))?.reason).toContain('kv metadata delete');
+  await v.call('kv.deleteMetadata', db);
+  expect(await restore(true)).toMatchObject({ written: 1 });
 });

@@ -1,10 +1,13 @@
-import { hasCode, invariant, type Payload } from '../../../lib/index.ts';
+import { invariant, type Payload, StrongroomError } from '../../../lib/index.ts';
 import {
   type DroppingContext,
+  hasIntactRecord,
   mayDropDamaged,
   type Operation,
   pathSegments,
-  unlessDamaged,
+  provesDamage,
+  recordsIn,
+  unlessProvedDamaged,
   type WriteContext,
 } from '../../../vault/index.ts';
 import type { RotationOrder } from '../../account-rotation/index.ts';
@@ -14,7 +17,8 @@ import { kinds, newRecord, Secret, writeRecord } from './secret.ts';
 
 type SecretContext = Pick<WriteContext, 'storage' | 'mount' | 'nowMs'>;
 
-const PAGE = 1_000;
+export const PURGED =
+  'The metadata of the secret could not be decrypted, so its settings and all previous versions were deleted for good';
 
 /** Deletes a secret without reading its metadata, so its versions are found by their names. */
 export async function purgeSecret(
@@ -25,19 +29,14 @@ export async function purgeSecret(
   const { storage, mount } = c;
   const area = mount.area(kinds.data);
   const segments = pathSegments(path, 'path');
-  for (let after: string | undefined = ''; after !== undefined; ) {
-    const page = await storage.list(area, segments, { after, limit: PAGE });
-    // Folders have the versions of other secrets.
-    for (const name of page.names)
-      if (!name.endsWith('/')) storage.delete(area, [...segments, name]);
-    after = page.more ? page.names.at(-1) : undefined;
-  }
+  // Folders have the versions of other secrets, so they stay.
+  for await (const version of recordsIn(storage, area, segments)) storage.delete(area, version);
   // An empty record stands in, so that linking secrets learn of the deletion as usual, unless they are damaged, too.
   writeRecord(storage, mount, new Secret(storage, mount, path), {
     ...newRecord(c.nowMs),
     isSource: true,
   });
-  unlessDamaged(() => deleteRecord(c, path));
+  unlessProvedDamaged(() => deleteRecord(c, path));
   for (const kind of [kinds.metadata, kinds.linkPermissions])
     storage.delete(mount.area(kind), segments);
   if (storage.has(mount.area(kinds.rotation), segments))
@@ -56,10 +55,13 @@ export function replacingDamaged(order: RotationOrder, operation: Operation): Op
   const retry = async (error: unknown, c: WriteContext, request: Payload) => {
     const path = String(request['path']);
     // The current version is unknown, so no check-and-set can succeed.
-    if (!hasCode(error, 'barrier.tampered') || request['cas'] !== undefined) throw error;
+    if (!provesDamage(error) || request['cas'] !== undefined) throw error;
     if (!mayPurgeDamaged(c, path)) throw error;
+    if (operation.capability === 'delete') await requireNoIntactVersion(c, path);
     await purgeSecret(order, c, path);
-    return await run.handle(c, request);
+    c.afterCommit(() => c.log.warn({ operation: operation.name }, PURGED));
+    const response = await run.handle(c, request);
+    return 'warnings' in operation.response ? { ...response, warnings: [PURGED] } : response;
   };
   const handle: typeof run.handle = (c, request) => {
     try {
@@ -72,4 +74,16 @@ export function replacingDamaged(order: RotationOrder, operation: Operation): Op
     }
   };
   return { ...operation, run: { ...run, handle } };
+}
+
+/** The caller of a soft delete expects that it can be undone. */
+async function requireNoIntactVersion(
+  { storage, mount }: SecretContext,
+  path: string,
+): Promise<void> {
+  if (!(await hasIntactRecord(storage, mount.area(kinds.data), pathSegments(path, 'path')))) return;
+  throw new StrongroomError(
+    'barrier.tampered',
+    'Cannot soft-delete the secret: its metadata cannot be decrypted, but it has intact versions. Restore it from a backup, or delete it for good with "strongroom kv metadata delete"',
+  );
 }

@@ -25,6 +25,7 @@ import {
   type RestoreSecretsResponse,
   ROOT_NAMESPACE,
   unlessDamaged,
+  unlessProvedDamaged,
   type Vault,
 } from '../../../vault/index.ts';
 import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
@@ -36,6 +37,8 @@ type RestoreContext = Parameters<RestoreSecrets>[0];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
 
 const DAMAGED_THEN = 'it cannot be decrypted in this snapshot; use an earlier one';
+const DAMAGED_WITH_CAS =
+  'its metadata cannot be decrypted, and the mount requires check-and-set; first run "strongroom kv metadata delete"';
 
 const ABOUT_ONE = [
   'auth.permission-denied',
@@ -206,10 +209,9 @@ async function takeOne(
         : one.state;
     const response = { ...resultOf(one), state };
     // A destroyed secret is neither written nor shown, because reading it from a backup would bring it back as well.
-    if ((state === 'destroyed' || states.isRecreated) && !request.reviveDestroyed) {
-      const what = state === 'destroyed' ? 'it was' : 'its namespace or mount was';
-      return { ...response, reason: `${what} destroyed since; add --revive-destroyed` };
-    }
+    const destruction = request.reviveDestroyed ? undefined : destructionOf(states, request, one);
+    if (destruction !== undefined)
+      return { ...response, reason: `${destruction}; add --revive-destroyed` };
     const content = decodeContent(data);
     const visible = request.show ? await dataIfReadable(input, one, content.data) : {};
     if (!request.write || state === 'same') return { ...response, ...visible };
@@ -225,10 +227,28 @@ async function takeOne(
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
     if (!hasCode(error, ...ABOUT_ONE)) throw error;
-    return { ...resultOf(one), reason: error.message };
+    const needsCas = one.state === DAMAGED && error.code === 'kv.check-and-set-required';
+    return { ...resultOf(one), reason: needsCas ? DAMAGED_WITH_CAS : error.message };
   } finally {
     if (!request.show) data.fill(0);
   }
+}
+
+/** Why a version counts as destroyed since the snapshot, if it does. */
+function destructionOf(
+  states: States,
+  request: RestoreSecretsRequest,
+  { state, path, stored }: Candidate,
+): string | undefined {
+  if (state === 'destroyed') return 'it was destroyed since';
+  if (states.isRecreated) return 'its namespace or mount was destroyed since';
+  if (state !== DAMAGED || stored === undefined) return undefined;
+  // Without the metadata, the only trace of a destruction is that the version's data is gone.
+  const { present } = states;
+  const mount = presentMount(present, request);
+  if (mount !== undefined && present.has(present.dataPlace(mount, path, stored.place)))
+    return undefined;
+  return 'it may have been destroyed since';
 }
 
 /** Returns the data only if the caller may read all of the present secret. */
@@ -302,7 +322,7 @@ function candidate(
   const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
   const stored = history === undefined ? undefined : versionOf(history, version);
   const now = presentMount(states.present, request);
-  const found = now && unlessDamaged(() => states.present.history(now, path));
+  const found = now && unlessProvedDamaged(() => states.present.history(now, path));
   const present = found === DAMAGED ? undefined : found;
   if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
     return { path, version, stored: undefined, present, state: 'gone' };

@@ -103,6 +103,10 @@ export function damagePlugin(deps: DamageDeps): Plugin {
           kind: 'procedure',
           async handle(c, request) {
             await remove(deps, c, keyOf(request.id), request.sealWrapped);
+            c.log.warn(
+              { id: request.id },
+              'Deleted an undecryptable record, if it existed, with all that belongs to it',
+            );
             return {};
           },
         },
@@ -183,6 +187,7 @@ async function remove(
       throw invalidRequest(
         'Cannot delete the record: it only needs its HSM. If that is lost for good, --seal-wrapped deletes all records of the mount',
       );
+    await deps.backend.requireSealWrapLost?.(barrier.epochOf(stored.value), c.signal);
     return await commit(deps, c, {
       reads,
       writes: [{ kind: 'delete-range', ...mountRangeOf(key) }],

@@ -8,7 +8,7 @@ import {
   type RotationOrder,
   requesterIn,
 } from '../../../account-rotation/index.ts';
-import { mayPurgeDamaged, purgeSecret } from '../damaged-secret.ts';
+import { mayPurgeDamaged, PURGED, purgeSecret } from '../damaged-secret.ts';
 import { deleteRecord } from '../links/refresh.ts';
 import * as messages from '../messages.ts';
 import { foundAt, secretNames } from '../missing-secrets.ts';
@@ -50,7 +50,10 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           return true;
         };
         const removeAll = async (storage: StorageTransaction) => {
-          if (isDamaged(storage)) await purgeSecret(order, { storage, mount, nowMs }, path);
+          if (isDamaged(storage)) {
+            await purgeSecret(order, { storage, mount, nowMs }, path);
+            return { warnings: [PURGED] };
+          }
           const secret = new Secret(storage, mount, path);
           const record = secret.record();
           if (record === undefined) return {};
@@ -68,7 +71,10 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           found: await foundAt(secretNames, context, storage, path),
           ...(await removeAll(storage)),
         });
-        return (await context.transact(remove, { answer: (response) => response })).result;
+        const { result } = await context.transact(remove, { answer: (response) => response });
+        if ('warnings' in result && result.warnings?.includes(PURGED) === true)
+          context.log.warn({ operation: 'kv.deleteMetadata' }, PURGED);
+        return result;
       },
     },
   });

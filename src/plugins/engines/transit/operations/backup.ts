@@ -95,7 +95,7 @@ export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
           const isLast = at + AT_ONCE >= versions.length;
           const step = (storage: StorageTransaction) => {
             const target = { storage, mount };
-            if (keys.read(target, name) !== undefined && !(request.force && at === 0))
+            if (!(request.force && at === 0) && keys.read(target, name) !== undefined)
               throw exists(name);
             if (at === 0) {
               storage.delete(mount.area(KEY), [name]);

@@ -2,6 +2,7 @@ import { isMlDsa } from '../../../../formats/key-pairs/index.ts';
 import {
   defineOperation,
   eachAlone,
+  hasIntactRecord,
   type ManagedKeys,
   NamedRecords,
   type Operation,
@@ -54,7 +55,7 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
       kind: 'write',
       async handle(c, request) {
         const name = keys.spelled(request.name);
-        keys.dropDamaged(c, request);
+        const ofDamage = await keys.dropDamaged(c, request);
         const known = keys.read(c, name);
         if (known === undefined) {
           const key =
@@ -62,7 +63,8 @@ function create(managed: ManagedKeys, prepare: PrepareUse): Operation {
               ? addManagedKey(c, managed, name, request)
               : await addKey(c, name, newKeyRecord(request, request.keySize));
           if (isMlDsa(key.type)) await prepare('mldsa', c.signal);
-          return await describeChangedKey(c, name, key);
+          const created = await describeChangedKey(c, name, key);
+          return ofDamage.length === 0 ? created : { ...created, warnings: ofDamage };
         }
         const warnings = [`key ${name} already existed, and is unchanged`];
         return { ...(await describeChangedKey(c, name, known)), warnings };
@@ -96,7 +98,15 @@ function remove(): Operation {
       if (!mayDelete) throw refused('delete', 'deletion is not allowed for this key');
       dropVersions(c, name);
     },
-    droppedDamaged: dropVersions,
+    async droppedDamaged(c, name) {
+      // Programs create their key at each start, and whether this one may be deleted is unknown.
+      if (await hasIntactRecord(c.storage, c.mount.area(VERSION), [name]))
+        throw refused(
+          'delete or replace',
+          'its settings cannot be decrypted, but it has intact versions. Restore a backup, or delete the key with all versions by "strongroom operator damaged delete"',
+        );
+      dropVersions(c, name);
+    },
   });
 }
 
