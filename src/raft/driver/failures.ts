@@ -1,4 +1,9 @@
-import { InvariantError, StrongroomError, unreachable } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  InvariantError,
+  StrongroomError,
+  unreachable,
+} from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { MembershipChange, NodeId, RaftCore } from '../core/index.ts';
 
@@ -38,6 +43,11 @@ export function stopped(node: NodeId): StrongroomError {
 
 export function cancelled(what: string): StrongroomError {
   return new StrongroomError('request.cancelled', `The caller cancelled ${what}`);
+}
+
+/** The error of a read whose signal fired. A node's own time limit must not look like a client that left. */
+export function readAborted({ reason }: Cancellation): StrongroomError {
+  return reason instanceof StrongroomError ? reason : cancelled('the read');
 }
 
 export function removed(node: NodeId): StrongroomError {

@@ -7,7 +7,7 @@ import {
   type StrongroomError,
 } from '../../lib/index.ts';
 import type { LogIndex, RaftCore, ReadState } from '../core/index.ts';
-import { cancelled, noLeader, overloaded } from './failures.ts';
+import { noLeader, overloaded, readAborted } from './failures.ts';
 
 interface Reader {
   readonly outcome: Deferred<LogIndex>;
@@ -50,14 +50,14 @@ export class ReadRounds {
 
   add(signal: Cancellation | undefined): Promise<LogIndex> {
     if (this.#readers >= this.#readersMax) return Promise.reject(overloaded());
-    if (signal?.aborted === true) return Promise.reject(cancelled('the read'));
+    if (signal?.aborted === true) return Promise.reject(readAborted(signal));
     const reader: Reader = {
       outcome: deferred(),
       deadlineMs: this.#clock.monotonicMs() + this.#timeoutMs,
       signal,
     };
     if (signal !== undefined) {
-      const onAbort = () => reader.outcome.reject(cancelled('the read'));
+      const onAbort = () => reader.outcome.reject(readAborted(signal));
       signal.addEventListener('abort', onAbort, { once: true });
       const off = () => signal.removeEventListener('abort', onAbort);
       reader.outcome.promise.then(off, off);

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { StrongroomError } from '../../../src/lib/index.ts';
 import type { LogIndex, RaftCore } from '../../../src/raft/core/index.ts';
 import { ReadRounds } from '../../../src/raft/driver/read-rounds.ts';
 import { ManualClock } from '../../harness/manual-clock.ts';
@@ -46,4 +47,11 @@ it('a lost or slow round delays the next only for a moment', async () => {
   expect(contexts).toEqual([1, 2]);
   confirm(2);
   expect(await Promise.all(readers.slice(1))).toEqual([index, index, index]);
+});
+
+it("a read that runs into the node's own time limit does not count as cancelled by the client", async () => {
+  const limit = new AbortController();
+  const read = begun({ isBusy: false }).rounds.add(limit.signal);
+  limit.abort(new StrongroomError('replication.stale', 'No response'));
+  await expect(read).rejects.toMatchObject({ code: 'replication.stale' });
 });
