@@ -354,8 +354,9 @@ export class Calls {
 }
 
 /** How long one attempt may take, if `leftMs` is left for it and all later ones. */
-function attemptTimeoutMs({ repeat, options }: Attempts, leftMs: number): number {
-  const { attemptMs } = clientBounds;
+function attemptTimeoutMs({ call, repeat, options }: Attempts, leftMs: number): number {
+  const attemptMs =
+    call.operation === 'cluster.promote' ? clientBounds.promotionMs : clientBounds.attemptMs;
   if (repeat === 'never') return leftMs;
   // Each attempt has its own time limit, so that a node that hangs leaves time for another node or connection.
   if (options.address === undefined) return Math.min(leftMs, attemptMs);

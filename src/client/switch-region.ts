@@ -1,8 +1,9 @@
-import { StrongroomError } from '../lib/index.ts';
-import type { CallOperation, UntypedCall } from '../lib/wire/index.ts';
+import { hasCode, StrongroomError, sleep, systemClock } from '../lib/index.ts';
+import type { CallOperation, messages, UntypedCall } from '../lib/wire/index.ts';
 
-/** Timeout for promoting or demoting one node, which has to catch up first. */
+/** Timeout for one step. A promoted replica has to restart, catch up and unseal before it can lead. */
 const CHANGE_MS = 60_000;
+const RETRY_MS = 250;
 
 type Options = [options: { readonly signal?: AbortSignal; readonly timeoutMs: number }];
 
@@ -31,22 +32,49 @@ export async function switchRegion(
       `No node is in region "${region}"; the regions are ${regions}`,
     );
   }
-  for (const { node, name, kind } of here) {
-    if (kind === 'voter') continue;
-    await client.call('cluster.promote', { node }, options);
+  for (const { node, name, kind, role } of here) {
+    // The kind is only the intention, so an interrupted promotion shows in the role.
+    if (kind === 'voter' && role !== 'learner' && role !== 'replica') continue;
+    await untilDone(() => client.call('cluster.promote', { node }, options), signal);
     onStep(name, 'votes');
   }
-  const leader = (await members()).find(({ role }) => role === 'leader');
-  if (leader?.region !== region) {
-    const next = here.reduce((best, member) =>
-      member.lagEntries < best.lagEntries ? member : best,
-    );
-    await client.call('cluster.stepDown', { node: next.node }, options);
-    onStep(next.name, 'leads');
-  }
+  const moveLeader = async () => {
+    const next = nextLeader((await members()).filter((member) => member.region === region));
+    if (next.role !== 'leader') await client.call('cluster.stepDown', { node: next.node }, options);
+    return next;
+  };
+  const leader = await untilDone(moveLeader, signal);
+  if (!here.some(({ role }) => role === 'leader')) onStep(leader.name, 'leads');
   for (const member of await members()) {
     if (member.region === region || member.kind !== 'voter') continue;
-    await client.call('cluster.demote', { node: member.node }, options);
+    await untilDone(() => client.call('cluster.demote', { node: member.node }, options), signal);
     onStep(member.name, 'only follows');
+  }
+}
+
+/** The candidate that leads already, or else the healthy one with the least lag. */
+function nextLeader(candidates: readonly messages.ClusterMember[]): messages.ClusterMember {
+  const leader = candidates.find(({ role }) => role === 'leader');
+  return (
+    leader ??
+    candidates.reduce((best, member) => {
+      if (member.healthy !== best.healthy) return member.healthy ? member : best;
+      return member.lagEntries < best.lagEntries ? member : best;
+    })
+  );
+}
+
+/** Repeats a step while a node is not ready for it, or its outcome is unknown. Every step may run twice. */
+async function untilDone<T>(step: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  const deadlineMs = systemClock.monotonicMs() + CHANGE_MS;
+  for (;;) {
+    try {
+      return await step();
+    } catch (error) {
+      const mayPass = error instanceof StrongroomError && error.traits.retry !== 'never';
+      if (!mayPass && !hasCode(error, 'cluster.change-refused')) throw error;
+      if (signal?.aborted === true || systemClock.monotonicMs() >= deadlineMs) throw error;
+      await sleep(systemClock, RETRY_MS, signal);
+    }
   }
 }

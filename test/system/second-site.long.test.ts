@@ -50,6 +50,9 @@ describe('a second site', () => {
     };
     expect(await switchTo('there')).toEqual(['there', 'there']);
     expect(await switchTo('here')).toEqual(['here']);
+    expect(await operator(['operator', 'step-down', '--to', 'n1'], '', {})).toMatchObject({
+      status: 0,
+    });
     expect(await operator(['operator', 'switch-region', 'nowhere'], '', {})).toMatchObject({
       status: 2,
     });

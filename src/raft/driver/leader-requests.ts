@@ -54,7 +54,7 @@ export class LeaderRequests {
       status.term > term && status.leader !== undefined && status.leader !== status.node;
     if (await listeners.until(taken, 2 * electionMs)) return;
     throw transferFailed(
-      `Node ${outcome.target} did not take over within an election timeout; this node remains the leader`,
+      `Node ${outcome.target} did not take over within an election timeout, but may still do so`,
       outcome.target,
     );
   }

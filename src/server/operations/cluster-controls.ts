@@ -126,6 +126,12 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
     },
     async stepDown(context, { node }) {
       const raft = requireRaft(deps);
+      // A client repeats the request if the transfer took long, and the repetition then reaches the new leader.
+      if (node === deps.self.node) {
+        // Only a majority can confirm that this node has not been replaced.
+        await raft.readIndex({ signal: context.signal });
+        if (raft.status().role === 'leader') return {};
+      }
       if (node !== 0) requireMember(deps, node);
       const reports = await deps.reports(context.signal);
       if (node !== 0) refuseUnfit(node, reports.get(node));

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
@@ -7,6 +8,9 @@ import { lagText } from './members.ts';
 
 /** The smallest number of voters that survives the loss of one. */
 const SAFE_VOTERS = 3;
+/** How long a node may need to become fit, because it has just restarted. */
+const FIT_MS = 10_000;
+const LOOK_MS = 300;
 
 export const switchRegionCommand: CommandTable = {
   'operator switch-region': {
@@ -17,8 +21,7 @@ export const switchRegionCommand: CommandTable = {
 };
 
 async function switchTo(cli: Cli, region: string): Promise<void> {
-  const here = (await all(cli)).filter((member) => member.region === region);
-  requireFit(here);
+  const here = await whenFit(cli, region);
   const { switchRegion } = await import('../../../client/index.ts');
   const { io } = cli;
   const report = (name: string, does: string) => io.err(`${safeForTerminal(name)} ${does}\n`);
@@ -45,17 +48,22 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
   });
 }
 
-/** Checks the members of the new region. @throws StrongroomError `cluster.change-refused` unless all can take over. */
-function requireFit(members: readonly messages.ClusterMember[]): void {
-  const unfit = members.find((member) => !member.healthy || isSealed(member));
-  if (unfit === undefined) return;
-  throw new StrongroomError(
-    'cluster.change-refused',
-    `Nothing was changed: ${unfit.name} cannot take over: ${isSealed(unfit) ? 'it is sealed' : unfit.reason}; repair it, or remove it from the cluster`,
-  );
+/** Returns the members of the new region. @throws StrongroomError `cluster.change-refused` unless all can take over. */
+async function whenFit(cli: Cli, region: string): Promise<readonly messages.ClusterMember[]> {
+  const limit = AbortSignal.timeout(FIT_MS);
+  for (;;) {
+    const members = (await all(cli)).filter((member) => member.region === region);
+    const unfit = members.find((member) => !member.healthy);
+    if (unfit === undefined) return members;
+    if (limit.aborted) {
+      throw new StrongroomError(
+        'cluster.change-refused',
+        `Nothing was changed: ${unfit.name} cannot take over: ${unfit.reason}; repair it, or remove it from the cluster`,
+      );
+    }
+    await setTimeout(LOOK_MS, undefined, { signal: cli.io.signal });
+  }
 }
-
-const isSealed = (member: messages.ClusterMember) => member.sealState !== 'unsealed';
 
 async function all(cli: Cli): Promise<readonly messages.ClusterMember[]> {
   return (await cli.call('cluster.status', {})).members;
