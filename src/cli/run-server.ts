@@ -46,7 +46,7 @@ export async function runServer(
   const {
     shouldRestart,
     RetainedRoot,
-    KindChange,
+    PlannedRestart,
     MemoryKeeper,
     LiveConfig,
     removeAbandoned,
@@ -96,8 +96,8 @@ export async function runServer(
         await node.stop();
         return 0;
       }
-      if (ended.because instanceof KindChange)
-        log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
+      if (ended.because instanceof PlannedRestart)
+        log.info({ because: ended.because.message }, 'Restarting the node');
       else log.error({ error: describe(ended.because) }, 'The node has stopped unexpectedly');
       // The restart with empty state is recorded first, because a crash from here on must not restore the old state.
       const isRestarting = await shouldRestart(config.dataDir, ended.because, systemClock);

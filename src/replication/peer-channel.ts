@@ -24,7 +24,8 @@ interface Codec<T> {
 /** 64-bit numbers are decoded as numbers, and missing fields get their default. */
 const plain = { defaults: true, arrays: true, longs: Number } as const;
 
-function duplex<Request extends object, Response extends object>(
+/** Defines a method that streams in both directions. */
+export function duplex<Request extends object, Response extends object>(
   path: string,
   request: Codec<Request>,
   response: Codec<Response>,

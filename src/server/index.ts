@@ -19,7 +19,7 @@ export { engineHsmOf, slotConfigOf } from './keys/slots.ts';
 export { type LocalNode, localNode } from './lost-majority/local-node.ts';
 export { MemoryKeeper } from './memory/memory-keeper.ts';
 export { type RunningNode, startNode } from './node.ts';
-export { KindChange, shouldRestart } from './participation/kind-change.ts';
+export { PlannedRestart, shouldRestart } from './participation/kind-change.ts';
 export { needsSudoAt, policyRuleFor } from './policies/policy-rule-for.ts';
 export { policyWarnings } from './policies/policy-warnings.ts';
 export { surviveLostConnections } from './process/lost-connections.ts';

@@ -124,6 +124,15 @@ export class LevelStore implements Store {
     return results;
   }
 
+  async jumpTo(entry: Entry, membershipAfter: Membership): Promise<void> {
+    invariant(entry.index > this.revision, 'Revisions only jump forward');
+    await this.#state.rangeDeletes.settled();
+    this.#state.progress.index = entry.index - 1;
+    this.apply([entry], membershipAfter);
+    this.#options.hub.reset(entry.index);
+    await this.persist(entry.index);
+  }
+
   preload(entries: readonly Entry[]): Promise<void> | undefined {
     return this.#state.tables.isDiskSlow ? preloadEntries(this.#state, entries) : undefined;
   }

@@ -1,5 +1,5 @@
 import type { Cancellation } from '../lib/index.ts';
-import type { Entry, LogIndex, StateMachine } from '../raft/index.ts';
+import type { Entry, LogIndex, Membership, StateMachine } from '../raft/index.ts';
 import type { HistoryRecord } from './codec/history-block.ts';
 import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
@@ -24,6 +24,8 @@ export interface Store extends StateMachine, AsyncDisposable {
   /** Sets the pauses of scans of the whole state. It counts log entries itself, and the vault counts requests. */
   readonly scans: ScanPace;
   view(): View;
+  /** Applies an entry whose index skips revisions, and makes it durable. Only a snapshot brings others past the gap. */
+  jumpTo(entry: Entry, membershipAfter: Membership): Promise<void>;
   /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
   whenWritable(): Promise<void> | undefined;
   /** Resolves when everything up to `revision` is applied here. */

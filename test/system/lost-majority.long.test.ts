@@ -1,22 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
+import { recover, writeOff } from '../harness/recover.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
-import { inProcess } from '../promises/in-process.ts';
-
-/** Runs the command that an operator types on the machine of a node. */
-async function recover(cluster: TestCluster, node: number, ...args: readonly string[]) {
-  const run = inProcess({ STRONGROOM_FORMAT: 'json' });
-  const { configFile } = cluster.node(node);
-  return run(['operator', 'recover', '-c', configFile, ...args], '', {});
-}
-
-/** Just after its loss, a node still counts as the leader, and can't be written off. */
-const writeOff = (cluster: TestCluster, node: number) =>
-  insist(async () => {
-    const { status, text } = await recover(cluster, node, '--yes');
-    if (status !== 0) throw new Error(text);
-    return JSON.parse(text) as { readonly voters: readonly number[] };
-  }, `node ${node} goes on`);
 
 /**
  * Starts the node.
@@ -59,6 +44,9 @@ describe('after the permanent loss of a majority', () => {
       expect(log).toContain('cluster.removed');
     }
     await client.kv.put('after', { b: 3 });
+    // The lost voters may have given the next id to another node.
+    const added = await cluster.add({ kind: 'replica', region: 'west' });
+    expect(added.ready.node).toBeGreaterThan(4);
   });
   test('a read replica becomes the only voter if all voters are gone, and the next replica a second one', async () => {
     await using cluster = await TestCluster.start({ voters: 1, replicas: ['west', 'west'] });

@@ -37,3 +37,12 @@ it('a leader survives a restore of several minutes, and continues its background
     })
     .toBe(0);
 });
+
+it('a lost majority can be recovered during a restore, while secrets stay closed', async () => {
+  await using v = await startVault();
+  v.set.restoring = true;
+  await v.call('recovery.survey', { controlKey: 'key' });
+  await v.call('recovery.writeOff', { controlKey: 'key', nodes: [1] });
+  const read = v.call('kv.get', { mount: 'secret', path: 'db' });
+  await expect(read).rejects.toMatchObject({ code: 'cluster.restoring' });
+});

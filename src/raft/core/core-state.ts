@@ -57,11 +57,6 @@ export class CoreState {
    * requests that need a leader, so clients should send those to another node.
    */
   isCutOff = false;
-  /**
-   * Voters that are permanently lost, according to an operator. They do not count towards a majority. Stored in memory
-   * only, until the remaining nodes have removed them from the membership.
-   */
-  writtenOff: ReadonlySet<NodeId> = new Set();
 
   electionElapsed = 0;
   heartbeatElapsed = 0;
@@ -150,9 +145,7 @@ export class CoreState {
 
   /** The voters that count towards a majority. */
   get electorate(): readonly NodeId[] {
-    const { voters } = this.membership;
-    if (this.writtenOff.size === 0) return voters;
-    return voters.filter((voter) => !this.writtenOff.has(voter));
+    return this.membership.voters;
   }
 
   /** An entry of this leader's own term is committed, so its commit index covers earlier terms. */

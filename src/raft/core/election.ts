@@ -2,7 +2,7 @@ import { unreachable } from '../../lib/index.ts';
 import { commitPoint } from './commit-point.ts';
 import type { CoreState } from './core-state.ts';
 import type { Message, NodeId, Term } from './message.ts';
-import { majority, unanimity, voteResult } from './quorum.ts';
+import { majority, voteResult } from './quorum.ts';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts';
 import { hasUnappliedChange } from './unapplied-change.ts';
 
@@ -86,9 +86,7 @@ export function ownVoteDurable(core: CoreState): void {
 function countVote(core: CoreState, from: NodeId, granted: boolean): void {
   if (!core.votes.has(from)) core.votes.set(from, granted);
   const votes = core.electorate.map((voter) => core.votes.get(voter));
-  // After voters were written off, the vote must be unanimous, because any remaining node may hold the only copy of a
-  // committed entry.
-  const result = core.writtenOff.size === 0 ? voteResult(votes) : unanimity(votes);
+  const result = voteResult(votes);
   switch (result) {
     case 'won':
       if (core.role === 'pre-candidate') campaign(core, 'vote');

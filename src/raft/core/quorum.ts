@@ -14,12 +14,6 @@ export function quorumValue(values: readonly number[]): number {
   return descending[majority(values.length) - 1] ?? 0;
 }
 
-/** The result so far of an election that needs every vote. */
-export function unanimity(votes: readonly (boolean | undefined)[]): VoteResult {
-  if (votes.includes(false)) return 'lost';
-  return votes.length > 0 && votes.every((vote) => vote === true) ? 'won' : 'pending';
-}
-
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 /** The result so far of an election. @param votes one per voter: granted, rejected, or undefined before a response. */

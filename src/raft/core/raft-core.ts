@@ -1,4 +1,4 @@
-import { invariant, unreachable } from '../../lib/index.ts';
+import { unreachable } from '../../lib/index.ts';
 import { entriesRead, neededByPeers } from './catching-up.ts';
 import { CoreState } from './core-state.ts';
 import {
@@ -214,26 +214,12 @@ export class RaftCore {
     this.#core.isReluctant = isReluctant;
   }
 
-  /**
-   * Declares `nodes` permanently lost, so that the remaining ones continue without them. This node campaigns, and needs
-   * the vote of every other remaining node, so that it cannot win over a node that knows more. Once it leads, it has to
-   * remove the lost nodes from the membership. With an empty list, a majority is one of all voters again.
-   *
-   * @param mayCampaign as for `tick`; the node campaigns as soon as it may.
-   */
-  writeOff(nodes: readonly NodeId[], mayCampaign = true): void {
-    const core = this.#core;
-    invariant(!nodes.includes(core.id), 'A node cannot write itself off', { node: core.id });
-    core.writtenOff = new Set(nodes);
-    if (nodes.length > 0 && mayCampaign) campaign(core, 'pre-vote');
-  }
-
   /** Reports that the connection to `node` broke, so messages may have been lost. */
   reportUnreachable(node: NodeId): void {
     peerUnreachable(this.#core, node);
   }
 
-  /** The voters that count towards a majority: all except those that were written off. */
+  /** The voters that count towards a majority. */
   get electorate(): readonly NodeId[] {
     return this.#core.electorate;
   }

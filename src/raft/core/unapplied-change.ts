@@ -27,7 +27,7 @@ export function hasUnappliedChange(core: CoreState): boolean {
 /** The present voters, and those that unapplied entries add, because other nodes may have applied these already. */
 export function possibleVoters(core: CoreState): readonly NodeId[] {
   let { membership } = core;
-  const voters = new Set([...core.electorate, ...membership.voters]);
+  const voters = new Set(membership.voters);
   let from = (core.apply.applied + 1) as LogIndex;
   const to = (core.log.lastIndex() + 1) as LogIndex;
   for (;;) {
@@ -39,5 +39,5 @@ export function possibleVoters(core: CoreState): readonly NodeId[] {
     }
     from = (from + entries.length) as LogIndex;
   }
-  return [...voters].filter((voter) => !core.writtenOff.has(voter));
+  return [...voters];
 }

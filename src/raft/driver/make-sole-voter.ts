@@ -1,9 +1,7 @@
-import type { Logger } from '../../lib/telemetry/index.ts';
 import {
-  type Entry,
-  encodeMembershipChange,
   type LogIndex,
-  type MembershipChange,
+  type Membership,
+  membershipAfter,
   type NodeId,
   type Term,
 } from '../core/index.ts';
@@ -14,12 +12,22 @@ import type { LogIdentity } from './log/records.ts';
 import type { StateMachine } from './state-machine.ts';
 import { DEFAULT_TUNING } from './tuning.ts';
 
+/** The lost voters may have held elections that this node missed, and a learner must not see two leaders in a term. */
+const TERMS_SKIPPED = 1_000;
+
+export interface SoleVoterStart {
+  /** The last entry known to be committed. The lost voters may have committed other entries after it. */
+  readonly committed: LogIndex;
+  readonly term: Term;
+  readonly membership: Membership;
+}
+
 /**
- * Makes a node without a vote the only voter of its group, before it starts, because no remaining voter could elect a
- * leader. The state of this node becomes the state of the group. The changes are ordinary entries in its log, so nodes
- * that follow it later derive the same membership.
+ * Prepares a node to be the only voter of its group, before it starts. It applies its whole log, because it may have
+ * the last copy of an acknowledged entry. Other remaining voters become learners.
  *
- * Repeating it changes nothing more.
+ * The caller then stores the returned term and membership in the state, at an index beyond every other node's log. Raft
+ * starts from that state as from a snapshot, and sends it to the learners. After a crash before that, call this again.
  *
  * @param gone the voters that are permanently lost.
  * @throws StrongroomError `raft.wrong-cluster`, `raft.disk-failed`
@@ -30,59 +38,60 @@ export async function makeSoleVoter(options: {
   readonly sidecarDisk: Disk;
   readonly stateMachine: StateMachine;
   readonly gone: readonly NodeId[];
-  /** The group's stored context for this node, used if it is not a learner yet. */
-  readonly context: Uint8Array;
-  readonly log: Logger;
-}): Promise<void> {
-  const { identity, disk, sidecarDisk, stateMachine, gone, context, log } = options;
-  const { node } = identity;
-  const applied = stateMachine.applied();
+}): Promise<SoleVoterStart> {
+  const { identity, disk, sidecarDisk, stateMachine, gone } = options;
+  const applied = { ...stateMachine.applied() };
   // The log may begin after the state's position then, so the state must be durable.
   await stateMachine.persist(applied.index);
   const highWater = await HighWaterFile.open(sidecarDisk, identity);
-  const mark = highWater.current();
-  const { log: raftLog, hard } = await RaftLog.open({
+  const mark = highWater.current() ?? NO_HIGH_WATER;
+  const { log, hard } = await RaftLog.open({
     disk,
     identity,
-    applied: { ...applied },
+    applied,
     segmentBytesMax: DEFAULT_TUNING.segmentBytesMax,
     windowBytesMax: DEFAULT_TUNING.windowBytesMax,
     onDamage: () => Promise.resolve(),
   });
   try {
-    const last = raftLog.lastIndex();
-    const term = (Math.max(hard.term, mark?.term ?? 0, raftLog.termOf(last) ?? 0) + 1) as Term;
-    const changes: readonly MembershipChange[] = [
-      { kind: 'add-learner', node, context },
-      { kind: 'promote', node },
-      ...gone.map((lost) => ({ kind: 'remove', node: lost }) as const),
-    ];
-    const entries = changes.map(
-      (change, at): Entry => ({
-        index: (last + 1 + at) as LogIndex,
-        term,
-        kind: 'membership',
-        data: encodeMembershipChange(change),
-      }),
-    );
-    const commit = (last + entries.length) as LogIndex;
-    raftLog.stage(entries);
-    await raftLog.write([
-      { kind: 'entries', entries },
-      { kind: 'hard', hard: { term, vote: node, commit } },
-    ]);
+    await applyAll(log, stateMachine);
+    const last = stateMachine.applied();
+    const committed = Math.max(applied.index, Math.min(hard.commit, last.index)) as LogIndex;
+    const term = (Math.max(hard.term, mark.term, last.term) + TERMS_SKIPPED) as Term;
+    const vote = identity.node;
+    await log.write([{ kind: 'hard', hard: { term, vote, commit: committed } }]);
     // Promises that this node forgot no longer matter, because no other voter is left.
     await highWater.write({
-      ...(mark ?? NO_HIGH_WATER),
+      ...mark,
       term,
-      vote: node,
+      vote,
       lastIndex: 0 as LogIndex,
       lastTerm: 0 as Term,
       recovering: false,
     });
-    log.warn({ gone, from: last, term }, 'This node is now the only voter');
+    return { committed, term, membership: withSoleVoter(last.membership, vote, gone) };
   } finally {
-    await raftLog.close();
+    await log.close();
     await highWater.close();
   }
+}
+
+async function applyAll(log: RaftLog, stateMachine: StateMachine): Promise<void> {
+  const end = (log.lastIndex() + 1) as LogIndex;
+  while (stateMachine.applied().index < log.lastIndex()) {
+    const { index, membership } = stateMachine.applied();
+    const entries = await log.read((index + 1) as LogIndex, end, DEFAULT_TUNING.appendBytesMax);
+    await stateMachine.whenWritable?.();
+    stateMachine.apply(entries, membershipAfter(membership, entries));
+  }
+}
+
+function withSoleVoter(before: Membership, voter: NodeId, gone: readonly NodeId[]): Membership {
+  const others = (nodes: readonly NodeId[]) =>
+    [...new Set(nodes)].filter((node) => node !== voter).sort((a, b) => a - b);
+  return {
+    voters: [voter],
+    learners: others([...before.voters, ...before.learners]).filter((node) => !gone.includes(node)),
+    removed: others([...before.removed, ...gone]),
+  };
 }

@@ -228,11 +228,6 @@ export class RaftDriver implements RaftNode {
     this.#input(() => this.#core.requestLeadership());
   }
 
-  writeOff(nodes: readonly NodeId[]): void {
-    this.#requireRunning();
-    this.#input(() => this.#core.writeOff(nodes, this.#messageFilter.mayCampaign));
-  }
-
   setReluctant(isReluctant: boolean): void {
     this.#guard(() => {
       this.#core.setReluctant(isReluctant);

@@ -101,13 +101,6 @@ export interface RaftNode extends AsyncDisposable {
   setReluctant(isReluctant: boolean): void;
 
   /**
-   * Declares the voters `nodes` permanently lost. They no longer count towards a majority here, and this node asks all
-   * other remaining voters for their votes. An empty list restores the normal rules. This is not stored, so it ends
-   * with a restart; the new leader then removes the nodes from the membership.
-   */
-  writeOff(nodes: readonly NodeId[]): void;
-
-  /**
    * Returns entries from `from` on as they are committed, for read replicas.
    * @throws StrongroomError `store.compacted` if `from` is no longer in the log.
    */

@@ -52,6 +52,8 @@ export interface ConsistencyGateOptions {
   readonly waitMaxMs?: number;
   /** Returns the reason why nothing may be served, such as `store.diverged`. */
   readonly failure?: () => StrongroomError | undefined;
+  /** If a recovery gave up this revision, returns the last one before it that survived. */
+  readonly forkBefore?: (revision: number) => number | undefined;
 }
 
 const WAIT_MAX_MS = 5000;
@@ -84,6 +86,7 @@ export class ConsistencyGate {
       case 'at-least':
         await this.#atLeast(consistency.revision, signal);
         await this.#withinOwnBound(signal);
+        this.#rejectLostRevision(consistency.revision);
         return;
       case 'bounded':
         await this.#bounded(consistency.stalenessMs, signal);
@@ -138,6 +141,16 @@ export class ConsistencyGate {
       'replication.unknown-revision',
       `Revision ${revision} was requested, but this cluster has committed no more than ${confirmed}: it is from another cluster, or from before a restore. Read without it`,
       { details: { revision: confirmed } },
+    );
+  }
+
+  #rejectLostRevision(revision: number): void {
+    const fork = this.#options.forkBefore?.(revision);
+    if (fork === undefined) return;
+    throw new StrongroomError(
+      'replication.unknown-revision',
+      `Revision ${revision} was requested, but the cluster was recovered from revision ${fork} after it lost its majority, so that write may be lost. Read without it, and repeat the write if necessary`,
+      { details: { revision: fork } },
     );
   }
 

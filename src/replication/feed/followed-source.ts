@@ -47,6 +47,8 @@ export interface FollowedSourceOptions {
   /** The challenge with which the source must prove that it is unsealed. */
   readonly challenge: string;
   readonly mayFeed: (proven: ProvenSource) => boolean;
+  readonly commitMin: () => number;
+  readonly beforeFollowing: () => Promise<void> | undefined;
   readonly onProgress: (sourceCommit: number) => void;
   readonly onSnapshot: (phase: 'started' | 'installed') => void;
 }
@@ -81,6 +83,8 @@ export class FollowedSource {
   #isRunning = false;
   #left = false;
   #proven: ProvenSource | undefined;
+  /** The highest index that the source has shown to have. Its first message has its commit index. */
+  #sourceCommit = 0;
   #expected: { readonly revision: Revision; readonly digest: Uint8Array } | undefined;
 
   constructor(options: FollowedSourceOptions) {
@@ -138,9 +142,12 @@ export class FollowedSource {
     }
   }
 
-  /** Whether the source may feed this node, according to its proofs. True before its first message. */
-  get mayFeed(): boolean {
-    return this.#proven === undefined || this.#options.mayFeed(this.#proven);
+  /** Why the source may not feed this node; undefined if it may, and before its first message. */
+  get refusal(): string | undefined {
+    const { mayFeed, commitMin } = this.#options;
+    if (this.#proven === undefined) return undefined;
+    if (this.#sourceCommit < commitMin()) return 'its state is from before the last recovery';
+    return mayFeed(this.#proven) ? undefined : 'it does not show that it is unsealed';
   }
 
   /** Whether this replica itself closed the stream while it was running. */
@@ -168,8 +175,14 @@ export class FollowedSource {
   }
 
   async #receive(message: FollowResponseMessage, frames: Frames): Promise<void> {
-    this.#proven ??= this.#provenIn(message);
-    if (!this.mayFeed) throw this.#lost('it does not show that it is unsealed');
+    const shown = message.progress?.commitIndex ?? message.snapshotStart?.index ?? 0;
+    this.#sourceCommit = Math.max(this.#sourceCommit, shown);
+    if (this.#proven === undefined) {
+      this.#proven = this.#provenIn(message);
+      await this.#options.beforeFollowing();
+    }
+    const { refusal } = this;
+    if (refusal !== undefined) throw this.#lost(refusal);
     this.#receiveSmall(message);
     if ((message.entries?.length ?? 0) > 0) await this.#apply(message);
     if (message.snapshotStart) await this.#install(message, frames);

@@ -53,6 +53,10 @@ export interface ReplicaFollowerOptions {
   readonly betterMs?: number;
   /** Whether to accept data from a source, according to its proofs; default: from every source. */
   readonly mayFeed?: (proven: ProvenSource) => boolean;
+  /** The lowest commit index that a source may have. One below it has the history from before a recovery. */
+  readonly commitMin?: () => number;
+  /** Awaited when a source has responded, before anything of it is used. */
+  readonly beforeFollowing?: (stalenessMs: number) => Promise<void>;
   /** Called when this replica cannot continue: its state diverged, or its disk failed. */
   readonly onFailed?: (error: unknown) => void;
 }
@@ -156,7 +160,9 @@ export class ReplicaFollower implements AsyncDisposable {
 
   /** Leaves the source if it may no longer feed this replica. Call it when the allowed sources change. */
   recheck(): void {
-    if (this.#session?.mayFeed === false) this.#session.close();
+    const isListed = this.#options.sources().some(({ node }) => node === this.#source);
+    const isHopeless = this.#state === 'connecting' && !isListed;
+    if (isHopeless || this.#session?.refusal !== undefined) this.#session?.close();
   }
 
   /** Requests a read index from the source. @throws StrongroomError `replication.unreachable`, `raft.no-leader` */
@@ -338,6 +344,8 @@ export class ReplicaFollower implements AsyncDisposable {
       stalenessMs: () => this.freshness.stalenessMs(),
       challenge: hex(random.bytes(CHALLENGE_BYTES)),
       mayFeed: this.#options.mayFeed ?? (() => true),
+      commitMin: this.#options.commitMin ?? (() => 0),
+      beforeFollowing: () => this.#options.beforeFollowing?.(this.freshness.stalenessMs()),
       onProgress: (sourceCommit) => {
         onHeard();
         if (this.#state === 'connecting') this.#state = 'following';

@@ -2,7 +2,7 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { writeContacts } from '../cluster/contacts.ts';
 import { encodeMember, memberRecord } from '../cluster/members.ts';
 import { noteInstance } from '../cluster/rejoin.ts';
-import { settleSoleVoter } from '../lost-majority/sole-voter.ts';
+import { keyOfCa } from '../lost-majority/sign-notices.ts';
 import { changeKindTo } from '../participation/kind-change.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { NodeAddresses } from '../wiring/open-identity.ts';
@@ -12,6 +12,7 @@ import type { Service } from '../wiring/service.ts';
 const ADVERTISE_MS = 5_000;
 const REMOVAL_LOOK_MS = 1_000;
 const WRITTEN_OFF_LOOK_MS = 10_000;
+const RECOVERY_NOTICE_MS = 2_000;
 const FOUNDING_MS = 500;
 const WRITE_MS = 10_000;
 
@@ -80,34 +81,44 @@ export function advertise(
   });
 }
 
-/** A read replica that was promoted restarts as a voter, with its present state. */
+/** A promoted read replica restarts as a voter, with its present state. It goes back if a recovery lost the promotion. */
 export function followKind(foundation: Foundation): BackgroundJob {
-  const { config, identity, members, end } = foundation;
-  return new BackgroundJob(foundation, {
+  const { config, identity, members, recoveries, participation, end } = foundation;
+  const job = new BackgroundJob(foundation, {
     name: 'member-kind',
     everyMs: FOUNDING_MS,
     async run() {
-      if (identity.kind === 'voter') return 'done';
-      if ((members.get(identity.node)?.kind ?? 'replica') === 'replica') return 'again';
-      end(await changeKindTo('voter', config.dataDir, identity));
+      const isReplica = (members.get(identity.node)?.kind ?? 'replica') === 'replica';
+      if (identity.kind === 'voter' && !(isReplica && recoveries.isPending)) return 'done';
+      // A promotion counts only in a state that a leader has confirmed, because it may be among the lost writes.
+      const isConfirmed = Number.isFinite(participation.position().completeAgoMs);
+      if (identity.kind === 'replica' && (isReplica || !isConfirmed)) return 'again';
+      end(await changeKindTo(isReplica ? 'replica' : 'voter', config.dataDir, identity));
       return 'done';
     },
   });
+  recoveries.onNotice(() => job.wake());
+  return job;
 }
 
-/** Completes the recovery of a node that had to become the only voter: see `lost-majority/`. */
-export function settle(foundation: Foundation): BackgroundJob {
-  const { config, identity, participation } = foundation;
-  const parts = {
-    ...foundation,
-    dataDir: config.dataDir,
-    node: identity.node,
-    isLeader: () => participation.isLeader(),
+/** Lets the survivors of a lost majority find the recovered cluster: see `NoticeExchange`. */
+export function exchangeRecoveryNotices(
+  foundation: Foundation,
+  { keyring }: Service,
+): BackgroundJob {
+  const { identity, participation, records, notices } = foundation;
+  notices.caKey = () => {
+    const barrier = keyring.barrier();
+    return barrier && keyOfCa(records, barrier);
   };
   return new BackgroundJob(foundation, {
-    name: 'sole-voter',
-    everyMs: FOUNDING_MS,
-    run: async (signal) => ((await settleSoleVoter(parts, signal)) ? 'done' : 'again'),
+    name: 'recovery-notices',
+    everyMs: RECOVERY_NOTICE_MS,
+    first: FOUNDING_MS,
+    async run() {
+      if (participation.isLeader()) await notices.announce();
+      if (identity.kind === 'replica') await notices.query(participation.position().completeAgoMs);
+    },
   });
 }
 

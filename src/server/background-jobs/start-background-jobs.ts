@@ -24,9 +24,9 @@ import {
 import {
   advertise,
   enterFounder,
+  exchangeRecoveryNotices,
   followKind,
   saveContacts,
-  settle,
   watchOwnRemoval,
 } from './own-membership.ts';
 import { gatherRuleUses } from './rule-uses.ts';
@@ -86,7 +86,7 @@ export async function startBackgroundJobs(
     recoverFromBreakGlass(foundation, service),
     spreadSealWrap(foundation, service),
     noteFormatsInUse(foundation),
-    settle(foundation),
+    exchangeRecoveryNotices(foundation, service),
     followKind(foundation),
     probeServing(foundation, service),
     await openChangeWebhooks(foundation, service),

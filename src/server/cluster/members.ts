@@ -69,6 +69,7 @@ export class Members implements Disposable {
   #members = new Map<number, Member>();
   /** Members whose address differs from their record, which cannot be changed without a leader. */
   readonly #met = new Map<number, { readonly at: string; readonly replaces: string }>();
+  #override: readonly Member[] | undefined;
   #reloading = false;
   #again = false;
 
@@ -131,6 +132,14 @@ export class Members implements Disposable {
     return met !== undefined && met.replaces === recorded ? met.at : recorded;
   }
 
+  /** Uses these members instead of the records. With `undefined`, the records count again from their next reload. */
+  override(members: readonly Member[] | undefined): void {
+    this.#override = members;
+    if (members === undefined) return;
+    this.#members = new Map(members.map((member) => [member.node, member]));
+    for (const listener of this.#listeners) listener();
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -148,7 +157,7 @@ export class Members implements Disposable {
         this.#again = false;
         const members = await readMembers(this.#records);
         // A node that has no state yet knows only the members from when it joined.
-        const known = members.length > 0 ? members : this.#contacts;
+        const known = this.#override ?? (members.length > 0 ? members : this.#contacts);
         this.#members = new Map(known.map((member) => [member.node, member]));
       } while (this.#again);
     } finally {

@@ -69,8 +69,8 @@ export async function confirmRemoval(
 }
 
 /**
- * Asks the other voters whether this node was written off. One proof is enough, no matter what the others say, because
- * nodes that were lost together do not know about it.
+ * Asks the other members whether this node was written off. One proof is enough, no matter what the others say, because
+ * nodes that were lost together do not know about it. A voter also asks read replicas, because one of them may lead now.
  *
  * @param isProof whether a notice is signed by this cluster's CA and about this node.
  */
@@ -82,8 +82,9 @@ export async function confirmWriteOff(
   signal: Cancellation,
 ): Promise<boolean> {
   using limit = withTimeout(signal, QUERY_MS);
+  const isVoter = members.some(({ node, kind }) => node === self && kind === 'voter');
   const queries = members
-    .filter(({ node, kind }) => node !== self && kind === 'voter')
+    .filter(({ node, kind }) => node !== self && (isVoter || kind === 'voter'))
     .map(async ({ node }) => {
       const refusal = await query(node, limit).then(
         () => undefined,

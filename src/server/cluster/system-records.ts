@@ -26,6 +26,17 @@ export function unchanged(store: Store, name: string): Read {
   return { key, revision: view.get(key)?.revision ?? (0 as Revision) };
 }
 
+/** The writes that make `changes`, in which `undefined` deletes a record. */
+export function systemWrites(
+  changes: ReadonlyMap<string, Uint8Array | undefined>,
+): Transaction['writes'] {
+  return [...changes].map(([name, value]) =>
+    value === undefined
+      ? { kind: 'delete', key: systemKey(name) }
+      : { kind: 'put', key: systemKey(name), value },
+  );
+}
+
 export interface SystemRecord {
   readonly value: Uint8Array;
   /** The record's revision; 0 if it is absent. */
@@ -83,11 +94,7 @@ export class SystemRecords {
     const result = await this.#commit(
       {
         reads: [...expected].map(([name, revision]) => ({ key: systemKey(name), revision })),
-        writes: [...changes].map(([name, value]) =>
-          value === undefined
-            ? { kind: 'delete', key: systemKey(name) }
-            : { kind: 'put', key: systemKey(name), value },
-        ),
+        writes: systemWrites(changes),
       },
       signal,
     );

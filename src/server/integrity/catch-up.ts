@@ -85,6 +85,7 @@ async function startFollower(
     log: log.child({ part: 'rebuild' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,
+    commitMin: () => options.recoveries.firstRevision,
     onFailed,
   });
   follower.start();

@@ -1,7 +1,6 @@
-import { sign, verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
-import { lengthPrefixed, utf8Bytes } from '../../lib/index.ts';
-import { certificatesIn } from '../cluster/trusted.ts';
+import { utf8Bytes } from '../../lib/index.ts';
+import { isSignedByCa, type Statement, signAsCa } from './ca-signature.ts';
 
 const DOMAIN = 'strongroom/end-notice/v1';
 
@@ -44,20 +43,14 @@ export function decodeNotice(text: string): EndNotice | undefined {
 }
 
 export function signNotice(ended: Ended, notice: EndNotice, privateKeyPem: string): EndNotice {
-  const content = contentOf(ended, notice.atMs);
-  return { ...notice, signature: sign('sha256', content, privateKeyPem).toString('base64') };
+  return { ...notice, signature: signAsCa(statementOf(ended, notice), privateKeyPem) };
 }
 
 /** @param trustedPem the CAs that the node trusts. */
 export function isSigned(ended: Ended, notice: EndNotice, trustedPem: string): boolean {
-  const { atMs, signature = '' } = notice;
-  const content = contentOf(ended, atMs);
-  return certificatesIn(trustedPem).some((ca) => {
-    const key = new X509Certificate(ca).publicKey;
-    return verify('sha256', content, key, Buffer.from(signature, 'base64'));
-  });
+  return isSignedByCa(statementOf(ended, notice), notice.signature ?? '', trustedPem);
 }
 
-function contentOf({ clusterId, node }: Ended, atMs: number): Uint8Array {
-  return lengthPrefixed(...[DOMAIN, clusterId, String(node), String(atMs)].map(utf8Bytes));
+function statementOf({ clusterId, node }: Ended, { atMs }: EndNotice): Statement {
+  return [DOMAIN, clusterId, String(node), String(atMs)];
 }

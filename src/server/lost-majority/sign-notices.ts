@@ -70,7 +70,8 @@ async function replace(
   await records.write(new Map([[name, encodeNotice(notice)]]), expected, signal);
 }
 
-function keyOfCa(records: SystemRecords, barrier: Barrier): string | undefined {
+/** The private key with which the CA signs now; undefined if it cannot be decrypted. */
+export function keyOfCa(records: SystemRecords, barrier: Barrier): string | undefined {
   if (!canSign(records, barrier)) return undefined;
   const { name, place } = signingKey(records);
   const record = records.get(name);

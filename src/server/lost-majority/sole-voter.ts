@@ -1,102 +1,107 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Cancellation, Clock } from '../../lib/index.ts';
+import { type Clock, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import { type Disk, makeSoleVoter, type NodeId, type StateMachine } from '../../raft/index.ts';
+import { type Disk, type LogIndex, makeSoleVoter, type NodeId } from '../../raft/index.ts';
+import { encodeTransaction, type Store } from '../../store/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
 import type { Identity } from '../cluster/identity.ts';
 import { encodeMember, type Members, memberRecord } from '../cluster/members.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import { encodeJson } from '../cluster/peer-request.ts';
+import { NEXT_NODE_RECORD } from '../cluster/removal.ts';
+import { type SystemRecords, systemWrites } from '../cluster/system-records.ts';
 import { encodeNotice, noticeRecord } from './end-notice.ts';
+import { firstRevisionOf, jumpFrom, RECOVERIES_RECORD, recoveriesSchema } from './recoveries.ts';
 
-const noteSchema = z.object({ gone: z.array(z.number().int().positive()) });
+/** Nodes that joined in the lost writes have valid certificates. Their ids are skipped, and so count as removed. */
+const NODE_IDS_SKIPPED = 100;
+
+const noteSchema = z.object({
+  gone: z.array(z.number().int().positive()),
+  /** The recoveries that the node knew of, including those that had not reached its state. */
+  earlier: recoveriesSchema.default([]),
+});
+type Note = z.infer<typeof noteSchema>;
 const noteFile = (dataDir: string) => join(dataDir, 'sole-voter.json');
 
-/** Requests that a node without a vote becomes the only voter at its next start. */
-export async function wantSoleVoter(dataDir: string, gone: readonly number[]): Promise<void> {
-  await writeAtomically(noteFile(dataDir), `${JSON.stringify({ gone })}\n`, 0o600);
+interface SoleVoterOptions {
+  readonly dataDir: string;
+  readonly identity: Pick<Identity, 'clusterId' | 'node'>;
+  readonly groupId: number;
+  readonly disk: Disk;
+  readonly sidecarDisk: Disk;
+  readonly store: Store;
+  readonly records: Pick<SystemRecords, 'get'>;
+  readonly members: Pick<Members, 'get' | 'reload'>;
+  readonly clock: Clock;
+  readonly log: Logger;
 }
 
-async function lostVoters(dataDir: string): Promise<readonly number[] | undefined> {
+/** Requests that a node becomes the only voter at its next start. */
+export async function wantSoleVoter(dataDir: string, note: Note): Promise<void> {
+  await writeAtomically(noteFile(dataDir), `${JSON.stringify(note)}\n`, 0o600);
+}
+
+/** Withdraws the request to become the only voter, if there is one. */
+export async function forgetSoleVoter(dataDir: string): Promise<void> {
+  await rm(noteFile(dataDir), { force: true });
+}
+
+/** Makes this node the only voter before Raft starts, if that was requested. @returns whether it was */
+export async function becomeSoleVoter(options: SoleVoterOptions): Promise<boolean> {
+  const { dataDir, store, records } = options;
+  const note = await readNote(dataDir);
+  if (note === undefined) return false;
+  const { removed } = store.applied().membership;
+  const isOut = (node: number) =>
+    removed.includes(node as NodeId) && records.get(noticeRecord(node)) !== undefined;
+  // After a crash, the note may be there although the state has the recovery.
+  if (!note.gone.every(isOut)) await beginHistory(options, note);
+  await forgetSoleVoter(dataDir);
+  return true;
+}
+
+async function readNote(dataDir: string): Promise<Note | undefined> {
   try {
-    return noteSchema.parse(JSON.parse(await readFile(noteFile(dataDir), 'utf8'))).gone;
+    return noteSchema.parse(JSON.parse(await readFile(noteFile(dataDir), 'utf8')));
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
     throw error;
   }
 }
 
-/** Makes this node the only voter before Raft starts. Does nothing if that was not requested, or is already done. */
-export async function becomeSoleVoter(options: {
-  readonly dataDir: string;
-  readonly identity: Pick<Identity, 'clusterId' | 'node'>;
-  readonly groupId: number;
-  readonly disk: Disk;
-  readonly sidecarDisk: Disk;
-  readonly store: StateMachine;
-  readonly members: Pick<Members, 'get'>;
-  readonly log: Logger;
-}): Promise<void> {
-  const { dataDir, identity, groupId, disk, sidecarDisk, store, members, log } = options;
-  const gone = await lostVoters(dataDir);
+/** Stores the first entry of the new history: see `recoveries.ts`. */
+async function beginHistory(options: SoleVoterOptions, { gone, earlier }: Note): Promise<void> {
+  const { identity, groupId, store, records, members, clock, log } = options;
   const node = identity.node as NodeId;
-  if (gone === undefined || store.applied().membership.voters.includes(node)) return;
   const self = members.get(node);
-  await makeSoleVoter({
+  const missed = earlier.filter(({ firstRevision }) => firstRevision > store.revision);
+  const lost = [...gone, ...missed.flatMap((recovery) => recovery.gone)];
+  const { committed, term, membership } = await makeSoleVoter({
+    ...options,
     identity: { clusterId: identity.clusterId, groupId, node },
-    disk,
-    sidecarDisk,
     stateMachine: store,
-    gone: gone as readonly NodeId[],
-    context: self === undefined ? new Uint8Array() : encodeMember({ ...self, kind: 'voter' }),
-    log,
+    gone: lost as NodeId[],
   });
-}
-
-/** Updates the member records to what Raft already has, once the sole voter leads. @returns whether it is done */
-export async function settleSoleVoter(
-  deps: Parameters<typeof recordLosses>[0] & {
-    readonly dataDir: string;
-    readonly isLeader: () => boolean;
-    readonly node: number;
-  },
-  signal: Cancellation,
-): Promise<boolean> {
-  const { dataDir, isLeader, node, members } = deps;
-  const gone = await lostVoters(dataDir);
-  if (gone === undefined) return true;
-  const self = members.get(node);
-  if (!isLeader() || self === undefined) return false;
-  const own = encodeMember({ ...self, kind: 'voter' });
-  if (!(await recordLosses(deps, gone, signal, new Map([[memberRecord(node), own]])))) return false;
-  await rm(noteFile(dataDir), { force: true });
-  return true;
-}
-
-/**
- * Removes the lost voters from the members in one step, and records for each that it was written off.
- * @returns false if a record was changed meanwhile
- */
-export async function recordLosses(
-  deps: {
-    readonly records: SystemRecords;
-    readonly members: Members;
-    readonly clock: Clock;
-  },
-  gone: readonly number[],
-  signal: Cancellation,
-  more: ReadonlyMap<string, Uint8Array> = new Map(),
-): Promise<boolean> {
-  const { records, members, clock } = deps;
-  const changes = new Map<string, Uint8Array | undefined>(more);
-  for (const node of gone) {
-    changes.set(memberRecord(node), undefined);
-    changes.set(grantedHostsRecord(node), undefined);
-    changes.set(noticeRecord(node), encodeNotice({ atMs: clock.wallMs() }));
+  const index = jumpFrom(Math.max(store.revision, firstRevisionOf(earlier))) as LogIndex;
+  const recovery = { node, forkRevision: committed, firstRevision: index, gone };
+  const changes = new Map<string, Uint8Array | undefined>();
+  changes.set(RECOVERIES_RECORD, encodeJson([...earlier, recovery]));
+  if (self !== undefined) changes.set(memberRecord(node), encodeMember({ ...self, kind: 'voter' }));
+  const nextNode = records.get(NEXT_NODE_RECORD);
+  if (nextNode !== undefined) {
+    const skipped = NODE_IDS_SKIPPED * (1 + missed.length);
+    changes.set(NEXT_NODE_RECORD, utf8Bytes(String(Number(utf8Text(nextNode.value)) + skipped)));
   }
-  if (!(await records.update(changes, signal))) return false;
+  for (const voter of lost) {
+    changes.set(memberRecord(voter), undefined);
+    changes.set(grantedHostsRecord(voter), undefined);
+    changes.set(noticeRecord(voter), encodeNotice({ atMs: clock.wallMs() }));
+  }
+  const data = encodeTransaction({ reads: [], writes: systemWrites(changes) });
+  await store.jumpTo({ index, term, kind: 'command', data }, membership);
   await members.reload();
-  return true;
+  log.warn({ gone, from: committed, to: index, term }, 'This node is now the only voter');
 }

@@ -1,6 +1,15 @@
-import type { Membership } from '../../raft/index.ts';
 import type { Member } from '../cluster/member.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
+
+/** A node whose state may be older than this does not count as following. */
+const FOLLOWING_MS = 3_000;
+
+/** The cluster as this node knows it. */
+export interface KnownCluster {
+  readonly voters: readonly number[];
+  /** The first revision after the last recovery; 0 if there was none. */
+  readonly firstRevision: number;
+}
 
 /** One node, with what is known about it if it answers. */
 export interface Surveyed {
@@ -16,46 +25,54 @@ export interface Surveyed {
   readonly logIndex: number;
   /** When the node last certainly had everything that was acknowledged; 0 if unknown. */
   readonly completeAtMs: number;
+  /** Whether the node has the state of the last recovery, and a leader has just confirmed it. */
+  readonly follows: boolean;
+  readonly sealed: boolean;
 }
 
 /** The nodes that are left of a cluster, and whether they can continue without the others. */
 export interface Survey {
   /** Every voter. If none of them answers, also the other nodes that do. */
   readonly nodes: readonly Surveyed[];
+  /** The members that are not in `nodes`. */
+  readonly others: readonly Surveyed[];
   /** The leader's id; 0 while there is none. */
   readonly leader: number;
   /** Why this node must not write off the nodes that do not answer; undefined if it may. */
   readonly refusal: string | undefined;
 }
 
-/** @param membership in this node's state */
 export function survey(
   self: number,
-  membership: Pick<Membership, 'voters'>,
+  cluster: KnownCluster,
   members: readonly Member[],
   reports: ReadonlyMap<number, NodeReport | undefined>,
 ): Survey {
   const known = new Map(members.map((member) => [member.node, member]));
-  const inspect = (node: number) => surveyed(node, known.get(node), reports.get(node));
-  const voters = membership.voters.map(inspect);
+  const inspect = (node: number) => surveyed(node, known.get(node), reports.get(node), cluster);
+  const voters = cluster.voters.map(inspect);
   const left = voters.filter(({ answers }) => answers);
-  const others = members
-    .filter(({ node }) => !membership.voters.some((voter) => voter === node))
-    .map(({ node }) => inspect(node))
-    .filter(({ answers }) => answers);
+  const rest = members
+    .filter(({ node }) => !cluster.voters.includes(node))
+    .map(({ node }) => inspect(node));
+  const others = rest.filter(({ answers }) => answers);
   const leader = [...reports.values()].find((report) => report?.role === 'leader')?.node ?? 0;
   const refusal =
     leader === 0
       ? whyNot(self, left, voters.length, others, reports)
       : `node ${leader} is the leader: remove the others with strongroom operator members remove`;
-  return { nodes: left.length === 0 ? [...voters, ...others] : voters, leader, refusal };
+  const nodes = left.length === 0 ? [...voters, ...others] : voters;
+  return { nodes, others: rest.filter((one) => !nodes.includes(one)), leader, refusal };
 }
 
 function surveyed(
   node: number,
   member: Member | undefined,
   report: NodeReport | undefined,
+  { firstRevision }: KnownCluster,
 ): Surveyed {
+  const isFresh =
+    report !== undefined && report.details.completeAtMs !== 0 && report.lagMs <= FOLLOWING_MS;
   return {
     node,
     name: member?.name ?? String(node),
@@ -67,6 +84,8 @@ function surveyed(
     // A read replica has no log, and everything that it has is committed.
     logIndex: Math.max(report?.details.logIndex ?? 0, report?.applied ?? 0),
     completeAtMs: report?.details.completeAtMs ?? 0,
+    follows: isFresh && report.applied >= firstRevision,
+    sealed: report !== undefined && report.seal.state !== 'unsealed',
   };
 }
 
@@ -85,7 +104,7 @@ function whyNot(
     return `it has no vote, and voters are left: run this on ${left.map(named).join(' or ')}`;
   }
   const forgetful = left.find(({ node }) => reports.get(node)?.role === 'recovering');
-  if (forgetful === own) {
+  if (forgetful === own || voters === 0) {
     return 'its own disk was lost or damaged, and it does not know what it lacks';
   }
   if (forgetful !== undefined) {
@@ -97,7 +116,7 @@ function whyNot(
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;
 
-/** Compares logs (Raft 5.4.1). For voters, the election checks again, because some may not report their log. */
+/** Compares logs (Raft 5.4.1). A read replica reports no term. */
 function knowsMore(one: Surveyed, other: Surveyed): boolean {
   if (one.logTerm === other.logTerm || one.logTerm === 0 || other.logTerm === 0) {
     return one.logIndex > other.logIndex;

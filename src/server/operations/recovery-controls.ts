@@ -1,6 +1,7 @@
 import { type Clock, type Random, type SecretBytes, StrongroomError } from '../../lib/index.ts';
 import { type Agreement, checkRootProof, rootChallenge, type Seal } from '../../seal/index.ts';
 import type { RecoveryControls } from '../../vault/index.ts';
+import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { Survivors } from '../lost-majority/survivors.ts';
 
@@ -69,8 +70,17 @@ export function createRecoveryControls(deps: {
     },
     async survey({ signal }, { controlKey }) {
       const found = await deps.survivors.survey(controlKey, signal);
-      const { nodes, leader, refusal = '' } = found;
-      return { clusterId, node: deps.survivors.node, nodes: [...nodes], leader, refusal };
+      const { nodes, others, leader, refusal = '' } = found;
+      const restoring = records.get(RESTORING_RECORD) !== undefined;
+      return {
+        clusterId,
+        node: deps.survivors.node,
+        nodes: [...nodes],
+        others: [...others],
+        leader,
+        refusal,
+        restoring,
+      };
     },
     async writeOff({ signal }, { controlKey, nodes }) {
       const voters = await deps.survivors.writeOff(controlKey, nodes, signal);

@@ -2,24 +2,17 @@ import type { Clock } from '../../lib/index.ts';
 import { type Identity, writeIdentity } from '../cluster/identity.ts';
 import { wantRebuild } from '../integrity/rebuild-note.ts';
 
-/** Stops a node so that it restarts in another role, such as a promoted replica. */
-export class KindChange extends Error {
-  readonly kind: Identity['kind'];
-
-  constructor(kind: Identity['kind']) {
-    super(`This node takes part as a ${kind} from here on`);
-    this.kind = kind;
-  }
-}
+/** Stops a node so that it restarts in this process, such as a promoted replica. The message is the reason. */
+export class PlannedRestart extends Error {}
 
 /** Saves the new kind, so that a crash does not undo it. @returns the reason with which the node has to end. */
 export async function changeKindTo(
   kind: Identity['kind'],
   dataDir: string,
   identity: Identity,
-): Promise<KindChange> {
+): Promise<PlannedRestart> {
   await writeIdentity(dataDir, { ...identity, kind });
-  return new KindChange(kind);
+  return new PlannedRestart(`its kind was changed to ${kind}`);
 }
 
 /** Whether a node that ended by itself starts again in this process, with another state or as another kind. */
@@ -28,5 +21,5 @@ export async function shouldRestart(
   because: unknown,
   clock: Clock,
 ): Promise<boolean> {
-  return because instanceof KindChange || (await wantRebuild(dataDir, because, clock));
+  return because instanceof PlannedRestart || (await wantRebuild(dataDir, because, clock));
 }

@@ -7,6 +7,8 @@ import {
   SharedRound,
 } from '../../replication/index.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
+import { watchForks } from '../lost-majority/recoveries.ts';
+import { forgetSoleVoter } from '../lost-majority/sole-voter.ts';
 import { feedWorkers } from './feed-workers.ts';
 import type { Participation } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
@@ -27,6 +29,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     groupId: GROUP,
     node,
   });
+  // A recovery that a crash cut short before the change of kind must not run at a later promotion.
+  await forgetSoleVoter(config.dataDir);
   const self = { clusterId, node, incarnation };
   const failed = deferred<{ readonly because: unknown }>();
   const follower = new ReplicaFollower({
@@ -42,9 +46,12 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,
     mayFeed: (source) => mayFeed(source, members.get(source.node), { node, keys }),
+    commitMin: () => options.recoveries.firstRevision,
+    beforeFollowing: (stalenessMs) => options.notices.beforeFollowing(stalenessMs),
     onFailed: (because) => failed.resolve({ because }),
   });
   keys.onChange(() => follower.recheck());
+  options.recoveries.onNotice(() => follower.recheck());
   // All followers of this replica share one request to its own source.
   const rounds = new SharedRound(() => follower.readIndex(AbortSignal.timeout(READ_INDEX_MS)));
   const readIndex = (signal: Cancellation) => rounds.join(signal);
@@ -54,6 +61,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     clock,
     stalenessMaxMs: config.replica.stalenessMaxMs,
     failure: () => follower.failure(),
+    forkBefore: watchForks(options.records),
   });
   const feed = { self, source: follower.recent, store, readIndex, clock };
   new FeedServer({

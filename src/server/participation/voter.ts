@@ -25,7 +25,11 @@ import { writeAtomically } from '../certificates/index.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
+import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
+import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
+import type { NoticeExchange } from '../lost-majority/notice-exchange.ts';
+import { watchForks } from '../lost-majority/recoveries.ts';
 import { becomeSoleVoter } from '../lost-majority/sole-voter.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
 import { readCaKey } from '../wiring/open-identity.ts';
@@ -49,6 +53,9 @@ export interface ParticipationOptions {
   readonly credentials: (peer: number) => ChannelCredentials;
   readonly addressOf: (node: number) => string | undefined;
   readonly members: Members;
+  readonly records: SystemRecords;
+  readonly recoveries: KnownRecoveries;
+  readonly notices: NoticeExchange;
   readonly keys: Pick<KeyProof, 'of' | 'onChange'>;
   readonly probes: ReachabilityProbes;
   /** Resolves when this node may act as a leader. */
@@ -74,7 +81,8 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     credentials: options.credentials,
     addressOf: options.addressOf,
     requirePeerCertificate: true,
-    takesPart: (node, role) => takesPart(options.members.get(node), role),
+    takesPart: (node, role) =>
+      !options.recoveries.isWrittenOff(node) && takesPart(options.members.get(node), role),
     clock,
     random,
     probes: options.probes,
@@ -86,7 +94,13 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   const founds = identity.founder && !(await hasFounded(config.dataDir, store.revision));
   const disk = await nodeDisk(logFolder);
   const { dataDir } = config;
-  await becomeSoleVoter({ ...options, dataDir, groupId: GROUP, disk, sidecarDisk });
+  const isLogReplaced = await becomeSoleVoter({
+    ...options,
+    dataDir,
+    groupId: GROUP,
+    disk,
+    sidecarDisk,
+  });
   const raft = await startRaftNode({
     id,
     clusterId,
@@ -104,7 +118,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     ...(founds ? { bootstrap: { voters: [id], learners: [], removed: [] } } : {}),
   });
   if (identity.founder) await noteFounded(config.dataDir);
-  if (lately !== undefined) void recallRequests(raft, store, lately, log);
+  if (lately !== undefined && !isLogReplaced) void recallRequests(raft, store, lately, log);
   const leadership = new Leadership(raft, store, clock, options);
   const fence = new RestoreFence({
     store,
@@ -134,6 +148,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     clock,
     stalenessMaxMs,
     queriesLeaderWhenStale: true,
+    forkBefore: watchForks(options.records),
   });
   const feed = { self, source: raftSource(raft), store, readIndex, clock };
   new FeedServer({

@@ -27,6 +27,9 @@ import { openState } from '../integrity/open-state.ts';
 import { RebuildEnd } from '../integrity/rebuild-end.ts';
 import { openRebuildResponder } from '../integrity/rebuild-responder.ts';
 import type { AskPin } from '../keys/slots.ts';
+import { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
+import { NoticeExchange } from '../lost-majority/notice-exchange.ts';
+import { restartPastFork } from '../lost-majority/restart-past-fork.ts';
 import type { Tracing } from '../monitoring/tracing.ts';
 import type { Participation } from '../participation/participation.ts';
 import { startReplica } from '../participation/replica.ts';
@@ -73,6 +76,8 @@ export interface Foundation extends Platform {
   readonly store: Store;
   readonly records: SystemRecords;
   readonly members: Members;
+  readonly recoveries: KnownRecoveries;
+  readonly notices: NoticeExchange;
   readonly participation: Participation;
   readonly integrity: IntegrityWatch;
   readonly space: SpaceWatch;
@@ -149,9 +154,13 @@ export async function openFoundation(
   const space = closers.own('space', watchSpace(platform, store));
   const probes = closers.own('probes', new ReachabilityProbes({ clock, lookup: sharedLookup }));
   const keys = closers.own('proof of the keys', new KeyProof());
-  const options = {
+  const trusted = () => peers.tls().caPem;
+  const recoveries = new KnownRecoveries({ identity, store, records, members, trusted, log });
+  const parts = {
     ...platform,
     store,
+    records,
+    recoveries,
     keys,
     probes,
     peerServices: peers.port,
@@ -161,6 +170,8 @@ export async function openFoundation(
     members,
     beforeLeading: () => clock.whenCompared(),
   };
+  const notices = new NoticeExchange(parts);
+  const options = { ...parts, notices };
   const rebuilding =
     opened.rebuilding ??
     (identity.kind === 'voter' ? await gapBeforeLog(dataDir, store.revision) : undefined);
@@ -170,6 +181,7 @@ export async function openFoundation(
   const participation = await start(options);
   late.participation = participation;
   closers.own('participation', participation);
+  closers.add('fork watch', restartPastFork(store, recoveries, fail));
   // The port opens early, because the nodes that this one has called call back at once, and would pause if refused.
   // A learner must not catch up yet. The leader would give it a vote, and keep a dead voter if the start fails after all.
   const voters = participation.raft?.status().membership.voters;
@@ -180,6 +192,8 @@ export async function openFoundation(
     store,
     records,
     members,
+    recoveries,
+    notices,
     participation,
     integrity,
     space,

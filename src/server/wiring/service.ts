@@ -261,11 +261,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
           newRootToken: (text) => vault.makeRootToken(0, text),
         }),
       ),
-      survivors: openSurvivors(foundation, {
-        key: controlKey,
-        reports,
-        nudgeKeeper: () => late.service?.keeper?.nudge(),
-      }),
+      survivors: openSurvivors(foundation, { key: controlKey, reports }),
     }),
     backups: openBackups(foundation, { keyring, foreignSeals, seal, vault: () => vault }, closers),
     sinks,

@@ -25,6 +25,7 @@ import { ClusterClock } from '../clock/cluster-clock.ts';
 import { SystemRecords } from '../cluster/system-records.ts';
 import { openState } from '../integrity/open-state.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { watchForks } from '../lost-majority/recoveries.ts';
 import { apiSettings } from '../wiring/api-settings.ts';
 import { Gate } from '../wiring/gate.ts';
 import { openVault } from '../wiring/open-vault.ts';
@@ -128,9 +129,17 @@ export class Worker {
     });
     const { stalenessMaxMs } = config.replica;
     const failure = () => follower.failure();
-    const consistency = new ConsistencyGate({ store, freshness, clock, stalenessMaxMs, failure });
+    const records = new SystemRecords(store, onlyInMain);
+    const consistency = new ConsistencyGate({
+      store,
+      freshness,
+      clock,
+      stalenessMaxMs,
+      failure,
+      forkBefore: watchForks(records),
+    });
     const gate = new Gate({
-      records: new SystemRecords(store, onlyInMain),
+      records,
       clusterId,
       random,
       sealWrapKey: () => {

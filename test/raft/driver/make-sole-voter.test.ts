@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DigestMachine, DigestStorage } from '../../../chaos/simulation/index.ts';
 import { utf8Bytes } from '../../../src/lib/index.ts';
-import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { type LogIndex, makeSoleVoter, type NodeId, type Term } from '../../../src/raft/index.ts';
 import { appendOf, LoneDriver } from '../../harness/lone-driver.ts';
 
@@ -9,16 +8,19 @@ const ids = (...nodes: readonly number[]) => nodes.map((node) => node as NodeId)
 const lost = ids(1, 2);
 
 /** Makes node 3 the only voter, after all others were lost. */
-async function leftAlone(driver: LoneDriver): Promise<void> {
-  await makeSoleVoter({
+async function leftAlone(driver: LoneDriver) {
+  const stateMachine = new DigestMachine({ storage: driver.state });
+  const { committed, term, membership } = await makeSoleVoter({
     identity: { clusterId: '0f'.repeat(16), groupId: 1, node: 3 as NodeId },
     disk: driver.log.attach(),
     sidecarDisk: driver.sidecar.attach(),
-    stateMachine: new DigestMachine({ storage: driver.state }),
+    stateMachine,
     gone: lost,
-    context: new Uint8Array(),
-    log: quietLogger,
   });
+  const applied = stateMachine.applied().index;
+  const index = (applied + 1_000) as LogIndex;
+  driver.state = new DigestStorage({ index, term, membership, digest: 0 });
+  return { committed, applied };
 }
 
 async function becomesLeader(driver: LoneDriver) {
@@ -68,8 +70,7 @@ describe('a node without a vote, after all voters are lost,', () => {
     await driver.hears(appendOf(1, 2, ['a', 'b', 'c']), 'append-response');
     expect(driver.node.status()).toMatchObject({ lastIndex: 3, commit: 0 });
     driver.kill();
-    await leftAlone(driver);
+    expect(await leftAlone(driver)).toEqual({ committed: 0, applied: 3 });
     await becomesLeader(driver);
-    expect(driver.node.status().commit).toBeGreaterThan(3);
   });
 });

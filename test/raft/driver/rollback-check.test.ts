@@ -180,16 +180,6 @@ describe('a voter that starts', () => {
     expect(await driver.hears(transfer, 'vote-response')).toHaveLength(1);
   });
 
-  it('does not wait for voters that are written off, so the last one continues alone', async () => {
-    const driver = await setBack();
-    const { tickMs, electionTicks } = DEFAULT_TUNING;
-    await driver.pass(10 * electionTicks * tickMs);
-    expect(driver.node.status().role).toBe('follower');
-    driver.node.writeOff([1, 2] as NodeId[]);
-    await driver.pass(4 * electionTicks * tickMs);
-    expect(driver.node.status().role).toBe('leader');
-  });
-
   it('queries the current voters if those that it knew are gone', () => {
     const rollbackCheck = new RollbackCheck({ ...unbound, voters: founders.voters });
     const after = [3, 4, 5] as NodeId[];

@@ -24,11 +24,17 @@ function look(
   const reports = new Map(
     Object.entries(answers).map(([node, { role = 'follower', term = 3, index }]) => [
       Number(node),
-      { role, node: Number(node), applied: index, details: { logTerm: term, logIndex: index } },
+      {
+        role,
+        node: Number(node),
+        applied: index,
+        seal: {},
+        details: { logTerm: term, logIndex: index },
+      },
     ]),
   ) as unknown as ReadonlyMap<number, NodeReport>;
   const voters = members.filter(({ kind }) => kind === 'voter').map(({ node }) => node as NodeId);
-  return survey(self, { voters }, members, reports);
+  return survey(self, { voters, firstRevision: 0 }, members, reports);
 }
 
 const three = { 1: 'voter', 2: 'voter', 3: 'voter', 4: 'replica' } as const;

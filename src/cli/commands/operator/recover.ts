@@ -12,13 +12,24 @@ import { timeText } from '../../output/times.ts';
 import { resolveTarget } from '../../requests/target.ts';
 
 const LOOK_MS = 300;
-/** Timeout for removing the lost voters. The remaining ones may need long to agree if they have just started. */
+/** Timeout for the node's restart as the only voter. */
 const WRITE_OFF_MS = 110_000;
+/** How long to wait for the other survivors. Those that need longer continue by themselves. */
+const FOLLOW_MS = 30_000;
+
+const LOST_WRITES = `If writes were lost, the vault is as if they had never happened. Find them in the audit logs, and:
+  - Revoke again: tokens, leases, secret ids and certificates that were revoked are valid again.
+  - Repeat deletions and changes of secrets, policies and members.
+  - Rotate again: databases and clouds may have passwords and accounts that the vault does not know.
+  - Encrypt again: data under a lost transit key version cannot be decrypted, and the next rotation reuses its number.
+  - Log in again: tokens that were issued are unknown. Reads with the index of a lost write are refused.`;
+
+type Survey = ResponseOf<'recovery.survey'>;
 
 /** The command that recovers a cluster that has lost its majority permanently. */
 export const recoverCommand: CommandTable = {
   'operator recover': {
-    about: 'recover from the permanent loss of most voters; run it on a remaining voter',
+    about: 'recover from the permanent loss of most voters; run it on a remaining node',
     flags: {
       '-c, --config <file>': flag.text('configuration of the node on this machine', {
         isRequired: true,
@@ -31,10 +42,10 @@ export const recoverCommand: CommandTable = {
 
 async function recover(cli: Cli): Promise<void> {
   const { io } = cli;
-  const nodes = await withOwnNode(cli, async (node, controlKey) => {
+  const { before, remaining } = await withOwnNode(cli, async (node, controlKey) => {
     const found = await node.call('recovery.survey', { controlKey }, { signal: io.signal });
     const seen = found.nodes;
-    io.err(nodesTable(seen));
+    io.err(nodesTable(membersIn(found)));
     if (found.refusal !== '') {
       throw new StrongroomError('cluster.change-refused', `Nothing was changed: ${found.refusal}`);
     }
@@ -44,34 +55,94 @@ async function recover(cli: Cli): Promise<void> {
     const request = { controlKey, nodes: lost.map((one) => one.node) };
     const options = { signal: io.signal, timeoutMs: WRITE_OFF_MS };
     const { voters } = await node.call('recovery.writeOff', request, options);
-    return voters;
+    return { before: found, remaining: voters };
   });
-  const voters = nodes.length > 0 ? nodes : [await untilItLeads(cli)];
+  const after = await untilSurvivorsFollow(cli, before, remaining);
+  const voters = after.nodes.map(({ node }) => node);
+  const { following, behind, unreachable } = survivorsIn(after);
+  const names = (nodes: typeof behind) => nodes.map(({ name }) => name);
   cli.print({
-    document: { voters },
-    table: () =>
-      `The cluster continues with node ${voters.join(' and node ')}.\n` +
-      'Now get back to three or more voters: "strongroom operator members promote" promotes a read\n' +
-      'replica, and "members join-token" adds a new node. Wipe the disks of the lost nodes before they return.\n',
+    document: {
+      voters,
+      following: names(following),
+      behind: names(behind),
+      unreachable: names(unreachable),
+    },
+    table: () => outcomeText(after),
   });
 }
 
-/** Waits for a node without a vote to restart as the only voter. It has a new control key then. */
-async function untilItLeads(cli: Cli): Promise<number> {
+/** Waits for the node's restart, and then for the survivors that were reachable. @returns the last survey */
+async function untilSurvivorsFollow(
+  cli: Cli,
+  before: Survey,
+  voters: readonly number[],
+): Promise<Survey> {
+  const reachable = membersIn(before).flatMap(({ node, answers }) => (answers ? [node] : []));
+  const isDone = (found: Survey) =>
+    membersIn(found).every(
+      ({ node, answers, follows }) => follows || !(answers || reachable.includes(node)),
+    ) && voters.every((voter) => found.nodes.some(({ node }) => node === voter));
+  let found = await surveyWithLeader(cli, before);
+  if (!isDone(found)) cli.io.err('The cluster has a leader again. Waiting for the other nodes.\n');
+  const limit = AbortSignal.timeout(FOLLOW_MS);
+  while (!isDone(found) && !limit.aborted) found = await surveyWithLeader(cli, before);
+  return found;
+}
+
+/** Waits until the cluster has a leader, and none of the lost voters. The node has a new control key by then. */
+async function surveyWithLeader(cli: Cli, before: Survey): Promise<Survey> {
   const { signal } = cli.io;
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITE_OFF_MS)]);
-  for (;;) {
-    const leader = await withOwnNode(cli, async (node, controlKey) => {
-      const found = await node.call('recovery.survey', { controlKey }, { signal: limit });
-      const seen = found.nodes;
-      const isVoter = seen.some((one) => one.node === found.node && one.kind === 'voter');
-      return isVoter && found.leader === found.node ? found.leader : undefined;
-    }).catch((error: unknown) => {
-      if (limit.aborted) throw error;
-    });
-    if (leader !== undefined) return leader;
-    await setTimeout(LOOK_MS, undefined, { signal: limit });
+  const limit = AbortSignal.timeout(WRITE_OFF_MS);
+  const lost = before.nodes.flatMap(({ node, answers }) => (answers ? [] : [node]));
+  let cause: unknown;
+  while (!limit.aborted) {
+    await setTimeout(LOOK_MS, undefined, { signal });
+    try {
+      const found = await withOwnNode(cli, (node, controlKey) =>
+        node.call('recovery.survey', { controlKey }, { signal }),
+      );
+      if (found.leader !== 0 && !found.nodes.some(({ node }) => lost.includes(node))) return found;
+    } catch (error) {
+      cause = error;
+    }
   }
+  throw new StrongroomError(
+    'raft.no-leader',
+    'The recovery was recorded, but the node has not come back as the leader: see its log. It continues at its next start',
+    { cause },
+  );
+}
+
+const membersIn = ({ nodes, others }: Survey) => [...nodes, ...others];
+
+function survivorsIn(found: Survey) {
+  const survivors = membersIn(found).filter(({ node }) => node !== found.node);
+  return {
+    following: survivors.filter(({ follows }) => follows),
+    behind: survivors.filter(({ answers, follows }) => answers && !follows),
+    unreachable: survivors.filter(({ answers }) => !answers),
+  };
+}
+
+function outcomeText(found: Survey): string {
+  const { following, behind, unreachable } = survivorsIn(found);
+  const isSealed = found.nodes.some(({ node, sealed }) => node === found.leader && sealed);
+  const lines = [
+    `The cluster continues with node ${found.nodes.map(({ node }) => node).join(' and node ')}.`,
+    isSealed &&
+      'The leader is still sealed. Read replicas learn of the recovery once it is unsealed.',
+    found.restoring &&
+      'A restore was interrupted. The vault serves nothing until you run it again.',
+    following.length > 0 && `Following: ${namesOf(following)}.`,
+    behind.length > 0 &&
+      `Not following yet: ${namesOf(behind)}. Each has to fetch the whole state: watch "strongroom operator members list".`,
+    unreachable.length > 0 &&
+      `Not reached: ${namesOf(unreachable)}. Each follows by itself once it is reachable. Until then it may serve the old\ncluster's data, so keep clients away from it. Remove it if it is lost, too.`,
+    'Now get back to three or more voters: "strongroom operator members promote" promotes a read',
+    'replica, and "members join-token" adds a new node. Wipe the disks of the lost nodes before they return.',
+  ];
+  return `${lines.filter((line) => line !== false).join('\n')}\n`;
 }
 
 /** Connects to this machine's node, with the key that proves access to its data directory. */
@@ -130,7 +201,7 @@ function nodesTable(nodes: readonly messages.RecoverySurveyed[]): string {
 }
 
 function whatIsAtStake(
-  found: ResponseOf<'recovery.survey'>,
+  found: Survey,
   seen: readonly messages.RecoverySurveyed[],
   lost: readonly messages.RecoverySurveyed[],
 ): string {
@@ -143,6 +214,7 @@ function whatIsAtStake(
   return [
     `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost)}.`,
     stored,
+    LOST_WRITES,
     'Continue only if these machines or their disks are lost permanently. If they are still running, but cut off from here,',
     'you would get two clusters: reconnect them instead, and nothing is lost.',
   ].join('\n');

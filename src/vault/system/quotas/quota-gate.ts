@@ -1,5 +1,5 @@
 import type { Cancellation, Clock, Payload } from '../../../lib/index.ts';
-import { addressGroup, StrongroomError } from '../../../lib/index.ts';
+import { addressGroup, hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { VaultRequest } from '../../contract/vault.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
@@ -95,7 +95,7 @@ export class QuotaGate {
     payload: Payload,
   ): StrongroomError | undefined {
     // A sealed node can't read the quotas, and does nothing that costs much.
-    if (this.#deps.backend.barrier() === undefined) return undefined;
+    if (isClosed(this.#deps.backend, operation)) return undefined;
     const ready = this.#deps.records.read(kind, '') ?? defaultQuotas;
     const isCounted =
       !ready.rates.isEmpty && request.isCounted !== true && !this.#admitted.has(request.signal);
@@ -231,4 +231,17 @@ function exceeded({ quota, limit, resetMs }: Allowance): StrongroomError {
     `Rate limit quota "${quota}" exceeded; retry after ${retryAfterMs} ms`,
     { details: { quota, limit, remaining: 0, retryAfterMs } },
   );
+}
+
+/** Whether the quotas can't be read. @throws StrongroomError `cluster.restoring` for operations that wait for a restore */
+function isClosed(backend: { barrier(): unknown }, { access, run }: Operation): boolean {
+  try {
+    return backend.barrier() === undefined;
+  } catch (error) {
+    // An interrupted restore can be repeated only with a leader, so the recovery of a lost majority must not wait for it.
+    const isForOutage =
+      access === 'anonymous' && run.kind === 'node' && run.answersWhenCutOff === true;
+    if (isForOutage && hasCode(error, 'cluster.restoring')) return true;
+    throw error;
+  }
 }

@@ -76,6 +76,11 @@ const surveyed = message('RecoverySurveyed', {
     type: 'uint64',
     about: 'Time up to which it certainly has all writes; 0: unknown',
   },
+  follows: {
+    type: 'bool',
+    about: 'Whether it has the state of the last recovery, and a leader has just confirmed it',
+  },
+  sealed: { type: 'bool', about: 'Whether it reports that it is sealed' },
 });
 
 export const recoverySurveyRequest = { controlKey } as const satisfies MessageSpec;
@@ -89,6 +94,8 @@ export const recoverySurveyResponse = {
   },
   leader: { type: 'uint64', about: 'Id of the leader; 0: none' },
   refusal: { type: 'string', about: "Why this node can't continue alone; empty if it can" },
+  others: { type: { list: { message: surveyed } }, about: 'All other members' },
+  restoring: { type: 'bool', about: 'Whether a restore is running or was interrupted' },
 } as const satisfies MessageSpec;
 
 export const recoveryWriteOffRequest = {
