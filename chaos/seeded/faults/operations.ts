@@ -21,9 +21,9 @@ export const operationsFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'server/backups/snapshots/state-replacement',
-        search: 'if (isWithin(stays, key) || ended(key)) continue;',
+        search: '!isLeftOut(put.key))',
         replacement:
-          'if (isWithin(stays, key) || ended(key) || (key.at(-1) ?? 0) % 8 === 7) continue;',
+          '!isLeftOut(put.key) && (put.key.at(-1) ?? 0) % 8 !== 7)',
       },
     ],
     trials: [{ scenario: 'new-hardware', ground: 'processes', by: ['restored-elsewhere'] }],

@@ -205,7 +205,7 @@ export class KeyringKeeper implements Disposable {
    */
   openSnapshotBarrier(
     foreign: SnapshotKeyring,
-    sealWrapKey: SealWrapKey,
+    sealWrapKey: SealWrapKey | undefined,
     readKeyRecord: ReadKeyRecord,
   ): Barrier {
     using keyring = this.#openSnapshotKeyring(foreign);

@@ -112,6 +112,7 @@ export function openApi(
     },
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
+    resealer: (staged, taken) => deps.foreignSeals.resealer(staged, taken),
     prepareFormat: deps.prepareFormat,
     clock,
     log,

@@ -1,3 +1,5 @@
+import { Resealer } from './resealer.ts';
+import type { Store } from '../../../store/index.ts';
 import { systemKey } from '../../../barrier/index.ts';
 import type { PinGuard } from '../../../hsm/index.ts';
 import { StrongroomError } from '../../../lib/index.ts';
@@ -48,7 +50,7 @@ export class ForeignSeals {
     shares: readonly string[],
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     const { clusterId } = foreign;
-    const read = readerOf(foreign);
+    const read = readerOf(foreign.store);
     const blob = read(KEYRING_RECORD);
     if (blob === undefined) throw closed(clusterId, 'it has no keyring');
     const sealWrap = await this.#sealWrapOf(read);
@@ -58,6 +60,17 @@ export class ForeignSeals {
     const root = await this.rootOf(clusterId, read, shares);
     using _key = root.key;
     return new Map([...this.#keyring.prepareTakeOver({ root, clusterId, blob }), ...sealWrap]);
+  }
+
+  /** @param taken the result of `takeOver` for this snapshot. @throws StrongroomError `seal.sealed` */
+  resealer(staged: Store, taken: ReadonlyMap<string, Uint8Array>): Resealer {
+    const { clusterId } = this.#foundation.identity;
+    const present = this.#keyring.barrier();
+    const blob = taken.get(KEYRING_RECORD);
+    if (present === undefined || blob === undefined)
+      throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
+    const restored = this.#keyring.openSnapshotBarrier({ clusterId, blob }, undefined, readerOf(staged));
+    return new Resealer(present, restored);
   }
 
   /** Takes over the snapshot's seal-wrap key, which is not under the root key. This node's HSMs then try to open it. */
@@ -108,7 +121,7 @@ export class ForeignSeals {
 }
 
 /** Returns a read-only view, because nothing is written to the staged state. */
-function readerOf({ store }: ForeignState): (name: string) => Uint8Array | undefined {
+function readerOf(store: Store): (name: string) => Uint8Array | undefined {
   return (name) => {
     using view = store.view();
     return view.get(systemKey(name))?.value;

@@ -7,7 +7,6 @@ import { systemKey } from '../../../barrier/index.ts';
 import {
   asAbortSignal,
   type Cancellation,
-  type Clock,
   equalBytes,
   hasCode,
   StrongroomError,
@@ -25,7 +24,7 @@ import { RESTORING_RECORD } from './retained-records.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
-import { SPARED_RECORD, StateReplacement, storedSpendable } from './state-replacement.ts';
+import { type ReplacementDeps, SPARED_RECORD, StateReplacement, storedSpendable } from './state-replacement.ts';
 
 const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 const WRITE_MS = 60_000;
@@ -38,8 +37,7 @@ const TAKE_OVER_SOURCES = [
 /** How often a restore takes over the keys, if one of these records changes before it has begun. */
 const BEGIN_ATTEMPTS_MAX = 3;
 
-export interface SnapshotKeeperOptions {
-  readonly store: Store;
+export interface SnapshotKeeperOptions extends ReplacementDeps {
   /** See `RestoreFence.admitRestore`. */
   readonly admit: () => SystemCommit;
   readonly clusterId: string;
@@ -63,7 +61,6 @@ export interface SnapshotKeeperOptions {
   readonly requireSpace?: (snapshotBytes: number) => void;
   /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
   readonly prepareFormat?: (feature: Feature, signal: Cancellation) => Promise<void>;
-  readonly clock: Clock;
   readonly log: Logger;
 }
 

@@ -1,3 +1,4 @@
+import type { Resealer } from './resealer.ts';
 import { areaOfKey, systemKey } from '../../../barrier/index.ts';
 import {
   type Clock,
@@ -28,9 +29,10 @@ const WRITE_MS = 60_000;
 const UNDER_WAY_MAX = 4;
 const EVERYTHING = { start: new Uint8Array([0]), end: new Uint8Array([0xff]) };
 
-interface ReplacementDeps {
+export interface ReplacementDeps {
   readonly store: Store;
   readonly survival: Pick<Survival, 'survives'>;
+  readonly resealer: (staged: Store, last: RestorePlan['last']) => Pick<Resealer, 'reseal'> & Disposable;
   readonly clock: Clock;
 }
 
@@ -86,7 +88,7 @@ export class StateReplacement {
   async finish(): Promise<number> {
     const { revivesTokens, last, sources } = this.#plan;
     await this.#clear(revivesTokens ? [] : await this.#spareTokens());
-    await this.#fill();
+    await this.#fill(this.#restored());
     // In one transaction, so that no crash leaves keys that do not fit the records.
     const writes: Write[] = [
       ...[...last].map(([name, value]) => ({
@@ -114,7 +116,8 @@ export class StateReplacement {
     const { staged, marker, spendable } = this.#plan;
     const wereSpared = hasRecord(store, SPARED_RECORD);
     using stored = staged.view();
-    const ranges = [...(await tokenRanges(store)), ...spendable];
+    const tokens = await tokenRanges(store);
+    const ranges = [...tokens, ...spendable];
     const typeOf = typeFinder(spendable);
     for await (const keys of keysWithin(store, ranges)) {
       const nowMs = clock.wallMs();
@@ -126,7 +129,23 @@ export class StateReplacement {
       if (gone.length > 0) await this.#write(gone.map((key) => ({ kind: 'delete', key })));
     }
     await this.#write([{ kind: 'put', key: systemKey(SPARED_RECORD), value: marker }]);
+    // This comes before the state is cleared, because it needs the present keys of the namespaces.
+    await this.#fill(this.#resealed(tokens));
     return ranges;
+  }
+
+  /** Tokens keep their present records, because those of the snapshot would undo renewals. */
+  async *#resealed(tokens: readonly StoreRange[]): AsyncGenerator<Put> {
+    const { staged, last } = this.#plan;
+    using resealer = this.#deps.resealer(staged, last);
+    for (const range of tokens) {
+      for await (const put of recordsOf(this.#deps.store, range)) {
+        const value = resealer.reseal(put.key, put.value);
+        // An interrupted restore of another snapshot may have left it under the keys of that one.
+        if (value === undefined) yield* recordsOf(staged, { start: put.key, end: after(put.key) });
+        else if (value !== put.value) yield { ...put, value };
+      }
+    }
   }
 
   async #clear(spared: readonly StoreRange[]): Promise<void> {
@@ -145,11 +164,11 @@ export class StateReplacement {
     await this.#write(writes);
   }
 
-  /** Writes the snapshot's records. Each exists once, so the order of the batches does not matter. */
-  async #fill(): Promise<void> {
+  /** Writes records. Each exists once, so the order of the batches does not matter. */
+  async #fill(records: AsyncGenerator<Put>): Promise<void> {
     const underWay = new Set<Promise<unknown>>();
     try {
-      for await (const writes of batchesOf(this.#restored())) {
+      for await (const writes of batchesOf(records)) {
         if (underWay.size >= UNDER_WAY_MAX) await Promise.race(underWay);
         const write = this.#write(writes);
         underWay.add(write);
@@ -167,15 +186,16 @@ export class StateReplacement {
     const { store } = this.#deps;
     const { staged, revivesTokens, spendable } = this.#plan;
     const typeOf = typeFinder(spendable);
-    const ended = (key: Uint8Array) => {
-      if (revivesTokens || !(isTokenKey(key) || typeOf(key) !== undefined)) return false;
+    const isLeftOut = (key: Uint8Array) => {
+      if (revivesTokens) return false;
+      if (isTokenKey(key)) return true;
+      if (typeOf(key) === undefined) return false;
       using view = store.view();
       return view.get(key) === undefined;
     };
     const stays = retainedRanges();
-    for await (const { key, value, expiresAtMs } of recordsOf(staged)) {
-      if (isWithin(stays, key) || ended(key)) continue;
-      yield { kind: 'put', key, value, ...(expiresAtMs === undefined ? {} : { expiresAtMs }) };
+    for await (const put of recordsOf(staged, EVERYTHING)) {
+      if (!isWithin(stays, put.key) && !isLeftOut(put.key)) yield put;
     }
   }
 
@@ -213,14 +233,19 @@ function rangesIn(text: Uint8Array): readonly SpendableRange[] {
   return rows.map(([type, start, end]) => ({ type, start: fromHex(start), end: fromHex(end) }));
 }
 
-async function* recordsOf(store: Store) {
-  let start: Uint8Array = EVERYTHING.start;
+async function* recordsOf(store: Store, range: StoreRange): AsyncGenerator<Put> {
+  let { start } = range;
   using view = store.view();
   for (;;) {
-    const page = await view.range({ start, end: EVERYTHING.end, limit: PAGE, deadlines: true });
-    yield* page;
+    const page = await view.range({ start, end: range.end, limit: PAGE, deadlines: true });
+    for (const { key, value, expiresAtMs } of page)
+      yield { kind: 'put', key, value, ...(expiresAtMs === undefined ? {} : { expiresAtMs }) };
     const last = page.at(-1);
     if (last === undefined || page.length < PAGE) return;
-    start = concatBytes(last.key, Uint8Array.of(0));
+    start = after(last.key);
   }
+}
+
+function after(key: Uint8Array): Uint8Array {
+  return concatBytes(key, Uint8Array.of(0));
 }

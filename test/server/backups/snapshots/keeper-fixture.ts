@@ -120,6 +120,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     admit: () => fence.admitRestore(),
     clusterId: CLUSTER_ID,
     folder,
+    resealer: (staged, taken) => foreignSeals.resealer(staged, taken),
     takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
     prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
     survival: {

@@ -66,6 +66,7 @@ beforeEach(async () => {
     admit: () => commit,
     clusterId,
     folder: temporaryFolder(),
+    resealer: () => ({ reseal: (_, value) => value, [Symbol.dispose]() {} }),
     takeOver: () => Promise.resolve(new Map()),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),
