@@ -392,6 +392,17 @@ const chaosMayImport = {
   checkers: ['environments', 'history'],
   workloads: ['environments', 'history', 'scenario', 'checkers'],
   runner: ['environments', 'faults', 'workloads', 'checkers', 'history', 'heal', 'scenario'],
+  operators: [
+    'runner',
+    'environments',
+    'faults',
+    'workloads',
+    'checkers',
+    'history',
+    'heal',
+    'scenario',
+    'seeded',
+  ],
   report: ['runner', 'checkers', 'history', 'environments', 'scenario'],
 };
 const insideChaos = (folder) => `^chaos/${folder}/`;

@@ -3,6 +3,10 @@ import { runNamed } from '../scripts/run-named.ts';
 
 const programs = {
   simulate: { file: 'chaos/simulation/main.ts', about: 'simulated clusters with faults, by seeds' },
+  operators: {
+    file: 'chaos/operators/main.ts',
+    about: 'whole nodes under random operator actions and faults, by seeds',
+  },
   containers: { file: 'chaos/containers/main.ts', about: 'scenarios in containers' },
   long: { file: 'chaos/long/main.ts', about: 'every scenario many times, with a table of results' },
   seeded: { file: 'chaos/seeded/main.ts', about: 'faults in the code that the checks must find' },

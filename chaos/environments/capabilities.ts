@@ -16,6 +16,7 @@ export const capabilities = {
   'network.reorder': 'deliver packets in another order',
   'network.corrupt': 'flip bits of packets',
   'clock.offset': "move and skew a node's clock",
+  'clock.passing': 'let hours pass at once for all nodes',
   'disk.full': 'leave a node no space on its disk',
   'disk.sync': "fail or slow a node's fsync",
   'disk.bytes': 'change, cut off, roll back or replace the files of a stopped node',

@@ -9,7 +9,7 @@ import type { Observation } from './observation.ts';
 /** The part of the product's client that workloads and faults use. The simulation has its own implementation. */
 export type VaultClient = Pick<StrongroomClient, 'call' | 'watch' | 'close'> &
   /** Requires `cluster.snapshot`. */
-  Partial<Pick<StrongroomClient, 'saveSnapshot'>>;
+  Partial<Pick<StrongroomClient, 'saveSnapshot' | 'restoreSnapshot'>>;
 
 export interface VaultClientOptions {
   /** The node that gets the first request. */
@@ -28,6 +28,8 @@ export interface Cluster extends AsyncDisposable {
   readonly controls: FaultControls;
   /** Returns a client, which is closed with the cluster. */
   client(options?: VaultClientOptions): Promise<VaultClient>;
+  /** Lets later clients and joining nodes trust these CAs, too. */
+  trust?(pem: string): Promise<void>;
   /** Queries every node, with a timeout. A node that does not respond counts as down and never causes an error. */
   observe(): Promise<Observation>;
   /**

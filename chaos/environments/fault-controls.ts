@@ -78,6 +78,8 @@ export interface ClockControl {
   addLayer(layer: string, nodes: readonly string[], change: ClockChange): Promise<void>;
   /** Corrects the wall clock. The monotonic clock keeps its gain and then runs at normal speed. */
   removeLayer(layer: string): Promise<void>;
+  /** Requires `clock.passing`. Advances both clocks of all nodes for good, by one day in all at most. */
+  pass?(ms: number): Promise<void>;
 }
 
 /** Effect on fsync. */
@@ -156,8 +158,12 @@ export interface BackupControl {
   spare(): Promise<void>;
   /** Returns the names of the stored backups. */
   list(): Promise<readonly string[]>;
-  /** Returns the backup that a restore would use. */
-  find(): Promise<{ readonly name: string; readonly bytes: AsyncIterable<Uint8Array> }>;
+  /** Returns the names of those that were called verified. */
+  listVerified(): Promise<readonly string[]>;
+  /** Returns the backup with this name, or the one that a restore would use. */
+  find(
+    name?: string,
+  ): Promise<{ readonly name: string; readonly bytes: AsyncIterable<Uint8Array> }>;
   /**
    * Reads that backup completely.
    * @returns its name.

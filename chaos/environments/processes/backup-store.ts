@@ -64,9 +64,9 @@ export class BackupStore implements BackupControl {
     return name;
   }
 
-  async find() {
+  async find(name = '') {
     const { findBackup } = await serverTools();
-    return findBackup(this.address, {}, new AbortController().signal);
+    return findBackup(join(this.address, name), {}, new AbortController().signal);
   }
 
   async removeLayers(): Promise<void> {
@@ -83,6 +83,13 @@ export class BackupStore implements BackupControl {
       }
       await setTimeout(LOOK_MS);
     }
+  }
+
+  async listVerified(): Promise<readonly string[]> {
+    const proofs = (await readdir(this.address).catch(() => [])).filter((name) =>
+      name.endsWith('.proved'),
+    );
+    return proofs.map((name) => name.replace(/proved$/, 'snapshot'));
   }
 
   async list(): Promise<readonly string[]> {

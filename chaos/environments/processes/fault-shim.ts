@@ -16,6 +16,7 @@ const words = [
   'auditErrno',
   'auditHangs',
   'calls',
+  'passedNs',
 ] as const;
 type Word = (typeof words)[number];
 
@@ -57,6 +58,7 @@ export function buildShim(folder: string): string {
 export class NodeShim {
   readonly environment: Readonly<Record<string, string>>;
   readonly #file: string;
+  #behindMs = 0;
 
   private constructor(file: string, environment: Readonly<Record<string, string>>) {
     this.#file = file;
@@ -81,13 +83,24 @@ export class NodeShim {
     if (!(state.drift >= DRIFT_MIN && state.drift <= DRIFT_MAX))
       throw new RangeError(`A clock cannot drift by ${state.drift}`);
     await this.#write({
-      wallOffsetNs: state.offsetMs * NS_A_MS,
+      wallOffsetNs: (state.offsetMs - this.#behindMs) * NS_A_MS,
       ratePpm: state.drift * 1e6,
       syncErrno: state.syncFails ? EIO : 0,
       syncDelayUs: state.syncDelayMs * 1_000,
       auditErrno: state.audit === 'full' ? ENOSPC : 0,
       auditHangs: state.audit === 'hanging' ? 1 : 0,
     });
+  }
+
+  /** Sets the wall clock back for good. Call it before the node's first start. */
+  setBehind(ms: number): Promise<void> {
+    this.#behindMs = ms;
+    return this.#write({ wallOffsetNs: -ms * NS_A_MS });
+  }
+
+  /** Sets how much time has passed for the node in addition to the real time. */
+  setPassed(ms: number): Promise<void> {
+    return this.#write({ passedNs: ms * NS_A_MS });
   }
 
   /** Number of calls that the shim has delayed or made fail. */

@@ -15,8 +15,11 @@ import { ProxiedHsm } from './proxied-hsm.ts';
 import { ClusterToken, hsmsOf, missingForSeal } from './seal-slots.ts';
 import { missingForPlugin } from './test-plugin.ts';
 
-const byShim: readonly Capability[] = ['clock.offset', 'disk.sync', 'audit.sink'];
+const byShim: readonly Capability[] = ['clock.offset', 'clock.passing', 'disk.sync', 'audit.sink'];
 const byHsmLink: readonly Capability[] = ['hsm.link', 'hsm.token'];
+
+/** Nodes for which time will pass begin this far in the past, so that their clients never see a certificate of the future. */
+const PASSED_MS_MAX = 24 * 3_600_000;
 
 type Needs = ReadonlySet<Capability>;
 
@@ -54,6 +57,7 @@ export class Interposers implements AsyncDisposable {
   readonly #shims = new Map<string, NodeShim>();
   readonly #serveHsm: ServeHsm | undefined;
   #folder = '';
+  #passedMs = 0;
   #library: string | undefined;
   #token: ClusterToken | undefined;
   #hsmRoutes: HsmRoutes | undefined;
@@ -95,6 +99,8 @@ export class Interposers implements AsyncDisposable {
         ? undefined
         : await NodeShim.create(this.#library, join(this.#folder, `${name}.faults`), dataDir);
     if (shim !== undefined) this.#shims.set(name, shim);
+    if (this.#needs.has('clock.passing')) await shim?.setBehind(PASSED_MS_MAX);
+    await shim?.setPassed(this.#passedMs);
     const isForEngines = slots !== undefined && this.#needs.has('hsm.keys');
     // The checkers look for every request in this one file.
     const audit = { files: [{ name: 'file', path: join(dataDir, 'audit.log'), rotate: false }] };
@@ -104,6 +110,11 @@ export class Interposers implements AsyncDisposable {
       ...(isForEngines ? { hsms: hsmsOf(slots) } : {}),
       ...(shim === undefined ? {} : { environment: shim.environment }),
     };
+  }
+
+  async passTime(ms: number): Promise<void> {
+    this.#passedMs = Math.min(this.#passedMs + ms, PASSED_MS_MAX);
+    await Promise.all([...this.#shims.values()].map((shim) => shim.setPassed(this.#passedMs)));
   }
 
   /** Removes all faults. Safe at any time, and safe to repeat. */

@@ -1,4 +1,4 @@
-import { copyFile, mkdir, readFile } from 'node:fs/promises';
+import { appendFile, copyFile, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StrongroomClient } from '../../../src/client/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
@@ -66,7 +66,7 @@ export class ProcessCluster implements Cluster {
     this.controls = {
       process: processControl(node, local.folder),
       network: this.#network,
-      clock: faults.clock,
+      clock: { ...faults.clock, pass: (ms) => interposers.passTime(ms) },
       audit: faults.audit,
       disk: new DiskFaults({ local, faults, space, node }),
       membership: this.#membership,
@@ -87,6 +87,11 @@ export class ProcessCluster implements Cluster {
       ...(region === undefined ? {} : { region }),
       ...(token === undefined ? {} : { token }),
     });
+  }
+
+  async trust(pem: string): Promise<void> {
+    await appendFile(this.#local.caFile, pem);
+    this.#observer = undefined;
   }
 
   async observe(): Promise<Observation> {

@@ -26,6 +26,7 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
   'network.bandwidth',
   'network.corrupt',
   'clock.offset',
+  'clock.passing',
   'disk.full',
   'disk.sync',
   'disk.bytes',
@@ -54,13 +55,16 @@ const SHORT_LOG_BYTES = 1024 * 1024;
 export const processEnvironment = environmentOf(undefined);
 
 /** Returns the process environment for another build. `program` is its main module, such as `dist/cli/main.js`. */
-export function environmentOf(program: string | undefined): Environment {
+export function environmentOf(
+  program: string | undefined,
+  config?: LocalClusterOptions['config'],
+): Environment {
   return {
     name: 'processes',
     capabilities: processCapabilities,
     hasWorkers: true,
     unavailable: (shape, needs) => Promise.resolve(missingFor(shape, needs)),
-    start: (shape, options) => startCluster(shape, options, program),
+    start: (shape, options) => startCluster(shape, options, program, config),
   };
 }
 
@@ -68,6 +72,7 @@ async function startCluster(
   shape: ClusterShape,
   options: StartOptions,
   program: string | undefined,
+  config: LocalClusterOptions['config'],
 ): Promise<Cluster> {
   const { healPlan, workers = 0 } = options;
   const interposers = new Interposers(options.needs, healPlan);
@@ -79,6 +84,7 @@ async function startCluster(
       config: {
         ...configOf(options.needs).config,
         ...(workers > 0 ? { processes: workers + 1 } : {}),
+        ...config,
       },
       site,
       program,

@@ -27,6 +27,7 @@ struct control {
   int64_t audit_error;     /* errno that writes to an audit log fail with */
   int64_t audit_hang;      /* writes to an audit log wait until this is zero again */
   int64_t calls;           /* counted here: how often a fault was given; for tests */
+  int64_t passed_ns;       /* added to all clocks; it only grows */
 };
 
 static const struct control idle;
@@ -128,6 +129,7 @@ int clock_gettime(clockid_t id, struct timespec *time) {
   int64_t wall;
   int64_t ahead = gained(nanoseconds(&monotonic), &wall);
   if (is_wall) ahead = wall + control->wall_offset_ns;
+  ahead += control->passed_ns;
   if (ahead != 0) to_timespec(nanoseconds(time) + ahead, time);
   return 0;
 }

@@ -1,0 +1,83 @@
+/** `npm run chaos -- operators` searches whole nodes for bugs. See `usage` for its options. */
+
+import { join } from 'node:path';
+import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
+import { MutatedCopy } from '../seeded/mutated-copy.ts';
+import { moves } from './moves.ts';
+import { plantedBugs } from './planted-bugs.ts';
+import { searchSeed } from './search-seed.ts';
+
+const usage = `Overlaps random actions of operators with faults, on real nodes under load, and checks the data.
+
+  npm run chaos -- operators [FLAGS]
+
+  --seed N         the first seed (1)
+  --seeds N        how many seeds (10)
+  --rounds N       the rounds of each seed (8)
+  --keep-going     continue after a seed has failed
+  --plant NAME     search a copy with this bug: ${[...plantedBugs.keys()].join(', ')}
+  --program FILE   search another build, such as DIR/dist/cli/main.js
+  --out FOLDER     where failed seeds leave their stories and logs (chaos-runs)
+  --verbose        print the story of each seed
+
+Exit status: 0; 3 if a seed failed; 130 after Ctrl-C; 1 for an invalid flag.
+`;
+
+const print = (line: string) => void process.stdout.write(`${line}\n`);
+
+async function main(words: readonly string[]): Promise<number> {
+  const flags = readFlags(words, {
+    seed: { type: 'string', default: '1' },
+    seeds: { type: 'string', default: '10' },
+    rounds: { type: 'string', default: '8' },
+    'keep-going': { type: 'boolean', default: false },
+    plant: { type: 'string' },
+    program: { type: 'string' },
+    out: { type: 'string', default: 'chaos-runs' },
+    verbose: { type: 'boolean', default: false },
+  });
+  const first = countOf('seed', flags.seed);
+  const end = first + countOf('seeds', flags.seeds);
+  const rounds = countOf('rounds', flags.rounds);
+  const interrupted = new AbortController();
+  const { signal } = interrupted;
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupted.abort());
+  using copy = flags.plant === undefined ? undefined : planted(flags.plant);
+  const program = copy?.build() ?? flags.program;
+  const startedAtMs = Date.now();
+  const counts = new Map(moves.map(({ name }) => [name, 0]));
+  let status = 0;
+  for (let seed = first; seed < end && (status === 0 || flags['keep-going']); seed++) {
+    const folder = join(flags.out, `operators-${seed}-${startedAtMs}`);
+    const onStory = flags.verbose ? print : undefined;
+    const {
+      kind,
+      about,
+      completed = [],
+    } = await searchSeed({ seed, rounds, program, folder, signal, onStory });
+    if (signal.aborted) break;
+    for (const name of completed) counts.set(name, (counts.get(name) ?? 0) + 1);
+    print(`${Math.round((Date.now() - startedAtMs) / 1000)} s, seed ${seed}, ${kind}: ${about}`);
+    if (kind === 'passed') continue;
+    print(`  See ${folder}`);
+    status = 3;
+  }
+  print(
+    `Completed in the seeds that passed: ${[...counts].map((pair) => pair.join(' ')).join(', ')}`,
+  );
+  return signal.aborted ? 130 : status;
+}
+
+function countOf(flag: string, text: string): number {
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw wrongFlag(`--${flag} must be a whole number above 0`);
+  return Number(text);
+}
+
+function planted(name: string): MutatedCopy {
+  const patches = plantedBugs.get(name);
+  if (patches === undefined)
+    throw wrongFlag(`--plant must be one of ${[...plantedBugs.keys()].join(', ')}`);
+  return new MutatedCopy(process.cwd(), patches);
+}
+
+await runScript({ name: 'chaos -- operators', usage, main });

@@ -1,0 +1,179 @@
+import { errorMessage, type Random, sleep } from '../../src/lib/index.ts';
+import { faultNamed } from '../faults/catalogue.ts';
+import { control } from '../faults/fault.ts';
+import { chooseNodes } from '../runner/choose-nodes.ts';
+import type { ClusterShape } from '../scenario/scenario.ts';
+import type { Selector } from '../scenario/selector.ts';
+import type { Call } from './record-kinds.ts';
+import { pick, repeat, type SearchRun, withClient } from './search-run.ts';
+
+const FAULT_MS = { min: 500, spread: 5_000 };
+const HOUR_MS = 3_600_000;
+
+export interface Turn extends SearchRun {
+  /** Unique in the run. */
+  readonly id: string;
+  readonly random: Random;
+  readonly save: () => Promise<void>;
+  /** Tries once to restore a random snapshot. */
+  readonly restore: () => Promise<void>;
+  /** Allows the loss of the writes after this revision. */
+  readonly mayLoseAfter: (revision: number) => void;
+  /** Ends the run. A move that only throws is tolerated, because another one may be in its way. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** One action of an operator, or one fault. No move knows of another. */
+export interface Move {
+  readonly name: string;
+  readonly weight: number;
+  /** Moves that share a claim are never in the same round. */
+  readonly claims?: readonly string[];
+  /** Whether it may rightly undo acknowledged writes. */
+  readonly undoesWrites?: boolean;
+  readonly fits?: (shape: ClusterShape) => boolean;
+  readonly play: (turn: Turn) => Promise<unknown>;
+}
+
+const hasPeers = ({ nodes }: ClusterShape) => nodes.length > 1;
+const hasReplicas = ({ nodes }: ClusterShape) => nodes.some(({ kind }) => kind === 'replica');
+const hasQuorumOfTwo = ({ nodes }: ClusterShape) =>
+  nodes.filter(({ kind }) => kind === 'voter').length > 2;
+const hasHsm = ({ seal }: ClusterShape) => seal === 'pkcs11';
+const ONE: readonly Selector[] = [
+  { kind: 'leader' },
+  { kind: 'leader' },
+  { kind: 'random', of: 'node' },
+];
+const ANY: readonly Selector[] = [...ONE, { kind: 'all' }];
+const MEMBERS = ['members'];
+
+export const moves: readonly Move[] = [
+  { name: 'restore', weight: 10, undoesWrites: true, play: (turn) => turn.restore() },
+  { name: 'snapshot', weight: 2, play: (turn) => turn.save() },
+  request('backup', 4, (call) => call('cluster.makeBackup', {})),
+  request('rotate-keyring', 6, (call) => call('seal.rotateKeyring', {})),
+  request('rotate-root', 3, (call) => call('seal.rotateRoot', {})),
+  { ...request('rotate-kek', 1, (call) => call('seal.rotateKek', { slot: 'hsm' })), fits: hasHsm },
+  { ...request('rotate-ca', 3, rotateCa), claims: ['ca'] },
+  request('change-slot', 2, changeSlot),
+  {
+    name: 'hours-pass',
+    weight: 2,
+    play: async ({ cluster }) => await control(cluster, 'clock').pass?.(2 * HOUR_MS),
+  },
+  { ...fault('transfer-leadership', 2), fits: hasQuorumOfTwo },
+  { ...fault('demote', 1, [{ kind: 'follower' }]), fits: hasQuorumOfTwo, claims: MEMBERS },
+  {
+    ...fault('membership-churn', 1, [], [{ kind: 'voter' }, { kind: 'replica' }]),
+    claims: MEMBERS,
+  },
+  { ...fault('switch-region', 2, [], [{ region: 'west' }]), fits: hasReplicas, claims: MEMBERS },
+  {
+    name: 'recover',
+    weight: 3,
+    undoesWrites: true,
+    fits: hasPeers,
+    // An operator writes off the nodes that don't respond, and promises that they never come back.
+    claims: [...MEMBERS, 'kill', 'pause', 'partition'],
+    play: recover,
+  },
+  { ...fault('kill', 4, ANY), claims: ['kill'] },
+  { ...fault('pause', 2, ONE), claims: ['pause'] },
+  {
+    ...fault('partition', 2, ONE, [{}, { refuse: true }, { direction: 'inbound' }]),
+    fits: hasPeers,
+    claims: ['partition'],
+  },
+  fault('fsync-slow', 6, [{ kind: 'all' }, { kind: 'leader' }], [{ by: '100ms' }, { by: '250ms' }]),
+  { ...fault('delay', 2, ANY, [{ by: '40ms' }, { by: '150ms' }]), fits: hasPeers },
+  { ...fault('hsm-unreachable', 2, ANY, [{ refuse: true }]), fits: hasHsm },
+];
+
+function request(
+  name: string,
+  weight: number,
+  send: (call: Call, turn: Turn) => Promise<unknown>,
+): Move {
+  return { name, weight, play: (turn) => withClient(turn, (call) => send(call, turn)) };
+}
+
+/** A fault of the catalogue, on one of these targets and with one of these parameters. */
+function fault(
+  name: string,
+  weight: number,
+  targets: readonly Selector[] = [],
+  variants: readonly object[] = [{}],
+): Move {
+  const play = async (turn: Turn) => {
+    const { cluster, random } = turn;
+    const seen = await cluster.observe();
+    const nodes =
+      targets.length === 0 ? [] : chooseNodes(pick(random, targets), cluster.nodes, seen, random);
+    if (nodes === undefined) throw new Error('There is no leader');
+    await inject(turn, name, { nodes, leader: seen.leader, parameters: pick(random, variants) });
+  };
+  return { name, weight, play };
+}
+
+async function inject(
+  turn: Turn,
+  name: string,
+  choice: {
+    readonly nodes: readonly string[];
+    readonly leader: string | undefined;
+    readonly parameters: object;
+  },
+): Promise<void> {
+  const { cluster, random, signal, note } = turn;
+  const chosen = faultNamed(name);
+  const undos: (() => Promise<void>)[] = [];
+  note(JSON.stringify(choice));
+  try {
+    await chosen.inject({
+      ...turn,
+      ...choice,
+      parameters: chosen.parameters.parse(choice.parameters),
+      witness() {},
+      undo: (what, action) => undos.unshift(() => repeat(turn, what, action)),
+    });
+    if (chosen.lasting)
+      await sleep(cluster.clock, FAULT_MS.min + random.below(FAULT_MS.spread), signal);
+  } catch (error) {
+    note(errorMessage(error));
+    throw error;
+  } finally {
+    for (const undo of undos) await undo().catch(turn.fail);
+  }
+}
+
+/** Begins a rotation, or finishes the one that an earlier round began. */
+async function rotateCa(call: Call, { cluster }: Turn): Promise<void> {
+  const { ca } = await call('seal.rotations', {});
+  const finish = ca?.stage === 'trust';
+  if (finish) await cluster.trust?.(ca.certificates);
+  const rotated = await call('seal.rotateCa', { finish });
+  await cluster.trust?.(rotated.ca?.certificates ?? '');
+}
+
+async function changeSlot(call: Call): Promise<unknown> {
+  const name = 'people';
+  const counts = { shares: 3, threshold: 2 };
+  const { slots } = await call('seal.status', {});
+  if (!slots.some((slot) => slot.name === name))
+    return await call('seal.addSlot', { name, kind: 'shamir', ...counts });
+  return await call('seal.removeSlot', { name });
+}
+
+async function recover(turn: Turn): Promise<void> {
+  const { cluster, random } = turn;
+  const seen = await cluster.observe();
+  const hasReplica = cluster.nodes.some(({ kind }) => kind === 'replica');
+  const kind = hasReplica && random.below(2) === 0 ? 'voters' : 'majority';
+  const nodes = chooseNodes({ kind }, cluster.nodes, seen, random);
+  if (nodes === undefined || seen.nodes.some(({ up }) => !up))
+    throw new Error('Not all nodes respond');
+  const survivors = seen.nodes.filter(({ name }) => !nodes.includes(name));
+  turn.mayLoseAfter(Math.min(...survivors.map(({ applied }) => applied)));
+  await inject(turn, 'lose-for-good', { nodes, leader: seen.leader, parameters: {} });
+}

@@ -1,0 +1,14 @@
+import type { Patch } from '../seeded/seeded-fault.ts';
+
+/** Lets the transactions for which `condition` holds pass the fence around a restore. */
+const unfenced = (condition: string): Patch => ({
+  file: 'server/backups/snapshots/restore-fence',
+  search: 'if (writes.length > 0 && writes.every(isOperational))',
+  replacement: `if (${condition} || writes.every(isOperational))`,
+});
+
+/** Bugs that the search must find. Each is patched into a copy of the sources. */
+export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
+  ['unfenced-sweep', [unfenced("writes.some(({ kind }) => kind === 'rewrap')")]],
+  ['unfenced-requests', [unfenced('transaction.rangeReads !== undefined')]],
+]);

@@ -1,0 +1,191 @@
+import { setMaxListeners } from 'node:events';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import { errorMessage, type Random, SeededRandom } from '../../src/lib/index.ts';
+import type { Capability } from '../environments/capabilities.ts';
+import { backupsOfNodes } from '../environments/processes/backup-store.ts';
+import { environmentOf } from '../environments/processes/process-environment.ts';
+import { control } from '../faults/fault.ts';
+import { HealPlan } from '../heal/heal-plan.ts';
+import type { ClusterShape, PlannedNode } from '../scenario/scenario.ts';
+import { type Move, moves } from './moves.ts';
+import { plainSecrets, recordKinds } from './record-kinds.ts';
+import { checkNode, Round, type RoundDeps, runChecker } from './round.ts';
+import { pick, repeat, type SearchRun, Violation, withClient } from './search-run.ts';
+import { Snapshots } from './snapshots.ts';
+import { TrackedData } from './tracked-data.ts';
+
+/** Small clusters play the most rounds in a minute, and large ones have the most to get wrong. */
+const SIZES = [
+  { voters: 1, replicas: 0 },
+  { voters: 3, replicas: 0 },
+  { voters: 1, replicas: 2 },
+  { voters: 1, replicas: 0 },
+  { voters: 3, replicas: 1 },
+];
+/** Enough that work on all records takes several entries. */
+const FIRST_SECRETS = 150;
+const DRAWS = { min: 3, spread: 5 };
+
+export interface SeedOptions {
+  readonly seed: number;
+  readonly rounds: number;
+  /** The main module that the nodes run. The default is that of this build. */
+  readonly program?: string | undefined;
+  /** Gets the story and the nodes' logs if the run fails. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  readonly onStory?: ((line: string) => void) | undefined;
+}
+
+export interface SeedResult {
+  readonly kind: 'passed' | 'violation' | 'undecided';
+  readonly about: string;
+  /** If it passed: the name of each move that ended without an error. */
+  readonly completed?: readonly string[];
+}
+
+/** Starts the cluster of a seed, plays its rounds, and checks what must hold at the end. */
+export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
+  const { seed, folder } = options;
+  const random = new SeededRandom(seed);
+  const shape = shapeOf(seed, random);
+  const workers = pick(random, [0, 0, 1]);
+  const failed = new AbortController();
+  const signal = AbortSignal.any([options.signal, failed.signal]);
+  setMaxListeners(0, signal);
+  const story: string[] = [];
+  const note = (text: string) => {
+    story.push(`${new Date().toISOString()} ${text}`);
+    options.onStory?.(story.at(-1) ?? '');
+  };
+  const needs = new Set<Capability>(['clock.passing', 'disk.sync', 'backups.store', 'log.short']);
+  if (shape.seal === 'pkcs11') needs.add('hsm.link');
+  const backups = { ...backupsOfNodes, everyMs: 3_600_000, incremental: random.below(2) === 0 };
+  const environment = environmentOf(options.program, { backups });
+  const missing = await environment.unavailable(shape, needs);
+  if (missing !== undefined) return { kind: 'undecided', about: missing };
+  const healPlan = new HealPlan(folder, {
+    scenario: 'operators',
+    ground: 'processes',
+    startedAt: new Date().toISOString(),
+  });
+  const about = `${shape.nodes.map(({ name }) => name).join(' ')}, seal ${shape.seal}, ${workers} workers`;
+  note(about);
+  const cluster = await environment.start(shape, { healPlan, seed, workers, needs, signal });
+  try {
+    const deps = await prepare({ cluster, signal, note }, shape, random, (error) =>
+      failed.abort(error),
+    );
+    // Each seed prefers other moves (swarm testing).
+    const urn = moves
+      .filter((move) => move.fits?.(shape) ?? true)
+      .flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
+    for (let round = 1; round <= options.rounds; round++)
+      await new Round(deps, String(round), random.below(2 ** 32)).play(drawMoves(urn, random));
+    await checkEnd(deps);
+    return {
+      kind: 'passed',
+      about: `${about}, ${deps.snapshots.settled.length} snapshots and backups`,
+      completed: deps.completed,
+    };
+  } catch (thrown) {
+    failed.abort(thrown);
+    const broken = cluster.broken?.();
+    const error: unknown = broken === undefined ? failed.signal.reason : new Violation(broken);
+    note(inspect(error));
+    await writeFile(join(folder, 'story.log'), `${story.join('\n')}\n`);
+    await cluster.collect(folder);
+    return {
+      kind: error instanceof Violation ? 'violation' : 'undecided',
+      about: errorMessage(error),
+    };
+  } finally {
+    await cluster[Symbol.asyncDispose]();
+    healPlan.done();
+    if (!failed.signal.aborted) await rm(folder, { recursive: true });
+  }
+}
+
+function shapeOf(seed: number, random: Random): ClusterShape {
+  const { voters = 1, replicas = 0 } = SIZES[seed % SIZES.length] ?? {};
+  const some = (count: number, kind: PlannedNode['kind'], region: string) =>
+    Array.from({ length: count }, (_, at) => ({ name: `${region}-${at + 1}`, kind, region }));
+  return {
+    nodes: [...some(voters, 'voter', 'east'), ...some(replicas, 'replica', 'west')],
+    seal: pick(random, ['dev', 'pkcs11'] as const),
+    betweenRegions: undefined,
+  };
+}
+
+function drawMoves(urn: readonly Move[], random: Random): readonly Move[] {
+  const drawn: Move[] = [];
+  for (let left = DRAWS.min + random.below(DRAWS.spread); left > 0; left--) {
+    const move = pick(random, urn);
+    const claimed = drawn.flatMap(({ claims = [] }) => claims);
+    if (!claimed.some((claim) => move.claims?.includes(claim))) drawn.push(move);
+  }
+  return drawn;
+}
+
+async function prepare(
+  run: SearchRun,
+  { seal }: ClusterShape,
+  random: Random,
+  fail: RoundDeps['fail'],
+): Promise<RoundDeps> {
+  const data = new TrackedData();
+  const snapshots = new Snapshots(run);
+  const kinds = recordKinds.filter(
+    (kind) =>
+      (kind.needsHsm !== true || seal === 'pkcs11') &&
+      (kind === plainSecrets || random.below(4) > 0),
+  );
+  await withClient(run, async (call) => {
+    for (const kind of kinds) await kind.prepare?.(call);
+    const first = [
+      ...kinds,
+      ...kinds,
+      ...Array<typeof plainSecrets>(FIRST_SECRETS).fill(plainSecrets),
+    ];
+    await Promise.all(first.map((kind) => data.create(call, kind)));
+  });
+  const deps = {
+    ...run,
+    data,
+    snapshots,
+    kinds,
+    preparedAt: data.ledger.revision,
+    completed: [],
+    fail,
+  };
+  for (const { name } of run.cluster.nodes) await checkNode(deps, name);
+  await snapshots.save();
+  await snapshots.settle();
+  return deps;
+}
+
+async function checkEnd(deps: RoundDeps): Promise<void> {
+  const { cluster, data, snapshots, note } = deps;
+  const processes = control(cluster, 'process');
+  const membership = control(cluster, 'membership');
+  note('all nodes restart, and a new one joins');
+  await Promise.all(cluster.nodes.map(({ name }) => processes.kill(name)));
+  await Promise.all(cluster.nodes.map(({ name }) => processes.start(name)));
+  for (const { name } of cluster.nodes) await checkNode(deps, name);
+  const sealed = await runChecker(deps, 'seal-sound');
+  if (sealed.kind !== 'ok') throw new Error(sealed.because);
+  await checkNode(deps, await membership.add('replica', 'west'));
+  await snapshots.settle();
+  for (const snapshot of snapshots.settled.filter(({ revision }) => revision >= deps.preparedAt)) {
+    const { name, revision } = snapshot;
+    note(`${name} of revision ${revision} is restored`);
+    await repeat(deps, `restore ${name}`, async () => {
+      await snapshots.restore(snapshot, { reviveTokens: true });
+      await withClient(deps, (call) => data.check(call, revision, name));
+    });
+  }
+  const broken = cluster.broken?.();
+  if (broken !== undefined) throw new Violation(broken);
+}
