@@ -108,6 +108,7 @@ export type { NamespaceRef } from './records/namespace-record.ts';
 export type { TrustedIssuer } from './records/oauth-profile.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
 export { storedFolders } from './records/stored-folders.ts';
+export type { TokenRecord } from './records/token-record.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
 export {

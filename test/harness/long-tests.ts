@@ -39,7 +39,12 @@ export const ESSENTIAL = {
     'test/system/root-and-kek-rotation.',
     'test/system/seal-',
   ],
-  restore: ['test/system/backups.', 'test/system/disaster-recovery.', 'test/system/secrets-back.'],
+  restore: [
+    'chaos/test/operators/',
+    'test/system/backups.',
+    'test/system/disaster-recovery.',
+    'test/system/secrets-back.',
+  ],
   workers: ['test/api/through-worker.', 'test/system/processes.', 'test/system/workers.'],
   promises: ['test/promises/'],
 } as const;

@@ -7,7 +7,7 @@ const at = (ledger: Ledger, name: string, revision: number, isRevocable = false)
 it('a restore allows only the values of its snapshot, even for a write that was acknowledged during it', () => {
   const ledger = new Ledger();
   ledger.write('old', '1')(5);
-  const restored = ledger.restore(6);
+  const restored = ledger.restore(5);
   ledger.write('old', '2')(11);
   ledger.write('new', '1')(12);
   restored(20);

@@ -1,5 +1,5 @@
 /**
- * A task is one request, or one round of a background job, with everything that it awaits or starts. It reads the state
+ * A task is one request, or one round of a background job, with all that it starts except other tasks. It reads the state
  * only after it has begun, so its beginning limits how old its decisions can be, however many transactions it has.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -7,10 +7,13 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 const generationOfTask = new AsyncLocalStorage<number>();
 let generation = 0;
 
-/** Runs `work` as a new task. It must not act on anything that was read from the state before this call. */
-export function runTask<T>(work: () => T): T {
+/**
+ * Runs `work` as a new task. It must not act on anything that was read from the state before this call.
+ * @param oldest for a queue that does the work of other tasks: the generation of the oldest.
+ */
+export function runTask<T>(work: () => T, oldest = generation): T {
   // Most processes never leave the first generation, and then pay nothing for tracking tasks.
-  return generation === 0 ? work() : generationOfTask.run(generation, work);
+  return generation === 0 ? work() : generationOfTask.run(oldest, work);
 }
 
 /** Separates the tasks that have begun so far from all later ones. @returns the generation of the later ones. */

@@ -23,6 +23,7 @@
  *   keyring is still the one that was sealed under it (`seal/changes.ts`).
  * - a wrong clock, because time only decides when the nodes are asked for their releases again.
  */
+
 import {
   addNamespaceKeys,
   addWrappingKey,
@@ -47,6 +48,7 @@ import {
   type Random,
   StrongroomError,
 } from '../../lib/index.ts';
+import { taskGeneration } from '../../lib/jobs/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../vault/index.ts';
@@ -84,7 +86,9 @@ export interface NamespaceKeysDeps {
 export class NamespaceKeys {
   readonly #deps: NamespaceKeysDeps;
   /** The namespaces that wait for the next entry, and the task that writes it. */
-  #waiting: { readonly namespaces: Uuid[]; readonly written: Promise<void> } | undefined;
+  #waiting:
+    | { readonly namespaces: Uuid[]; readonly generation: number; readonly written: Promise<void> }
+    | undefined;
   #asksAgainAtMs = 0;
 
   constructor(deps: NamespaceKeysDeps) {
@@ -93,9 +97,13 @@ export class NamespaceKeys {
 
   /** Creates a namespace's key; an existing one stays. Requests that arrive during one entry share the next. */
   create(namespace: Uuid): Promise<void> {
-    if (this.#waiting === undefined || this.#waiting.namespaces.length >= KEYS_AN_ENTRY) {
+    const generation = taskGeneration();
+    if (
+      this.#waiting?.generation !== generation ||
+      this.#waiting.namespaces.length >= KEYS_AN_ENTRY
+    ) {
       const namespaces: Uuid[] = [];
-      this.#waiting = { namespaces, written: this.#createAll(namespaces) };
+      this.#waiting = { namespaces, generation, written: this.#createAll(namespaces) };
     }
     this.#waiting.namespaces.push(namespace);
     return this.#waiting.written;

@@ -1,12 +1,20 @@
 import { createHash } from 'node:crypto';
 import { type Barrier, isSealWrapped, type Location } from '../../barrier/index.ts';
-import { hex, invalidRequest, lengthPrefixed, type Payload, utf8Bytes } from '../../lib/index.ts';
+import {
+  hex,
+  invalidRequest,
+  lengthPrefixed,
+  type Payload,
+  StrongroomError,
+  utf8Bytes,
+} from '../../lib/index.ts';
 import { absent } from '../plugin/message.ts';
 import type { FieldSpec, MessageSpec, OperationFace } from '../plugin/operation.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, encodeRecord, systemKind } from '../records/record-areas.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 
 export const REQUEST_ID_BYTES_MIN = 16;
@@ -116,7 +124,15 @@ export function openReceipt(
   receipt: Uint8Array | undefined,
 ): Payload {
   if (receipt === undefined) return {};
-  return decodeRecord<Payload>(barrier.openValue(receiptLocation(owner, requestId), receipt));
+  const response = unlessDamaged(() =>
+    barrier.openValue(receiptLocation(owner, requestId), receipt),
+  );
+  if (response !== DAMAGED) return decodeRecord<Payload>(response);
+  throw new StrongroomError(
+    'raft.outcome-unknown',
+    'An earlier attempt succeeded, but its response cannot be decrypted, so a restore has probably undone it. Read the current state before you retry',
+    { details: { isFinal: true } },
+  );
 }
 
 const LONG_FIELDS: readonly string[] = ['customMetadata', 'meta', 'warnings'];

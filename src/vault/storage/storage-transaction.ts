@@ -23,7 +23,8 @@ import { type Listing, locationIn, type RecordArea, type StorageTransaction } fr
 import { type StorageOptions, storedBelow } from './storage-view.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
 
-const READS_MAX = 16_384;
+/** The store allows two more, which the fence around a restore may add. */
+const READS_MAX = 16_382;
 const RANGE_READS_MAX = 1024;
 const KEYRING_KEY = systemKey(KEYRING_RECORD);
 const OBJECT = Object.prototype;

@@ -425,7 +425,7 @@ describe('a transaction is limited in', () => {
   test('the records that it reads', () => {
     using barrier = barrierOf(1);
     using tx = openStorageTransaction({ view: new MemoryStore().view(), barrier });
-    for (let at = 0; at < 16_384; at++) tx.has(area, [`${at}`]);
+    for (let at = 0; at < 16_382; at++) tx.has(area, [`${at}`]);
     expect(codeOf(() => tx.has(area, ['more']))).toBe('store.transaction-too-large');
   });
 

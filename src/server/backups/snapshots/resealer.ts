@@ -1,7 +1,8 @@
 import type { Barrier } from '../../../barrier/index.ts';
-import { hasCode } from '../../../lib/index.ts';
+import { equalBytes, hasCode } from '../../../lib/index.ts';
+import { decodeRecord, encodeRecord, type TokenRecord } from '../../../vault/index.ts';
 
-/** Makes records of the present state readable with the keys of a snapshot. */
+/** Makes tokens of the present state readable with the keys of a snapshot. */
 export class Resealer implements Disposable {
   readonly #present: Barrier;
   readonly #restored: Barrier;
@@ -12,24 +13,33 @@ export class Resealer implements Disposable {
     this.#restored = restored;
   }
 
-  /** @returns `value` itself if the snapshot's keys decrypt it, and undefined if the present keys don't either. */
-  reseal(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
+  /**
+   * Chooses between the present record of a token and the saved one.
+   * @returns the present one, sealed again if necessary; undefined if it is older or cannot be decrypted.
+   */
+  reseal(key: Uint8Array, present: Uint8Array, saved: Uint8Array): Uint8Array | undefined {
+    if (equalBytes(present, saved)) return present;
     const location = unlessUnreadable(() => this.#restored.openLocation(key));
     if (location === undefined) return undefined;
-    return (
-      unlessUnreadable(() => this.#restored.readValue(location, value, () => value)) ??
-      unlessUnreadable(() => {
-        const plaintext = this.#present.openValue(location, value);
-        const sealed = this.#restored.sealValue(location, plaintext);
-        plaintext.fill(0);
-        return sealed;
-      })
-    );
+    const read = (barrier: Barrier, value: Uint8Array) =>
+      unlessUnreadable(() => barrier.readValue(location, value, decodeRecord<TokenRecord>));
+    // An interrupted restore may have sealed it again already.
+    const token = read(this.#present, present) ?? read(this.#restored, present);
+    const savedToken = read(this.#restored, saved);
+    if (token === undefined || (savedToken !== undefined && isNewer(savedToken, token)))
+      return undefined;
+    return this.#restored.sealValue(location, encodeRecord(token));
   }
 
   [Symbol.dispose](): void {
     this.#restored[Symbol.dispose]();
   }
+}
+
+/** A snapshot is newer than the state after a recovery, or after the restore of an older one. */
+function isNewer(saved: TokenRecord, present: TokenRecord): boolean {
+  const isOrphaned = saved.parent === undefined && present.parent !== undefined;
+  return isOrphaned || saved.lastRenewedAtMs > present.lastRenewedAtMs;
 }
 
 function unlessUnreadable<T>(read: () => T): T | undefined {

@@ -9,6 +9,7 @@
  * 3. The restore's own entries apply only under the marker that this attempt wrote, and end with its leader's term.
  *
  * Only records that keep nodes running are exempt (`isOperational`), or an interrupted restore could not be repeated.
+ * Another node's report of what its clients have read is a new task here, because it is an observation and no decision.
  *
  * This is safe with
  *
@@ -17,7 +18,8 @@
  * - a lost disk, because a node that installs another node's state counts that as a restore.
  * - a wrong clock, because no time is used.
  * - mixed releases, because the conditions are ordinary reads, which every release checks when it applies an entry. An
- *   older leader has no fence. But its election ends this restore, and the next attempt replaces what it wrote.
+ *   older leader has no fence. But its election ends this restore, and the next attempt replaces the content that
+ *   it wrote. A restore that an older leader runs itself is not fenced.
  */
 import { systemKey } from '../../../barrier/index.ts';
 import { type Cancellation, equalBytes, StrongroomError } from '../../../lib/index.ts';

@@ -1,4 +1,3 @@
-import type { Resealer } from './resealer.ts';
 import { areaOfKey, systemKey } from '../../../barrier/index.ts';
 import {
   type Clock,
@@ -12,6 +11,7 @@ import {
 import type { Read, Store, Write } from '../../../store/index.ts';
 import type { SpendableRange, Survival } from '../../../vault/index.ts';
 import { hasRecord, type SystemCommit, systemRange } from '../../cluster/system-records.ts';
+import type { Resealer } from './resealer.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
 import { isWithin, RESTORED_RECORD, RESTORING_RECORD, retainedRanges } from './retained-records.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
@@ -32,7 +32,10 @@ const EVERYTHING = { start: new Uint8Array([0]), end: new Uint8Array([0xff]) };
 export interface ReplacementDeps {
   readonly store: Store;
   readonly survival: Pick<Survival, 'survives'>;
-  readonly resealer: (staged: Store, last: RestorePlan['last']) => Pick<Resealer, 'reseal'> & Disposable;
+  readonly resealer: (
+    staged: Store,
+    last: RestorePlan['last'],
+  ) => Pick<Resealer, 'reseal'> & Disposable;
   readonly clock: Clock;
 }
 
@@ -134,14 +137,14 @@ export class StateReplacement {
     return ranges;
   }
 
-  /** Tokens keep their present records, because those of the snapshot would undo renewals. */
+  /** Each token keeps the newer of its two records, because the older one would undo renewals. */
   async *#resealed(tokens: readonly StoreRange[]): AsyncGenerator<Put> {
     const { staged, last } = this.#plan;
+    using saved = staged.view();
     using resealer = this.#deps.resealer(staged, last);
     for (const range of tokens) {
       for await (const put of recordsOf(this.#deps.store, range)) {
-        const value = resealer.reseal(put.key, put.value);
-        // An interrupted restore of another snapshot may have left it under the keys of that one.
+        const value = resealer.reseal(put.key, put.value, saved.get(put.key)?.value ?? put.value);
         if (value === undefined) yield* recordsOf(staged, { start: put.key, end: after(put.key) });
         else if (value !== put.value) yield { ...put, value };
       }

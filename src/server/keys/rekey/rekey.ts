@@ -212,9 +212,9 @@ export class Rekey implements RekeyControls, Disposable {
   /** Puts the new shares into use. From here on the previous ones are invalid. */
   async #adopt(attempt: Attempt<Settings>, proof: Proof, signal: Cancellation): Promise<void> {
     const { nonce, settings } = attempt;
-    if (settings.backup)
-      await this.#write(utf8Bytes(JSON.stringify({ nonce, sealed: proof.sealed })), signal);
     try {
+      if (settings.backup)
+        await this.#write(utf8Bytes(JSON.stringify({ nonce, sealed: proof.sealed })), signal);
       await proof.prepared.adopt();
     } finally {
       this.#end();

@@ -1,10 +1,12 @@
 import { CancelSource, invariant } from '../../../lib/index.ts';
+import { runTask, taskGeneration } from '../../../lib/jobs/index.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 
 const GROUP_MAX = 256;
 
 interface Waiting {
+  readonly generation: number;
   readonly work: (storage: StorageTransaction) => unknown;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -26,7 +28,12 @@ export class GroupedCommits {
   /** Commits work in the next transaction, even if the client is gone. @throws StrongroomError */
   run<T>(work: (storage: StorageTransaction) => T): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      this.#waiting.push({ work, resolve: resolve as (result: unknown) => void, reject });
+      this.#waiting.push({
+        generation: taskGeneration(),
+        work,
+        resolve: resolve as (result: unknown) => void,
+        reject,
+      });
       if (!this.#isRunning) void this.#goOn();
     });
   }
@@ -36,10 +43,11 @@ export class GroupedCommits {
     while (this.#waiting.length > 0) {
       const group = this.#waiting.splice(0, GROUP_MAX);
       try {
-        const outcome = await this.#runner.run(
-          (storage) => group.map(({ work }) => work(storage)),
-          { signal: new CancelSource() },
-        );
+        const commit = () =>
+          this.#runner.run((storage) => group.map(({ work }) => work(storage)), {
+            signal: new CancelSource(),
+          });
+        const outcome = await runTask(commit, Math.min(...group.map((one) => one.generation)));
         invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
         for (const [at, { resolve }] of group.entries()) resolve(outcome.result[at]);
       } catch (error) {

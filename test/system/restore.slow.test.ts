@@ -1,0 +1,110 @@
+import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { StrongroomClient } from '../../src/client/index.ts';
+import { hasCode } from '../../src/lib/index.ts';
+import { TestCluster } from '../harness/cluster.ts';
+
+const HOUR_MS = 3_600_000;
+let cluster: TestCluster;
+let client: StrongroomClient;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ voters: 1 });
+  client = await cluster.client();
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+/** @returns a function that restores the present state. */
+async function save() {
+  const chunks = await Readable.from(client.saveSnapshot()).toArray();
+  return (options = {}) => client.restoreSnapshot(Readable.from(chunks), options);
+}
+
+test('slow writes under a new epoch leave nothing unreadable in the restored state', async () => {
+  const mount = 'transit';
+  await client.call('namespace.mount', { path: mount, type: mount });
+  const restore = await save();
+  await client.call('seal.rotateKeyring', {});
+  let isRestored = false;
+  const writers = ['a', 'b', 'c', 'd'].map(async (writer) => {
+    for (let count = 0; !isRestored; count++) {
+      await client
+        .call('transit.createKey', { mount, name: writer + count, type: 'rsa-2048' })
+        .catch((error: unknown) => {
+          if (
+            !hasCode(
+              error,
+              'cluster.restoring',
+              'barrier.sealed',
+              'raft.outcome-unknown',
+              'request.deadline-exceeded',
+            )
+          )
+            throw error;
+        });
+    }
+  });
+  await Promise.all([restore().finally(() => (isRestored = true)), ...writers]);
+  await client.call('transit.createKey', { mount, name: 'afterwards' });
+  for (const name of (await client.call('transit.listKeys', { mount })).keys)
+    expect(await client.call('transit.getKey', { mount, name })).toMatchObject({ name });
+});
+
+test('tokens of all namespaces keep renewals that were stored under an epoch which the snapshot lacks', async () => {
+  await client.call('namespace.create', { path: 'team' });
+  const holders = [];
+  for (const namespace of ['', 'team']) {
+    const { token } = await client.call(
+      'token.create',
+      { policies: ['default'], ttlMs: HOUR_MS },
+      { namespace },
+    );
+    holders.push({ token, namespace });
+  }
+  const restore = await save();
+  await client.call('seal.rotateKeyring', {});
+  for (const holder of holders)
+    await client.call('token.renewSelf', { incrementMs: 9 * HOUR_MS }, holder);
+  await restore();
+  for (const holder of holders)
+    expect((await client.call('token.lookupSelf', {}, holder)).ttlMs).toBeGreaterThan(8 * HOUR_MS);
+});
+
+test('a snapshot that is newer than the state brings its renewals and orphans', async () => {
+  const parent = await client.call('token.create', {});
+  const { token } = await client.call('token.create', { ttlMs: HOUR_MS }, { token: parent.token });
+  const lookUp = () => client.call('token.lookupSelf', {}, { token });
+  const restoreOlder = await save();
+  await client.call('token.renew', { token, incrementMs: 9 * HOUR_MS });
+  await client.call('token.revokeOrphan', { token: parent.token });
+  await expect.poll(lookUp).toMatchObject({ orphan: true });
+  const restoreNewer = await save();
+  await restoreOlder({ reviveTokens: true });
+  await restoreNewer();
+  expect((await lookUp()).ttlMs).toBeGreaterThan(8 * HOUR_MS);
+});
+
+test('the retry of a write that a restore has undone with its epoch is not reported as damage', async () => {
+  const restore = await save();
+  await client.call('seal.rotateKeyring', {});
+  const requestId = randomBytes(16);
+  const put = () => client.kv.put('undone', { a: 'b' }, { requestId });
+  await put();
+  await restore();
+  await expect(put()).rejects.toMatchObject({ code: 'raft.outcome-unknown' });
+});
+
+test('after a restore, background jobs write again, and a stream counts the use of its token', async () => {
+  await (await save())();
+  const { token, accessor } = await client.call('token.create', { numUses: 1 });
+  await Readable.from(client.saveSnapshot({ token })).toArray();
+  await client.call('seal.rotateKeyring', {});
+  const { keyringEpoch } = await client.call('seal.status', {});
+  await expect
+    .poll(() => client.call('seal.rotations', {}))
+    .toMatchObject({ epochs: [{ epoch: keyringEpoch }] });
+  await expect(client.call('token.lookup', { accessor })).rejects.toMatchObject({
+    code: expect.stringMatching(/^auth\./),
+  });
+});
