@@ -76,13 +76,13 @@ export class Survival {
       for (const kind of Object.values(plugin.records ?? {})) {
         if (kind.endingOf === undefined) continue;
         const area = { namespace, mount, kind: kind.number };
-        for await (const { path, value } of view.walk(area, [])) {
+        for await (const { path, value } of recordsIn(view, area)) {
           const { what, atMs } = kind.endingOf(path, value);
           add(what, atMs);
         }
       }
     for (const namespace of await this.#namespaces(view))
-      for await (const { value } of view.walk(identityArea(namespace, identityKind.entity), [])) {
+      for await (const { value } of recordsIn(view, identityArea(namespace, identityKind.entity))) {
         const { name, disabled, updatedAtMs } = decodeRecord<EntityRecord>(value);
         if (disabled) add(`entity ${name}, disabled`, updatedAtMs);
       }
@@ -118,7 +118,7 @@ export class Survival {
       for (const kind of Object.values(plugin.records ?? {})) {
         if (kind.restored === undefined) continue;
         const area = { namespace, mount, kind: kind.number };
-        for await (const { path, value } of view.walk(area, []))
+        for await (const { path, value } of recordsIn(view, area))
           found.push({ id: [hex(mount), kind.number, ...path].join('/'), kind, area, path, value });
       }
     return found;
@@ -127,7 +127,7 @@ export class Survival {
   async #namespaces(view: StorageView): Promise<readonly Uuid[]> {
     const found: Uuid[] = [ROOT_NAMESPACE];
     const records = systemArea(ROOT_NAMESPACE, systemKind.namespace);
-    for await (const { value } of view.walk(records, []))
+    for await (const { value } of recordsIn(view, records))
       found.push(fromHex(decodeRecord<NamespaceRecord>(value).uuid));
     return found;
   }
@@ -136,7 +136,7 @@ export class Survival {
     for (const namespace of await this.#namespaces(view)) {
       for (const plugin of this.#plugins)
         if (plugin.kind === 'system') yield { namespace, mount: SYSTEM_MOUNT, plugin };
-      for await (const { value } of view.walk(systemArea(namespace, systemKind.mount), [])) {
+      for await (const { value } of recordsIn(view, systemArea(namespace, systemKind.mount))) {
         const { type, uuid } = decodeRecord<MountRecord>(value);
         for (const plugin of this.#plugins)
           if (plugin.kind !== 'system' && plugin.type === type)
@@ -174,5 +174,14 @@ export class Survival {
       .filter((plugin) => plugin.type === type)
       .flatMap(({ records = {} }) => Object.values(records))
       .find((kind) => kind.number === number);
+  }
+}
+
+/** Yields nothing for a namespace whose key is gone, because a deletion in progress must not prevent a restore. */
+async function* recordsIn(view: StorageView, area: RecordArea) {
+  try {
+    yield* view.walk(area, []);
+  } catch (error) {
+    if (!hasCode(error, 'barrier.no-namespace-key')) throw error;
   }
 }

@@ -402,3 +402,14 @@ describe('a snapshot that is restored', () => {
     },
   );
 });
+
+it('a namespace whose deletion has destroyed only its key does not prevent a restore', async () => {
+  const file = await saved();
+  const create = vi.spyOn(fixture.backend.namespaceKeys, 'create');
+  await fixture.call('namespace.create', { path: 'half' });
+  for (const [uuid] of create.mock.calls) await fixture.backend.namespaceKeys.destroy(uuid);
+  const onWarning = vi.fn();
+  await restore(file, { onWarning });
+  expect(create).toHaveBeenCalled();
+  expect(onWarning).not.toHaveBeenCalled();
+});
