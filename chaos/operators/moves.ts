@@ -1,4 +1,5 @@
 import { errorMessage, type Random, sleep } from '../../src/lib/index.ts';
+import type { Observation } from '../environments/observation.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { control } from '../faults/fault.ts';
 import { chooseNodes } from '../runner/choose-nodes.ts';
@@ -14,6 +15,8 @@ export interface Turn extends SearchRun {
   /** Unique in the run. */
   readonly id: string;
   readonly random: Random;
+  /** The cluster at the start of the round. During a restore, nodes don't report who leads. */
+  readonly seen: Observation;
   readonly save: () => Promise<void>;
   /** Tries once to restore a random snapshot. */
   readonly restore: () => Promise<void>;
@@ -106,8 +109,7 @@ function fault(
   variants: readonly object[] = [{}],
 ): Move {
   const play = async (turn: Turn) => {
-    const { cluster, random } = turn;
-    const seen = await cluster.observe();
+    const { cluster, random, seen } = turn;
     const nodes =
       targets.length === 0 ? [] : chooseNodes(pick(random, targets), cluster.nodes, seen, random);
     if (nodes === undefined) throw new Error('There is no leader');
@@ -166,14 +168,12 @@ async function changeSlot(call: Call): Promise<unknown> {
 }
 
 async function recover(turn: Turn): Promise<void> {
-  const { cluster, random } = turn;
-  const seen = await cluster.observe();
+  const { cluster, random, seen } = turn;
   const hasReplica = cluster.nodes.some(({ kind }) => kind === 'replica');
   const kind = hasReplica && random.below(2) === 0 ? 'voters' : 'majority';
   const nodes = chooseNodes({ kind }, cluster.nodes, seen, random);
-  if (nodes === undefined || seen.nodes.some(({ up }) => !up))
-    throw new Error('Not all nodes respond');
-  const survivors = seen.nodes.filter(({ name }) => !nodes.includes(name));
+  if (nodes === undefined) throw new Error('There is no leader');
+  const survivors = (await cluster.observe()).nodes.filter(({ name }) => !nodes.includes(name));
   turn.mayLoseAfter(Math.min(...survivors.map(({ applied }) => applied)));
   await inject(turn, 'lose-for-good', { nodes, leader: seen.leader, parameters: {} });
 }

@@ -12,6 +12,10 @@ import { isDamage, type TrackedData } from './tracked-data.ts';
 
 /** The moves of a round begin within one of these times. */
 const SPANS_MS = [300, 1_500, 3_000];
+/** Log messages that begin a short and rare state. One move in three waits for the next, instead of a random time. */
+const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
+const RARE_WAIT_MS = 3_000;
+const LOOK_MS = 25;
 const CLIENTS = 4;
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
@@ -35,6 +39,8 @@ export class Round {
   readonly #deps: RoundDeps;
   readonly #name: string;
   readonly #random: Random;
+  /** The revision that all nodes had before the round. */
+  readonly #checkedAt: number;
   #restored: Snapshot | undefined;
   #restoresRunning = 0;
   #lostAfter: number | undefined;
@@ -42,15 +48,23 @@ export class Round {
   constructor(deps: RoundDeps, name: string, seed: number) {
     this.#deps = deps;
     this.#name = name;
+    this.#checkedAt = deps.data.ledger.revision;
     this.#random = new SeededRandom(seed);
   }
 
   async play(moves: readonly Move[]): Promise<void> {
     const { signal, fail } = this.#deps;
+    const seen = await repeat(this.#deps, 'find the leader', async () => {
+      const found = await this.#deps.cluster.observe();
+      if (found.leader === undefined) throw new Error('No node leads');
+      return found;
+    });
     const over = new AbortController();
     const until = AbortSignal.any([signal, over.signal]);
     const spanMs = pick(this.#random, SPANS_MS);
-    const played = moves.map((move, at) => this.#playMove(move, `${this.#name}.${at + 1}`, spanMs));
+    const played = moves.map((move, at) =>
+      this.#playMove(move, `${this.#name}.${at + 1}`, spanMs, seen),
+    );
     const background = [
       ...Array.from({ length: CLIENTS }, () => this.#runClient(until)),
       this.#watchRestores(until),
@@ -62,22 +76,24 @@ export class Round {
     await this.#check();
   }
 
-  async #playMove(move: Move, id: string, spanMs: number): Promise<void> {
+  async #playMove(move: Move, id: string, spanMs: number, seen: Turn['seen']): Promise<void> {
     const { cluster, snapshots, preparedAt, signal } = this.#deps;
     const random = this.#ownRandom();
     const note = (text: string) => this.#deps.note(`${id} ${move.name}: ${text}`);
     const usable = snapshots.settled.filter(({ revision }) => revision >= preparedAt);
-    await sleep(cluster.clock, random.below(spanMs), signal);
+    if (random.below(3) === 0) await untilRareState(this.#deps);
+    else await sleep(cluster.clock, random.below(spanMs), signal);
     note('begins');
     try {
       await move.play({
         ...this.#deps,
         id,
+        seen,
         random,
         note,
         save: () => snapshots.save(),
         restore: () => this.#restore(pick(random, usable)),
-        mayLoseAfter: (revision) => (this.#lostAfter = revision),
+        mayLoseAfter: (revision) => (this.#lostAfter = Math.max(revision, this.#checkedAt)),
       });
       note('done');
       this.#deps.completed.push(move.name);
@@ -172,6 +188,7 @@ export class Round {
     });
     const after = this.#lostAfter;
     await snapshots.settle(
+      revision,
       after === undefined ? undefined : { after, to: Math.max(revision, data.ledger.revision) },
     );
     data.ledger.settle(revision, after);
@@ -188,6 +205,19 @@ export class Round {
   /** Call it before the first `await`, so that a seed always draws in the same order. */
   #ownRandom(): Random {
     return new SeededRandom(this.#random.below(2 ** 32));
+  }
+}
+
+async function untilRareState({ cluster, signal }: SearchRun): Promise<void> {
+  const logs = (marks: readonly number[]) =>
+    Promise.all(
+      cluster.nodes.map(async ({ name }, at) => await cluster.logSince?.(name, marks[at] ?? 0)),
+    );
+  const marks = (await logs([])).map((log) => log?.length ?? 0);
+  const deadlineMs = cluster.clock.monotonicMs() + RARE_WAIT_MS;
+  while (!signal.aborted && cluster.clock.monotonicMs() < deadlineMs) {
+    await sleep(cluster.clock, LOOK_MS, signal);
+    if ((await logs(marks)).some((log) => RARE.test(log?.text ?? ''))) return;
   }
 }
 

@@ -162,7 +162,7 @@ async function prepare(
   };
   for (const { name } of run.cluster.nodes) await checkNode(deps, name);
   await snapshots.save();
-  await snapshots.settle();
+  await snapshots.settle(Number.POSITIVE_INFINITY);
   return deps;
 }
 
@@ -177,7 +177,7 @@ async function checkEnd(deps: RoundDeps): Promise<void> {
   const sealed = await runChecker(deps, 'seal-sound');
   if (sealed.kind !== 'ok') throw new Error(sealed.because);
   await checkNode(deps, await membership.add('replica', 'west'));
-  await snapshots.settle();
+  await snapshots.settle(Number.POSITIVE_INFINITY);
   for (const snapshot of snapshots.settled.filter(({ revision }) => revision >= deps.preparedAt)) {
     const { name, revision } = snapshot;
     note(`${name} of revision ${revision} is restored`);

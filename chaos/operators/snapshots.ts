@@ -33,8 +33,11 @@ export class Snapshots {
     });
   }
 
-  /** Ends a round. @param fork the revisions that a recovery has made ambiguous. */
-  async settle(fork?: { readonly after: number; readonly to: number }): Promise<void> {
+  /** Ends a round at a revision that all nodes have. @param fork the revisions that a recovery has made ambiguous. */
+  async settle(
+    revision: number,
+    fork?: { readonly after: number; readonly to: number },
+  ): Promise<void> {
     const store = control(this.#run.cluster, 'backups');
     if (fork !== undefined) this.#forks.push(fork);
     for (const name of await store.listVerified()) {
@@ -43,9 +46,10 @@ export class Snapshots {
       const { bytes } = await store.find(name);
       await this.#add(`the verified backup ${name}`, await Readable.from(bytes).toArray());
     }
-    const isForked = ({ revision }: Snapshot) =>
-      this.#forks.some(({ after, to }) => revision > after && revision <= to);
-    this.settled.push(...this.#recent.splice(0).filter((one) => !isForked(one)));
+    const isForked = (one: Snapshot) =>
+      this.#forks.some(({ after, to }) => one.revision > after && one.revision <= to);
+    for (const one of this.#recent.splice(0))
+      if (!isForked(one)) (one.revision <= revision ? this.settled : this.#recent).push(one);
   }
 
   /** @returns the revision after the restore. */
@@ -62,7 +66,9 @@ export class Snapshots {
           })) ?? 0
         );
       } catch (error) {
-        throw hasCode(error, 'store.snapshot-invalid') ? unusable(name, error) : error;
+        throw hasCode(error, 'store.snapshot-invalid', 'barrier.no-namespace-key')
+          ? unusable(name, error)
+          : error;
       }
     });
   }
