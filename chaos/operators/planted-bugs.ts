@@ -9,6 +9,16 @@ const unfenced = (condition: string): Patch => ({
 
 /** Bugs that the search must find. Each is patched into a copy of the sources. */
 export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
+  [
+    'half-restored-backup',
+    [
+      {
+        file: 'server/backups/snapshots/half-restored',
+        search: 'if (marker === undefined) return all();',
+        replacement: 'if (marker !== null) return all();',
+      },
+    ],
+  ],
   ['unfenced-sweep', [unfenced("writes.some(({ kind }) => kind === 'rewrap')")]],
   ['unfenced-requests', [unfenced('transaction.rangeReads !== undefined')]],
 ]);

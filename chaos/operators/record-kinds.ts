@@ -3,7 +3,7 @@ import type { CallOperation } from '../../src/lib/wire/index.ts';
 import { decodeJson, encodeJson, isDenied } from '../workloads/actor.ts';
 import { ABSENT } from './ledger.ts';
 
-export type Call = CallOperation<Pick<CallOptions, 'namespace' | 'token'>>;
+export type Call = CallOperation<[options?: Pick<CallOptions, 'namespace'>]>;
 type Written = Promise<{ readonly revision: number }>;
 
 /** Something that clients store. Each record has a number as its value, which is 1 at first. */

@@ -5,7 +5,7 @@ import { nodeAddresses } from '../environments/node-addresses.ts';
 import { History } from '../history/history.ts';
 import { workloadNamed } from '../workloads/catalogue.ts';
 import type { Move, Turn } from './moves.ts';
-import type { RecordKind } from './record-kinds.ts';
+import type { Call, RecordKind } from './record-kinds.ts';
 import { callOf, pick, repeat, type SearchRun, Violation, withClient } from './search-run.ts';
 import type { Snapshot, Snapshots } from './snapshots.ts';
 import { isDamage, type TrackedData } from './tracked-data.ts';
@@ -193,6 +193,9 @@ export class Round {
     );
     data.ledger.settle(revision, after);
     for (const { name } of cluster.nodes) await checkNode(this.#deps, name);
+    await repeat(this.#deps, 'decrypt all records', () =>
+      withClient(this.#deps, requireDecryptable),
+    );
   }
 
   /** Requests may fail in a round, but not because of damage, or of a mistake in the search itself. */
@@ -219,6 +222,19 @@ async function untilRareState({ cluster, signal }: SearchRun): Promise<void> {
     await sleep(cluster.clock, LOOK_MS, signal);
     if ((await logs(marks)).some((log) => RARE.test(log?.text ?? ''))) return;
   }
+}
+
+/** Covers the records that no client reads, such as older versions and indexes. */
+async function requireDecryptable(call: Call): Promise<void> {
+  let from = '';
+  do {
+    const { records, next } = await call('damage.find', { from });
+    for (const { state, mount, kind, name } of records) {
+      const message = `the record ${kind} ${mount}/${name} is ${state}`;
+      throw state === 'damaged' ? new Violation(message) : new Error(message);
+    }
+    from = next;
+  } while (from !== '');
 }
 
 /** Reads every record from the state of one node. */
