@@ -95,8 +95,6 @@ it('files without a template are written as JSON if the pod requests that', () =
 it.each([
   ['agent-inject-default-template', 'yaml', 'write "map" or "json"'],
   ['agent-inject-perms-DB', 'rw', 'write a file mode'],
-  ['agent-inject-perms-DB', '0400', 'its user is unknown: set securityContext.runAsUser'],
-  ['agent-inject-perms-DB', '0440', 'its user is unknown'],
   ['agent-metrics-port', '80', 'from 1024 to 65535'],
   ['agent-configmap', 'my-config', 'custom configurations are not supported'],
   ['agent-inject-template-DB', '{{ with secret "a" }}x', 'agent-inject-template-DB: '],
@@ -137,6 +135,15 @@ it('settings without an effect give a warning, and unsupported ones are refused'
   expect(warnings).toEqual([expect.stringContaining('agent-imagine has no effect')]);
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'true' }), settings)).toThrow('role');
   expect(() => podPatch(pod({ [`${P}agent-inject`]: 'perhaps' }), settings)).toThrow('"true"');
+});
+
+it.each(['0400', '0440'])('a pod with the mode %s and an unknown user gets a warning', (mode) => {
+  const annotations = { ...wanting, [`${P}agent-inject-perms-DB`]: mode };
+  expect(podPatch(pod(annotations), settings)?.warnings).toEqual([
+    expect.stringContaining('set securityContext.runAsUser'),
+  ]);
+  const known = pod(annotations, { securityContext: { runAsUser: 1000 } });
+  expect(podPatch(known, settings)?.warnings).toEqual([]);
 });
 
 it('a private file belongs to a container that gets it, or the pod is refused', () => {

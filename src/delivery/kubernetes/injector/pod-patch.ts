@@ -1,7 +1,7 @@
 import { type Payload, StrongroomError } from '../../../lib/index.ts';
 import { agentConfig, agentPaths, type InjectorDefaults, READY } from './agent-config.ts';
 import { type PodSettings, readPodSettings, STATUS } from './annotations.ts';
-import { type PodSecurity, refuseUnreadable } from './file-owner.ts';
+import { checkFileModes, type PodSecurity } from './file-owner.ts';
 
 /** The fields of a pod that matter here. */
 export interface Pod {
@@ -57,7 +57,7 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
   const users = readers.map((one) => one.securityContext?.runAsUser ?? securityContext?.runAsUser);
   const runAs = { ...annotated.runAs, user: annotated.runAs.user ?? users[0] };
   const podSettings = { ...annotated, runAs };
-  refuseUnreadable(podSettings, users, securityContext);
+  const modeWarnings = checkFileModes(podSettings, users, securityContext);
   const folders = foldersOf(podSettings);
   const shared = folders.map((mountPath, at) => ({ name: `${AGENT}-secrets-${at}`, mountPath }));
   refuseTaken(readers, folders);
@@ -82,7 +82,7 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
       { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...added } },
       ...Object.entries(spec).map(([name, value]) => ({ op: 'add', path: `/spec/${name}`, value })),
     ],
-    warnings: podSettings.warnings,
+    warnings: [...podSettings.warnings, ...modeWarnings],
   };
 }
 

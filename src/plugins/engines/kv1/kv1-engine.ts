@@ -220,6 +220,8 @@ function remove(): Operation {
     engine,
     request: pathFields,
     response: { revision, found: foundField },
+    // Vault's clients require the status 204.
+    http: { responseForm: 'nothing' },
     run: {
       kind: 'write',
       handle({ storage, mount: at }, request) {
