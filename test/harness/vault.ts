@@ -497,6 +497,7 @@ const clusterPort = {
   demote: done,
   remove: done,
   stepDown: done,
+  finishUpgrade: done,
 } satisfies ClusterControls;
 
 function auditPort(): AuditControls {

@@ -126,6 +126,12 @@ function sealTables(response: SealStatus): string[] {
       keyring_epoch: response.keyringEpoch,
       ...(response.caKey === 'lost' ? { ca_key: CA_KEY_LOST } : {}),
       version: response.version,
+      ...(response.dataFormat > 0 ? { data_format: `up to ${response.dataFormat}` } : {}),
+      ...(response.pendingDataFormat > 0
+        ? {
+            upgrade: `not finished: data format ${response.pendingDataFormat} waits for "strongroom operator finish-upgrade"`,
+          }
+        : {}),
     }),
   ];
   if (slots.length > 0) parts.push(renderSection('Seal slots', slotTable(slots)));

@@ -11,6 +11,7 @@ import { Facts } from './facts.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { renewalsCheck } from './renewals-check.ts';
+import { upgradeCheck } from './upgrade-check.ts';
 
 const checks: readonly Check[] = [
   ...clusterChecks,
@@ -19,6 +20,7 @@ const checks: readonly Check[] = [
   azureRolesCheck,
   renewalsCheck,
   pluginCheck,
+  upgradeCheck,
   ...accessChecks,
 ];
 

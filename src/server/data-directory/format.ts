@@ -5,11 +5,13 @@ import { StrongroomError } from '../../lib/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 
 /**
- * The newest format of a data directory. Raise it with any change that an older release would misread. A directory has
- * the lowest number that fits its content, so people who use nothing new can go back to an older release. The first
+ * The newest format of a data directory. Raise it with any change that an older release would misread, and store such
+ * data only after `prepareFormat`. Up to format 4, a directory has the lowest number that fits its content. The first
  * releases with version 1 recorded no version.
  */
 export const DATA_FORMAT = 4;
+/** The newest format that a cluster uses before its operator has finished an upgrade. Never raise it. */
+export const AUTOMATIC_FORMAT_MAX = 4;
 /** The format without later additions. */
 const FIRST_FORMAT = 1;
 /** The format with seal-wrapped values. An older release would report damage, and write new ones without an HSM. */
@@ -24,7 +26,7 @@ export const NEW_KEYS_FORMAT = 4;
 export const ACME_FORMAT = 4;
 /**
  * The format with namespaces that move between clusters. An older release would write to one that is leaving, and refuse
- * the tokens of one that has arrived. What arrives may use any other format, so this one must be the newest.
+ * the tokens of one that has arrived. What arrives may use any format that the receiving cluster allows.
  */
 export const TRANSFER_FORMAT = 4;
 /** The format with external plug-ins. An older release could not revoke their leases, or remove their data. */

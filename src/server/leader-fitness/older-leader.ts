@@ -8,7 +8,8 @@ import { type BuildReport, isNewerBuild } from './newer-build.ts';
 /** How long a leader of an older build may stay, so a newer node has time to start and the operator to act. */
 const GRACE_MS = 10_000;
 /**
- * How long it may stay if the newer build has never led. That is probably an update, which restarts the leader last.
+ * How long it may stay if the newer build has never led, or most voters run an older one. That is probably an update,
+ * which restarts the leader last, or a rollback, in which the operator wants the older build to lead.
  */
 const UPDATE_MS = 600_000;
 /** The pause after asking for a hand-over. It doubles, because a leader that keeps returning has another cause. */
@@ -64,8 +65,10 @@ export function replaceOlderLeader(deps: OlderLeaderDeps): (signal: Cancellation
     olderSinceMs ??= nowMs;
     const graceMs = deps.hasBuildLed() ? GRACE_MS : UPDATE_MS;
     if (nowMs - olderSinceMs < graceMs || nowMs < nextAtMs) return;
-    const reports = await deps.reports(signal);
+    const reports = [...(await deps.reports(signal))];
     const { node, term, membership } = raft.status();
+    if (nowMs - olderSinceMs < UPDATE_MS && areMostOlder(reports, membership.voters, deps.own))
+      return;
     if (term !== known?.term || nextLeader(reports, membership.voters, leader) !== node) return;
     nextAtMs = nowMs + pauseMs;
     pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
@@ -75,6 +78,17 @@ export function replaceOlderLeader(deps: OlderLeaderDeps): (signal: Cancellation
     );
     raft.requestLeadership();
   };
+}
+
+function areMostOlder(
+  reports: readonly (NodeReport | undefined)[],
+  voters: readonly number[],
+  own: BuildReport,
+): boolean {
+  const older = reports.filter(
+    (report) => report !== undefined && voters.includes(report.node) && isNewerBuild(own, report),
+  );
+  return 2 * older.length > voters.length;
 }
 
 /**

@@ -2,6 +2,7 @@ import { type Cancellation, StrongroomError, withTimeout } from '../../lib/index
 import type { NodeId, RaftNode } from '../../raft/index.ts';
 import type { ClusterControls } from '../../vault/index.ts';
 import type { Admission } from '../cluster/admission.ts';
+import { allowedFormat, finishUpgrade } from '../cluster/formats-in-use.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
 import type { Member } from '../cluster/member.ts';
 import { encodeMember, type Members, memberRecord } from '../cluster/members.ts';
@@ -123,6 +124,11 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
     async remove({ signal }, { node }) {
       await removeMember(deps, node, signal);
       return {};
+    },
+    async finishUpgrade({ signal }) {
+      using limit = withTimeout(signal, WRITE_MS);
+      const isChanged = await finishUpgrade(deps, limit);
+      return { isChanged, dataFormat: allowedFormat(deps.records) };
     },
     async stepDown(context, { node }) {
       const raft = requireRaft(deps);

@@ -1,9 +1,13 @@
 import type { Clock, SecretBytes } from '../../lib/index.ts';
 import type { ExportControls } from '../../plugins/features/index.ts';
 import { checkRootProof, type Seal } from '../../seal/index.ts';
-import { type FormatDeps, prepareFormat, TRANSFERS } from '../cluster/formats-in-use.ts';
+import {
+  allowedFormat,
+  type FormatDeps,
+  prepareFormat,
+  TRANSFERS,
+} from '../cluster/formats-in-use.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
-import { DATA_FORMAT } from '../data-directory/format.ts';
 
 /** Connects the operations `export.*` to the seal and to the other nodes. */
 export function createExportControls(
@@ -26,6 +30,6 @@ export function createExportControls(
     isRootProof: (answer) =>
       root !== undefined && checkRootProof(root, answer, deps.clock) === 'proved',
     prepareTransfers: (signal) => prepareFormat(deps, TRANSFERS, signal),
-    dataFormat: DATA_FORMAT,
+    dataFormat: () => allowedFormat(deps.records),
   };
 }

@@ -15,6 +15,7 @@ import type { AlongWithRoot, Seal, ShareCounts } from '../../seal/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE, type SealControls } from '../../vault/index.ts';
 import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { CaRotation, CaStatus } from '../cluster/ca-rotation.ts';
+import { formatStatus } from '../cluster/formats-in-use.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
@@ -303,6 +304,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     keyringEpoch: barrier?.epoch ?? 0,
     keyringEpochs: [...deps.keyring.epochs],
     caKey: barrier === undefined ? '' : isCaKeyLost(deps.records, barrier) ? 'lost' : 'ok',
+    ...(own.state === 'uninitialized' ? {} : formatStatus(deps.records)),
     version: deps.version,
     manuallySealed: own.manuallySealed,
     ...kindsOf(deps),

@@ -20,6 +20,7 @@ import type { Admission } from '../cluster/admission.ts';
 import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
 import {
+  allowOwnFormat,
   ENGINE_FEATURES,
   type Feature,
   IMPORTED,
@@ -456,6 +457,8 @@ async function bootstrap(
   const { dataDir, join } = foundation.config;
   const caKey = await readCaKey(dataDir);
   if (caKey !== undefined) {
+    // No node can have joined before the CA's key is stored.
+    await allowOwnFormat(foundation.records);
     await admission.storeCaKey(caKey);
     // The founder's certificate already has these hosts. They are recorded for its next one.
     if (join !== undefined && join.hosts.length > 0)

@@ -112,7 +112,7 @@ it('after the first seal-wrapped mount, no older release starts with the data di
   };
   await writeIdentity(dataDir, identity);
   const config = { dataDir } as NodeConfig;
-  using _noting = noteFormatsInUse({ records, config, version: '2.0', log: quietLogger });
+  using _noting = noteFormatsInUse({ records, config, version: '2.0', log: quietLogger, end() {} });
   expect(await readIdentity(dataDir)).toEqual(identity);
   await wrapFirst();
   await vi.waitFor(async () => {

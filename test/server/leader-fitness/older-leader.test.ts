@@ -84,6 +84,12 @@ describe('a voter with a newer build than the leader', () => {
     expect(await watch(2 * MINUTE_MS)).toBe(1);
   });
 
+  it('leaves the older leader ten minutes once most voters have gone back', async () => {
+    const { watch } = node(report(3, OLD));
+    expect(await watch(9 * MINUTE_MS)).toBe(0);
+    expect(await watch(2 * MINUTE_MS)).toBe(1);
+  });
+
   it('defers to another such voter with a lower id, unless that is sealed', async () => {
     const third = node();
     third.self.node = 3;

@@ -42,6 +42,20 @@ export const operatorCommands: CommandTable = {
       request: () => ['GET', 'sys/key-status'],
     }),
   },
+  'operator finish-upgrade': {
+    about: 'allow the data format of the new release, which ends the way back',
+    operation: 'cluster.finishUpgrade',
+    refusal: () =>
+      'Cannot finish the upgrade without --yes: afterwards, the cluster cannot go back to a release with an older data format',
+    print: (cli, response) =>
+      cli.print({
+        document: response,
+        table: () =>
+          response.isChanged
+            ? `Finished the upgrade: the cluster now has data format ${response.dataFormat}\n`
+            : `Nothing to finish: data format ${response.dataFormat} is the newest of this release, and is already allowed\n`,
+      }),
+  },
   'operator step-down': {
     about: 'transfer leadership to another voter',
     flags: { '--to <node>': 'id or name of the node; default: the best follower' },

@@ -206,8 +206,10 @@ async function begin(
 ): Promise<void> {
   const { core } = deps;
   const plan = checkedPlan(deps, sent);
-  if (plan.dataFormat > deps.controls().dataFormat)
-    throw refused('it comes from a newer release; update this cluster first');
+  if (plan.dataFormat > deps.controls().dataFormat())
+    throw refused(
+      'it comes from a newer release; upgrade this cluster first, and run "strongroom operator finish-upgrade"',
+    );
   const unknown = plan.types.filter((type) => !core.engines.some((own) => own.type === type));
   if (unknown.length > 0) throw refused(`this cluster has no plug-in for ${unknown.join(', ')}`);
   if (plan.move !== undefined && plan.move.path !== arrival.path)

@@ -17,8 +17,8 @@ export interface ExportControls {
   isRootProof(answer: { readonly challenge: Uint8Array; readonly proof: Uint8Array }): boolean;
   /** Rejects a transfer unless all nodes support it. @throws StrongroomError `cluster.change-refused` */
   readonly prepareTransfers: (signal: Cancellation) => Promise<void>;
-  /** The newest format of stored records that this release knows. */
-  readonly dataFormat: number;
+  /** The newest format that this cluster may store. */
+  readonly dataFormat: () => number;
 }
 
 export interface ExportDeps {

@@ -175,7 +175,7 @@ function planOf(
     .flatMap((one) => [...one.mounts.values()])
     .filter((mount) => copy?.isCopyable(mount) ?? true);
   const common = {
-    dataFormat: controls().dataFormat,
+    dataFormat: controls().dataFormat(),
     types: [...new Set(mounts.map(({ type }) => type))],
     isSealWrapped: mounts.some(({ uuid }) => isSealWrapped(uuid)),
   };

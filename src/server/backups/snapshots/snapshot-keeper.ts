@@ -16,7 +16,12 @@ import { type Logger, quietLogger, quietMetrics } from '../../../lib/telemetry/i
 import { decodeLayout, LAYOUT_RECORD, SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import { openStore, type Store } from '../../../store/index.ts';
 import { bringsForeignRights, type Survival } from '../../../vault/index.ts';
-import { type Feature, MARKED_FEATURES } from '../../cluster/formats-in-use.ts';
+import {
+  ALLOWED_FORMAT_RECORD,
+  type Feature,
+  MARKED_FEATURES,
+  requireRestorable,
+} from '../../cluster/formats-in-use.ts';
 import { hasRecord, type SystemCommit, unchanged } from '../../cluster/system-records.ts';
 import { sealedRecords } from '../../keys/sealed-records.ts';
 import { READ_ONCE } from './read-once.ts';
@@ -257,6 +262,9 @@ export class SnapshotKeeper {
       if (view.get(systemKey(LAYOUT_RECORD)) === undefined) {
         throw invalid('it was taken before the cluster was initialised');
       }
+      using present = this.#options.store.view();
+      const format = systemKey(ALLOWED_FORMAT_RECORD);
+      requireRestorable(view.get(format), present.get(format));
       return { staged, clusterId, takenAtMs };
     } catch (error) {
       await staged[Symbol.asyncDispose]();

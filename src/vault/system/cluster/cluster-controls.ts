@@ -32,6 +32,7 @@ export interface ClusterControls {
   promote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   demote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   remove(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
+  finishUpgrade(context: CallContext): ReplyOf<typeof messages.finishUpgradeResponse>;
   stepDown(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
 }
 

@@ -130,6 +130,12 @@ export const memberRequest = message('ClusterMemberRequest', {
 
 export const changeResponse = message('ClusterChangeResponse', { revision, warnings });
 
+export const finishUpgradeResponse = {
+  revision,
+  dataFormat: { type: 'uint32', about: 'The newest data format that the cluster may now store' },
+  isChanged: { type: 'bool', about: 'False if that format was already allowed' },
+} as const satisfies MessageSpec;
+
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;
 
 /** A chunk of a snapshot, as it is streamed for both saving and restoring. */

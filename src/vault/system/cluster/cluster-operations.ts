@@ -91,6 +91,7 @@ function clusterOperations(cluster: ClusterControls): readonly Operation[] {
     ...joinOperations(cluster),
     ...memberOperations(cluster),
     hostOperation(cluster),
+    upgradeOperation(cluster),
     ...snapshotOperations(),
   ];
 }
@@ -194,6 +195,20 @@ function hostOperation(cluster: ClusterControls): Operation {
       at: 'leader',
       handle: (context, request) => cluster.allowHosts(context, request),
     },
+  });
+}
+
+function upgradeOperation(cluster: ClusterControls): Operation {
+  return defineOperation({
+    name: 'cluster.finishUpgrade',
+    summary: "Allows this release's data format, after which releases without it can't run",
+    pathTemplate: 'sys/cluster/finish-upgrade',
+    capability: 'update',
+    needsSudo: always,
+    rootNamespaceOnly: true,
+    request: {},
+    response: messages.finishUpgradeResponse,
+    run: { kind: 'node', at: 'leader', handle: (context) => cluster.finishUpgrade(context) },
   });
 }
 

@@ -47,6 +47,12 @@ export const sealStatusResponse = message('SealStatusResponse', {
   manuallySealed: { type: 'bool', about: 'Whether it was sealed by hand; restarts keep it sealed' },
   nodes: { type: { list: { message: node } }, about: 'The known nodes' },
   node: { type: 'uint64', about: 'The responding node' },
+  dataFormat: { type: 'uint32', about: 'The newest data format that the cluster may store' },
+  pendingDataFormat: {
+    type: 'uint32',
+    about:
+      'The format of this node\'s release, if it waits for "operator finish-upgrade"; otherwise 0',
+  },
   caKey: {
     type: 'string',
     about:

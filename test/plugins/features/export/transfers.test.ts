@@ -27,7 +27,7 @@ const start = () =>
         newAgreement: () => expect.unreachable(),
         isRootProof: () => true,
         prepareTransfers: () => Promise.resolve(),
-        dataFormat: 4,
+        dataFormat: () => 4,
       },
     },
   );
