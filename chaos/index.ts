@@ -8,6 +8,7 @@ export { type HsmLink, HsmServer, missingForHsmLink } from './environments/proce
 export { LocalCluster, type LocalClusterOptions } from './environments/processes/local-cluster.ts';
 export { Loopback } from './environments/processes/loopback.ts';
 export { NodeProcess } from './environments/processes/node-process.ts';
+export { otherBuild } from './environments/processes/other-build.ts';
 export { ChaosPlugins, pluginsOfNodes } from './environments/processes/plugins.ts';
 export type { Site } from './environments/processes/site.ts';
 export { TcpProxy } from './environments/processes/tcp-proxy.ts';

@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { hasOutside } from '../harness/outside.ts';
+import { hasKnot } from '../harness/servers/knot.ts';
+import { hasPebble } from '../harness/servers/pebble.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { buildRelease } from './build-release.ts';
 import { checkoutFacts } from './interfaces/index.ts';
@@ -23,9 +25,9 @@ if (!/^[0-9a-f]{7,40}$/.test(commit) || more.length > 0)
 if (!isBefore(commit, 'HEAD')) refuse(`Cannot add ${commit}: it is not in the history of HEAD`);
 if (last !== undefined && isBefore(commit, last))
   refuse(`Cannot add ${commit}: it is not newer than the last release, ${last}`);
-if (!softHsmInstalled || !hasOutside)
+if (!softHsmInstalled || !hasOutside || !hasKnot || !hasPebble)
   refuse(
-    'Cannot record a release without SoftHSM, PostgreSQL and OpenLDAP: run "npm test" as root',
+    'Cannot record a release without SoftHSM, PostgreSQL, OpenLDAP, Knot and Pebble: run "npm test" as root',
   );
 
 // No node may ask the metadata service of this machine.
@@ -42,10 +44,11 @@ try {
 
 async function add(root: string): Promise<void> {
   const offered = await checkoutFacts(root);
-  const { recording, files, facts, refused } = await record(root, offered);
+  const { recording, statuses, files, facts, refused } = await record(root, offered);
   mkdirSync(recordedFile(commit, ''), { recursive: true });
   pack('interfaces.json', JSON.stringify({ checkout: offered, node: facts }, undefined, 1));
   pack('answers.json', JSON.stringify(recording, undefined, 1));
+  pack('statuses.json', JSON.stringify(statuses));
   pack('node.tar', files);
   const protocol = resolve(recordedFile(commit, 'protocol.binpb.gz'));
   execFileSync(

@@ -15,6 +15,11 @@ const EXCEPTIONS: readonly Difference[] = [
     what: /^RPC "PutEntityAlias(?:ById)?" on service "IdentityService" changed request type from "strongroom.v1.AliasPutRequest" to "strongroom.v1.EntityAliasPutRequest"\.$/,
   },
   {
+    // The warning that nothing was revoked or deleted is in the body, where clients look for it.
+    releases: ['7405ab97'],
+    what: /^(?:POST sys\/leases\/revoke-(?:prefix|force)|DELETE authority\/eab)\/.+: status was 204, is 200$/,
+  },
+  {
     // A join token admits a node to the cluster, so it expires after ten minutes instead of an hour.
     releases: ['e124c21'],
     what: /^command strongroom operator members join-token --ttl: lost default:3600000$/,
@@ -35,6 +40,8 @@ const CORRECTIONS: readonly Difference[] = [
     releases: ['7405ab97'],
     what: /^(?:awscredentials\.getRoot|GET awscredentials\/config\/root) \S*\.username_?[tT]emplate: was "", is/,
   },
+  // Vault and all other releases answer 204, which some clients require.
+  { releases: ['0b370333e'], what: /^DELETE plain\/\S+ as root: status was 200, is 204$/ },
   // The route still accepts it, which a test of its own checks. The OpenAPI document has one name for each field.
   { releases: ['5e6bb191'], what: /^route POST \/sys\/audit-hash: lost value$/ },
   // The schema named a default that was never enforced. A slot without the field still takes the best mechanism.

@@ -9,12 +9,13 @@ import { inProcess } from './in-process.ts';
 import { expectOldPrograms } from './old-programs/index.ts';
 import { RecordedNode } from './recording/recorded-node.ts';
 import { recordingOf, replay } from './recording/recording.ts';
+import { changedStatuses } from './recording/statuses.ts';
 import { releases } from './releases.ts';
 
 const CONFIGS = 'test/promises/files/configs';
 
 test.runIf(softHsmInstalled).each(releases)(
-  'commands and requests for release %s fill a new vault, and answer in the same form',
+  'commands and requests for release %s fill a new vault, and answer in the same form and with the same status',
   async (release) => {
     await using node = await RecordedNode.prepare({
       root: '.',
@@ -24,6 +25,7 @@ test.runIf(softHsmInstalled).each(releases)(
     await node.found();
     const differences = await replay(recordingOf(release).filled, node, true);
     expect(withoutExceptions(release, differences)).toEqual([]);
+    expect(withoutExceptions(release, await changedStatuses(release, node))).toEqual([]);
   },
 );
 

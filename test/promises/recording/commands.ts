@@ -7,9 +7,7 @@ path "secret/data/team/*" {
 path "secret/metadata/team/*" { capabilities = ["list"] }
 `;
 
-/**
- * Commands that fill a vault. They only use flags and forms of the first release.
- */
+/** Commands that fill a vault. */
 export const fillingCommands: readonly Step[] = [
   run('kv put secret/team/db user=app password=-', { input: 's3cret' }),
   run('kv put --cas 1 secret/team/db -', { input: '{"user":"app","password":"n3w","port":5432}' }),
@@ -54,6 +52,12 @@ export const fillingCommands: readonly Step[] = [
   run('--namespace acme/lab secrets enable --path secret kv'),
   run('--namespace acme/lab kv put secret/db password=of-the-lab'),
   run('--namespace acme policy write reader -', { input: policy }),
+  run('kv put secret/shared/db host=db1 password=linked'),
+  run('kv put secret/shop/api port=8080'),
+  run('kv allow-link secret/shared/db secret/shop/api --fields host'),
+  run('kv link secret/shop/api db_host=shared/db#host'),
+  run('policy write revised -', { input: policy }),
+  run('policy write revised -', { input: 'path "secret/data/shop/*" { capabilities = ["read"] }' }),
   run('operator rotate keyring'),
   run('kv put secret/team/late epoch=2'),
   run('operator rotate root'),
@@ -79,6 +83,10 @@ export const readingCommands: readonly Step[] = [
   run('kv metadata get secret/team/gone'),
   run('kv config get secret'),
   run('kv get -m apps/kv web/session'),
+  run('kv get secret/shop/api'),
+  run('kv links secret/shop/api'),
+  run('kv links secret/shared/db'),
+  run('policy history revised'),
   run('secrets list'),
   run('policy read reader'),
   run('policy list'),

@@ -1,21 +1,26 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { startOutside } from '../../harness/outside.ts';
-import { programIn } from '../build-release.ts';
-import type { RunOne } from '../in-process.ts';
+import { startKnot } from '../../harness/servers/knot.ts';
+import { startPebble } from '../../harness/servers/pebble.ts';
+import { inProcess, type RunOne } from '../in-process.ts';
 import { type Facts, nodeFacts } from '../interfaces/index.ts';
+import { importFrom } from '../releases.ts';
 import { fillingCommands, readingCommands } from './commands.ts';
+import { installPlugin, storeMarkedFeatures } from './marked-features.ts';
 import { storeObjects } from './objects.ts';
 import { RecordedNode } from './recorded-node.ts';
 import { type Exchange, LAST_WRITE, type Recording } from './recording.ts';
 import { fillingRequests, fillingRequestsWithServers, usingRequests } from './requests.ts';
+import { recordStatuses, type Statuses } from './statuses.ts';
 import { type Answer, command, hasSucceeded, nameOf, type Step } from './steps.ts';
 import { inCommon } from './still-fits.ts';
 
 export interface Recorded {
   readonly recording: Recording;
+  readonly statuses: Statuses;
   /** An archive of the node's data directory, HSM token, audit log and backups. */
   readonly files: Uint8Array;
   /** The facts that only a running node shows. */
@@ -35,10 +40,13 @@ const LATER_MS = 200_000;
  */
 export async function record(root: string, offered: Facts): Promise<Recorded> {
   const hsm = 'configuration .hsms' in offered ? 'seal and engines' : 'seal';
-  const options = { root, runOne: asProcess(programIn(root)), hsm } as const;
+  const options = { root, runOne: await commandLineOf(root), hsm } as const;
   // These servers stay until the end, because a node may contact them whenever it runs.
   await using outside = await startOutside();
+  await using knot = await startKnot();
+  await using pebble = await startPebble(knot.address);
   await using node = await RecordedNode.prepare(options);
+  installPlugin(node);
   const shares = await node.found();
 
   const refused: string[] = [];
@@ -55,17 +63,18 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
   const filled = await fill(...fillingCommands, ...fillingRequests);
   const reads = await storeObjects(new Map(outside.places), node.kept, fill);
   await fill(...fillingRequestsWithServers);
+  const marked = await storeMarkedFeatures(node, shares, { options, knot, pebble });
   const backups = await backUp(node, offered);
   await node.process.stop('SIGKILL');
 
   const { folder: _, ...kept } = Object.fromEntries(node.kept);
-  const names = ['data', 'softhsm', 'pin', 'audit.log', ...backups];
+  const names = ['data', 'softhsm', 'pin', 'plugins', 'audit.log', ...backups];
   // The reserve only occupies space for when the disk is full, and a node creates it again.
   const files = execFileSync('tar', ['-cC', node.folder, '--exclude=data/reserve', ...names], {
     maxBuffer: 2 ** 28,
   });
   const atMs = Date.now();
-  const steps = [...readingCommands, ...reads, ...usingRequests].filter(
+  const steps = [...readingCommands, ...reads, ...marked, ...usingRequests].filter(
     (step) => !('http' in step) || hasHttp(offered),
   );
   const read = async (startMs: number) => {
@@ -83,7 +92,8 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     return { step, answer: inCommon(answer, second.answers[at]) as Answer };
   });
   const recording = { atMs, hsm, shares, kept, backups, filled, read: exchanges } as const;
-  return { recording, files, facts: first.facts, refused };
+  const statuses = await recordStatuses({ ...options, hsm: 'seal' }, filled, first.facts);
+  return { recording, statuses, files, facts: first.facts, refused };
 }
 
 const hasHttp = (offered: Facts) => 'command vault status' in offered;
@@ -110,13 +120,11 @@ async function backUp(node: RecordedNode, offered: Facts): Promise<readonly stri
   return ['backup.snap', ...(isScheduled ? ['backups'] : [])];
 }
 
-function asProcess(program: string): RunOne {
-  return (args, input, environment) =>
-    new Promise((done) => {
-      const env = { PATH: process.env['PATH'], ...environment };
-      const child = execFile(process.execPath, [program, ...args], { env }, (error, out, failure) =>
-        done({ status: error === null ? 0 : Number(error.code), text: out === '' ? failure : out }),
-      );
-      child.stdin?.on('error', () => {}).end(input);
-    });
+/** The command line of a release, in this process, because starting it for each step takes minutes. */
+async function commandLineOf(root: string): Promise<RunOne> {
+  type Cli = NonNullable<Parameters<typeof inProcess>[1]>;
+  const { runCli } = await importFrom<Cli>(root, 'src/cli/index.ts');
+  const { runVault } = await importFrom<Cli>(root, 'src/cli/vault-compat/run-vault.ts');
+  const { processIo } = await importFrom<Cli>(root, 'src/cli/process-io.ts');
+  return inProcess({}, { runCli, runVault, processIo });
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeProcess } from '../../../chaos/index.ts';
@@ -76,6 +76,8 @@ export class RecordedNode implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
+    const plugins = { folder: join(this.folder, 'plugins') };
+    if (existsSync(plugins.folder)) this.process.configure({ ...this.process.config, plugins });
     await this.process.start();
     if (this.#ways !== undefined) return;
     const { root, runOne } = this.#options;

@@ -4,7 +4,7 @@ const text = btoa('a message');
 const keep = (name: string, field: string) => ({ keep: { [name]: field } });
 const mount = (path: string, type: string, more = {}) =>
   http(`POST sys/mounts/${path}`, { type, ...more });
-const keyTypes = ['aes256-gcm96', 'chacha20-poly1305', 'ed25519', 'ecdsa-p256'];
+const keyTypes = ['aes256-gcm96', 'chacha20-poly1305', 'ed25519', 'ecdsa-p256', 'mldsa-44'];
 
 /** Requests of a program for the HTTP API that fill a vault. They need no other server. */
 export const fillingRequests: readonly Step[] = [
@@ -52,6 +52,7 @@ export const fillingRequests: readonly Step[] = [
     keep('chacha', 'data.ciphertext'),
   ),
   http('POST crypto/sign/ecdsa-p256', { input: text }, keep('signature', 'data.signature')),
+  http('POST crypto/sign/mldsa-44', { input: text }, keep('mldsa', 'data.signature')),
   http('POST crypto/keys/aes256-gcm96/rotate', {}),
 
   mount('authority', 'pki', { config: { max_lease_ttl: '87600h' } }),
@@ -89,6 +90,13 @@ export const fillingRequestsWithServers: readonly Step[] = [
     creation_statements: `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`,
     default_ttl: '24h',
   }),
+  http('POST database/config/reports', {
+    plugin_name: 'mongodb-database-plugin',
+    connection_url: 'mongodb://{{username}}:{{password}}@127.0.0.1:1/admin',
+    username: 'vault',
+    password: 'never used',
+    verify_connection: false,
+  }),
   http('GET database/creds/dynamic', undefined, keep('databaseLease', 'lease_id')),
   http('GET directory/creds/mine', undefined, keep('directoryLease', 'lease_id')),
   http('POST directory/library/mine/check-out', {}, keep('libraryLease', 'lease_id')),
@@ -119,6 +127,7 @@ export const usingRequests: readonly Step[] = [
     http('PUT sys/leases/lookup', { lease_id: `{${name}Lease}` }),
   ),
   http('GET database/roles/dynamic'),
+  http('GET database/config/reports'),
   http('GET sys/health', undefined, { ofTheMoment: true }),
   http('GET sys/seal-status', undefined, { ofTheMoment: true }),
   http('POST sys/wrapping/unwrap', { token: '{wrapped}' }),
@@ -126,10 +135,13 @@ export const usingRequests: readonly Step[] = [
   http('POST auth/apps/login', { role_id: '{roleId}', secret_id: '{secretId}' }),
   http('POST auth/people/login/ana', { password: 'correct horse' }),
   http('POST auth/people/login/ana', { password: 'wrong' }, { isRefused: true }),
+  http('POST shop/eu/auth/people/login/cy', { password: 'correct horse größe' }),
   http('POST crypto/decrypt/aes256-gcm96', { ciphertext: '{aes}' }),
   http('POST crypto/decrypt/chacha20-poly1305', { ciphertext: '{chacha}' }),
   http('POST crypto/encrypt/derived', { plaintext: text, context: text }),
   http('POST crypto/verify/ecdsa-p256', { input: text, signature: '{signature}' }),
+  http('POST crypto/verify/mldsa-44', { input: text, signature: '{mldsa}' }),
+  http('POST crypto/sign/mldsa-44', { input: text }),
   http('POST crypto/sign/ed25519', { input: text }),
   http('POST crypto/hmac/aes256-gcm96', { input: text }),
   http('POST crypto/sign/managed', { input: text }),

@@ -86,7 +86,12 @@ async function send(step: Step, kept: ReadonlyMap<string, string>, ways: Ways): 
     const [, wrapTtl] = /#wrap=(\w+)/.exec(path) ?? [];
     const answer = await fetch(`http://${ways.address}/v1/${path}`, {
       method,
-      headers: { 'x-vault-token': token, ...(wrapTtl && { 'x-vault-wrap-ttl': wrapTtl }) },
+      redirect: 'manual',
+      headers: {
+        'x-vault-token': token,
+        ...(method === 'PATCH' && { 'content-type': 'application/merge-patch+json' }),
+        ...(wrapTtl && { 'x-vault-wrap-ttl': wrapTtl }),
+      },
       body:
         JSON.stringify(step.body, (_, one) => (typeof one === 'string' ? fill(one) : one)) ?? null,
     });

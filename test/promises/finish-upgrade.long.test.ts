@@ -1,0 +1,98 @@
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { otherBuild } from '../../chaos/index.ts';
+import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
+import { TestCluster } from '../harness/cluster.ts';
+import { strongroom } from '../harness/command.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { programIn } from './build-release.ts';
+import { restartWith } from './restart-with.ts';
+
+const NEXT_FORMAT = DATA_FORMAT + 1;
+const present = programIn('.');
+const NEW_FEATURE = 'transit create firmware --type mldsa-44';
+const FINISH = 'operator finish-upgrade --yes';
+
+/** A copy of this build with the next version and the next format, which ML-DSA keys need there. */
+async function nextRelease(): Promise<string> {
+  const folder = temporaryFolder();
+  const program = await otherBuild(folder);
+  for (const file of globSync(join(folder, '*/dist/**/*.js'))) {
+    const text = readFileSync(file, 'utf8');
+    const changed = text.replace(/\b(DATA_FORMAT|NEW_KEYS_FORMAT)=\d+/g, `$1=${NEXT_FORMAT}`);
+    if (changed !== text) writeFileSync(file, changed);
+  }
+  return program;
+}
+
+function operatorOf(cluster: TestCluster) {
+  const run = (line: string) => strongroom(cluster, line.split(' '));
+  return {
+    async ok(line: string) {
+      const { status, out, err } = await run(line);
+      expect(status, err).toBe(0);
+      return out;
+    },
+    async refused(line: string) {
+      const { status, err } = await run(line);
+      expect(status).not.toBe(0);
+      return err;
+    },
+    doctor: async () => (await run('doctor --day 0')).out,
+  };
+}
+
+test('an upgraded cluster stores a new format only after the upgrade is finished, and can go back until then', async () => {
+  const next = await nextRelease();
+  await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'] });
+  const { ok, refused, doctor } = operatorOf(cluster);
+  const [voter, replica] = [cluster.node(1), cluster.node(2)];
+  const older = join(cluster.folder, 'older.snap');
+  const newer = join(cluster.folder, 'newer.snap');
+  {
+    // A new cluster needs no step.
+    await using fresh = await TestCluster.start({ voters: 1, program: next });
+    for (const line of ['secrets enable transit', NEW_FEATURE, `operator snapshot save ${newer}`])
+      await operatorOf(fresh).ok(line);
+  }
+  const restoreNewer = `operator snapshot restore --yes --foreign ${newer}`;
+  await ok('secrets enable transit');
+  expect(await ok(FINISH)).toContain('Nothing to finish');
+  expect(await refused(restoreNewer)).toContain(`knows formats up to ${DATA_FORMAT}`);
+
+  await restartWith(cluster, replica, next);
+  expect(await refused(FINISH)).toContain('an older release: 1 (');
+  await restartWith(cluster, voter, next);
+  for (const line of [NEW_FEATURE, restoreNewer])
+    expect(await refused(line)).toMatch(/needs data format .+ operator finish-upgrade/);
+  expect(await ok('status')).toMatch(/upgrade +not finished/);
+  expect(await doctor()).toMatch(/TROUBLE +An upgrade is not finished/);
+  await ok(`operator snapshot save ${older}`);
+
+  // The previous release still joins, and starts on the data of a node that has led.
+  await replica.stop();
+  expect(await refused(FINISH)).toContain('2 (unreachable)');
+  replica.useProgram(present);
+  await cluster.replace(replica);
+  await restartWith(cluster, voter, present);
+
+  for (const node of [replica, voter]) await restartWith(cluster, node, next);
+  expect(await refused('operator finish-upgrade')).toContain('--yes');
+  expect(await ok(FINISH)).toContain(`now has data format ${NEXT_FORMAT}`);
+  // A snapshot from before does not undo it.
+  await ok(`operator snapshot restore --yes ${older}`);
+  await ok(NEW_FEATURE);
+  await cluster.untilSettled();
+  expect(await doctor()).toMatch(/ok +No data format waits/);
+
+  await expect(restartWith(cluster, replica, present)).rejects.toThrow(`in format ${NEXT_FORMAT}`);
+  // A node that was stopped before it could mark its directory finds the format in its state.
+  writeFileSync(join(replica.dataDir, 'format.json'), '{"version":1,"program":"old"}');
+  await replica.start().catch(() => undefined);
+  await expect.poll(() => replica.running).toBe(false);
+  expect(await replica.log()).toContain('Cannot run in this cluster');
+  await expect(cluster.replace(replica)).rejects.toThrow(
+    `the cluster has data format ${NEXT_FORMAT}`,
+  );
+});
