@@ -18,7 +18,8 @@ export const switchRegion = defineFault({
   async inject({ cluster, id, parameters: { region }, undo }) {
     const client = await cluster.client();
     const before = await client.call('cluster.status', {});
-    const previousLeader = before.members.find(({ role }) => role === 'leader')?.region ?? '';
+    const previousLeader = before.members.find(({ role }) => role === 'leader')?.region;
+    if (previousLeader === undefined) throw new Error('No leader to hand over');
     const move = async (to: string) => {
       const deadline = cluster.clock.monotonicMs() + TAKEN_MS;
       for (;;) {

@@ -115,7 +115,7 @@ export class LocalCluster implements AsyncDisposable {
 
   /** The API addresses of all current members. */
   get addresses(): readonly string[] {
-    return this.#members.map((node) => node.ready.apiAddress);
+    return this.#members.filter((node) => node.wasReady).map((node) => node.ready.apiAddress);
   }
 
   get #members(): readonly NodeProcess[] {
@@ -180,7 +180,7 @@ export class LocalCluster implements AsyncDisposable {
 
   async #invite(node: NodeProcess, { kind, region }: Placement): Promise<void> {
     const { name, tokenFile } = node;
-    const others = this.#members.filter((one) => one !== node && one.running);
+    const others = this.#members.filter((one) => one !== node && one.running && one.wasReady);
     await using client = await this.client({
       addresses: others.map((one) => one.ready.apiAddress),
     });

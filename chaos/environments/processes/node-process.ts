@@ -88,6 +88,10 @@ export class NodeProcess implements NodeFiles {
     return this.#ready;
   }
 
+  get wasReady(): boolean {
+    return this.#ready !== undefined;
+  }
+
   get pid(): number {
     const pid = this.#launched?.pid;
     if (pid === undefined) throw new Error(`Node ${this.name} is not running`);
