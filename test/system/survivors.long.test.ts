@@ -1,3 +1,5 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Consistency } from '../../src/lib/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
@@ -91,4 +93,18 @@ test('two voters of four both vote again, although they have restarted without a
   expect(await writeOff(cluster, next)).toMatchObject({ voters: [3, 4] });
   expect(await insist(() => readAt(cluster, 3), 'n3 serves')).toEqual({ value: 'kept' });
   await spread(cluster, 'after', 4, 3);
+});
+
+test('a write that only a replica still has survives, and the last voter follows that replica', async () => {
+  await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
+  await cluster.node(3).stop();
+  await spread(cluster, 'kept', 1, 4);
+  await Promise.all([1, 2].map((node) => cluster.node(node).stop('SIGKILL')));
+  // A request of a process that has died since must not make the voter go on alone.
+  const note = { gone: [1, 2], process: 'an earlier one' };
+  await writeFile(join(cluster.node(3).dataDir, 'sole-voter.json'), JSON.stringify(note));
+  await cluster.node(3).start();
+  await expect.poll(async () => (await recover(cluster, 3)).text).toContain('has more data');
+  expect(await writeOff(cluster, 4)).toMatchObject({ voters: [3, 4] });
+  expect(await insist(() => readAt(cluster, 3), 'n3 serves')).toEqual({ value: 'kept' });
 });

@@ -52,9 +52,12 @@ export class KnownRecoveries {
 
   constructor(deps: KnownRecoveriesDeps) {
     this.#deps = deps;
-    this.#stored = readRecoveries(deps.records);
+    // A source that sent a recovery beyond its own state must not make this node refuse all honest ones.
+    const read = () =>
+      readRecoveries(deps.records).filter((one) => one.firstRevision <= deps.store.revision);
+    this.#stored = read();
     deps.records.onChange(RECOVERIES_RECORD, () => {
-      this.#stored = readRecoveries(deps.records);
+      this.#stored = read();
       if (!this.isPending || deps.store.revision < this.firstRevision) return;
       this.#notice = undefined;
       deps.members.override(undefined);

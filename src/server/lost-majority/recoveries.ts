@@ -49,9 +49,12 @@ export function firstRevisionOf(recoveries: Recoveries): number {
   return recoveries.at(-1)?.firstRevision ?? 0;
 }
 
-/** The revision at which a recovery continues: at least half a billion after `revision`. */
-export function jumpFrom(revision: number): number {
-  return (Math.round(revision / JUMP_REVISIONS) + 1) * JUMP_REVISIONS;
+/**
+ * The revision at which a recovery continues: at least half a billion after `revision`. It depends on the node, so that
+ * two recoveries from the same history that miss each other do not use the same revisions.
+ */
+export function jumpFrom(revision: number, node: number): number {
+  return (Math.round(revision / JUMP_REVISIONS) + node) * JUMP_REVISIONS;
 }
 
 /** The last revision before `revision` that survived; undefined if no recovery gave up `revision`. */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -18,10 +19,16 @@ import { firstRevisionOf, jumpFrom, RECOVERIES_RECORD, recoveriesSchema } from '
 /** Nodes that joined in the lost writes have valid certificates. Their ids are skipped, and so count as removed. */
 const NODE_IDS_SKIPPED = 100;
 
+const THIS_PROCESS = randomUUID();
+
 const noteSchema = z.object({
   gone: z.array(z.number().int().positive()),
   /** The recoveries that the node knew of, including those that had not reached its state. */
   earlier: recoveriesSchema.default([]),
+  /** The process that the operator asked. Absent once the recovery has begun to change the disk. */
+  process: z.string().optional(),
+  /** The revision of the state at that beginning. */
+  begunAt: z.number().optional(),
 });
 type Note = z.infer<typeof noteSchema>;
 const noteFile = (dataDir: string) => join(dataDir, 'sole-voter.json');
@@ -39,8 +46,12 @@ interface SoleVoterOptions {
   readonly log: Logger;
 }
 
-/** Requests that a node becomes the only voter at its next start. */
-export async function wantSoleVoter(dataDir: string, note: Note): Promise<void> {
+/** Requests that a node becomes the only voter when it restarts in this process. */
+export function wantSoleVoter(dataDir: string, note: Note): Promise<void> {
+  return writeNote(dataDir, { ...note, process: THIS_PROCESS });
+}
+
+async function writeNote(dataDir: string, note: Note): Promise<void> {
   await writeAtomically(noteFile(dataDir), `${JSON.stringify(note)}\n`, 0o600);
 }
 
@@ -54,7 +65,13 @@ export async function becomeSoleVoter(options: SoleVoterOptions): Promise<boolea
   const { dataDir, store, records } = options;
   const note = await readNote(dataDir);
   if (note === undefined) return false;
-  const { removed } = store.applied().membership;
+  const { voters, removed } = store.applied().membership;
+  // The other voters may have come back while this one was down, so the operator has to decide again.
+  const isOutdated = note.process !== undefined && note.process !== THIS_PROCESS;
+  if (isOutdated && voters.includes(options.identity.node as NodeId)) {
+    await forgetSoleVoter(dataDir);
+    return false;
+  }
   const isOut = (node: number) =>
     removed.includes(node as NodeId) && records.get(noticeRecord(node)) !== undefined;
   // After a crash, the note may be there although the state has the recovery.
@@ -73,20 +90,25 @@ async function readNote(dataDir: string): Promise<Note | undefined> {
 }
 
 /** Stores the first entry of the new history: see `recoveries.ts`. */
-async function beginHistory(options: SoleVoterOptions, { gone, earlier }: Note): Promise<void> {
+async function beginHistory(
+  options: SoleVoterOptions,
+  { gone, earlier, begunAt }: Note,
+): Promise<void> {
   const { identity, groupId, store, records, members, clock, log } = options;
   const node = identity.node as NodeId;
   const self = members.get(node);
   const missed = earlier.filter(({ firstRevision }) => firstRevision > store.revision);
   const lost = [...gone, ...missed.flatMap((recovery) => recovery.gone)];
+  await writeNote(options.dataDir, { gone, earlier, begunAt: begunAt ?? store.revision });
   const { committed, term, membership } = await makeSoleVoter({
     ...options,
     identity: { clusterId: identity.clusterId, groupId, node },
     stateMachine: store,
     gone: lost as NodeId[],
   });
-  const index = jumpFrom(Math.max(store.revision, firstRevisionOf(earlier))) as LogIndex;
-  const recovery = { node, forkRevision: committed, firstRevision: index, gone };
+  const index = jumpFrom(Math.max(store.revision, firstRevisionOf(earlier)), node) as LogIndex;
+  // An attempt that crashed may have applied entries that were never committed.
+  const recovery = { node, forkRevision: begunAt ?? committed, firstRevision: index, gone };
   const changes = new Map<string, Uint8Array | undefined>();
   changes.set(RECOVERIES_RECORD, encodeJson([...earlier, recovery]));
   if (self !== undefined) changes.set(memberRecord(node), encodeMember({ ...self, kind: 'voter' }));

@@ -32,7 +32,7 @@ export interface Surveyed {
 
 /** The nodes that are left of a cluster, and whether they can continue without the others. */
 export interface Survey {
-  /** Every voter. If none of them answers, also the other nodes that do. */
+  /** Every voter, and this node if there is no leader. If no voter answers, also the other nodes that do. */
   readonly nodes: readonly Surveyed[];
   /** The members that are not in `nodes`. */
   readonly others: readonly Surveyed[];
@@ -61,7 +61,10 @@ export function survey(
     leader === 0
       ? whyNot(self, left, voters.length, others, reports)
       : `node ${leader} is the leader: remove the others with strongroom operator members remove`;
-  const nodes = left.length === 0 ? [...voters, ...others] : voters;
+  const nodes =
+    left.length === 0
+      ? [...voters, ...others]
+      : [...voters, ...others.filter(({ node }) => node === self && leader === 0)];
   return { nodes, others: rest.filter((one) => !nodes.includes(one)), leader, refusal };
 }
 
@@ -99,8 +102,10 @@ function whyNot(
   if (left.length > voters / 2) {
     return `${left.length} of ${voters} voters are reachable, which is a majority: they elect a leader by themselves`;
   }
-  const own = (left.length > 0 ? left : others).find(({ node }) => node === self);
-  if (own === undefined) {
+  const survivors = [...left, ...others];
+  const own = survivors.find(({ node }) => node === self);
+  // A node without a vote continues only if it has the last copy of a write, because a recovery replaces all other states.
+  if (own === undefined || !(left.includes(own) || left.every((voter) => knowsMore(own, voter)))) {
     return `it has no vote, and voters are left: run this on ${left.map(named).join(' or ')}`;
   }
   const forgetful = left.find(({ node }) => reports.get(node)?.role === 'recovering');
@@ -110,13 +115,17 @@ function whyNot(
   if (forgetful !== undefined) {
     return `${named(forgetful)} has lost its disk and cannot vote: stop it, and it counts as lost`;
   }
-  const ahead = (left.length > 0 ? left : others).find((candidate) => knowsMore(candidate, own));
+  const rebuilding = left.find(({ node }) => reports.get(node)?.role === 'rebuilding');
+  if (rebuilding !== undefined) {
+    return `${named(rebuilding)} is rebuilding its state, and its log may have more data: wait for it, or stop it, and it counts as lost`;
+  }
+  const ahead = survivors.find((candidate) => knowsMore(candidate, own));
   return ahead && `${named(ahead)} has more data: run this there`;
 }
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;
 
-/** Compares logs (Raft 5.4.1). A read replica reports no term. */
+/** Compares logs (Raft 5.4.1). A read replica of an earlier release reports no term. */
 function knowsMore(one: Surveyed, other: Surveyed): boolean {
   if (one.logTerm === other.logTerm || one.logTerm === 0 || other.logTerm === 0) {
     return one.logIndex > other.logIndex;

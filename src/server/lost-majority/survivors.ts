@@ -38,15 +38,10 @@ export class Survivors {
    * votes back as soon as they have its state.
    *
    * @param gone has to name exactly the nodes that do not answer, so that the caller knows which ones they give up.
-   * @returns the remaining voters; none if all were lost.
    * @throws StrongroomError `auth.permission-denied`, `cluster.change-refused`
    */
-  async writeOff(
-    controlKey: string,
-    gone: readonly number[],
-    signal: Cancellation,
-  ): Promise<readonly number[]> {
-    const { cluster, becomeSoleVoter, log } = this.#options;
+  async writeOff(controlKey: string, gone: readonly number[], signal: Cancellation): Promise<void> {
+    const { becomeSoleVoter, log } = this.#options;
     const { nodes, refusal } = await this.survey(controlKey, signal);
     if (refusal !== undefined) throw refused(refusal);
     const silent = nodes.filter(({ answers }) => !answers).map(({ node }) => node);
@@ -57,7 +52,6 @@ export class Survivors {
     }
     log.warn({ gone: silent }, 'Continuing without voters that were declared permanently lost');
     await becomeSoleVoter(silent);
-    return cluster().voters.filter((node) => !silent.includes(node));
   }
 }
 

@@ -83,8 +83,9 @@ export function createRecoveryControls(deps: {
       };
     },
     async writeOff({ signal }, { controlKey, nodes }) {
-      const voters = await deps.survivors.writeOff(controlKey, nodes, signal);
-      return { voters: [...voters] };
+      await deps.survivors.writeOff(controlKey, nodes, signal);
+      // Clients take any voter here as a sign that the recovery is complete, but the node has yet to restart.
+      return { voters: [] };
     },
   };
 }

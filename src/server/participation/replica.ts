@@ -51,7 +51,10 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     onFailed: (because) => failed.resolve({ because }),
   });
   keys.onChange(() => follower.recheck());
-  options.recoveries.onNotice(() => follower.recheck());
+  options.recoveries.onNotice(() => {
+    follower.freshness.forget();
+    follower.recheck();
+  });
   // All followers of this replica share one request to its own source.
   const rounds = new SharedRound(() => follower.readIndex(AbortSignal.timeout(READ_INDEX_MS)));
   const readIndex = (signal: Cancellation) => rounds.join(signal);

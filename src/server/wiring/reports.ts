@@ -47,7 +47,7 @@ export function reportOf(
       dataFormat: DATA_FORMAT,
       ...(sourceDateMs === undefined ? {} : { sourceDateMs }),
       isSealWrapClosed: seal.sealWrapState() === 'closed',
-      logTerm: log?.lastTerm ?? 0,
+      logTerm: log?.lastTerm ?? foundation.store.applied().term,
       logIndex: log?.lastIndex ?? 0,
       completeAtMs: Number.isFinite(position.completeAgoMs)
         ? Math.round(clock.wallMs() - position.completeAgoMs)

@@ -21,7 +21,7 @@ export function openSurvivors(
     }),
     async becomeSoleVoter(gone) {
       await wantSoleVoter(config.dataDir, { gone, earlier: recoveries.all });
-      await changeKindTo('voter', config.dataDir, identity);
+      if (identity.kind !== 'voter') await changeKindTo('voter', config.dataDir, identity);
       // The caller gets the response before the API closes.
       clock.after(ANSWERED_MS, () => end(new PlannedRestart('it continues as the only voter')));
     },

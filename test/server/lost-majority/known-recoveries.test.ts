@@ -72,5 +72,6 @@ test('exactly the revisions between a fork and its jump are lost', () => {
   const revisions = [70, 71, 1e9 - 1, 1e9, 1e9 + 5, 1e9 + 6, 2e9];
   const lost = revisions.filter((revision) => forkBefore([first, second], revision) !== undefined);
   expect(lost).toEqual([71, 1e9 - 1, 1e9 + 6]);
-  expect([70, 1e9 - 1, 1e9].map(jumpFrom)).toEqual([1e9, 2e9, 2e9]);
+  expect([70, 1e9 - 1, 1e9].map((revision) => jumpFrom(revision, 1))).toEqual([1e9, 2e9, 2e9]);
+  expect(jumpFrom(70, 3)).toBe(3e9);
 });

@@ -42,7 +42,7 @@ const five = { 1: 'voter', 2: 'voter', 3: 'voter', 4: 'voter', 5: 'voter' } as c
 
 describe('the other voters may be written off by', () => {
   test('the last voter', () => {
-    const found = look(3, three, { 3: { index: 9 }, 4: { index: 12 } });
+    const found = look(3, three, { 3: { index: 9 }, 4: { index: 9 } });
     expect(found.refusal).toBeUndefined();
     expect(found.nodes.map(({ node, answers }) => [node, answers])).toEqual([
       [1, false],
@@ -66,10 +66,21 @@ describe('the other voters may be written off by', () => {
     expect(look(4, five, { 4: { index: 21 }, 5: { index: 21 } }).refusal).toBeUndefined();
   });
 
-  test('a read replica only if no voter is left, and then the one with the most data', () => {
+  test('a read replica that has writes which the last voter lacks', () => {
+    const answers = { 3: { index: 9 }, 4: { index: 12 } };
+    expect(look(3, three, answers).refusal).toContain('node 4 (n4, n4:1) has more data');
+    expect(look(4, three, answers).refusal).toBeUndefined();
+  });
+
+  test('nobody while a voter cannot say how long its log is', () => {
+    const answers = { 4: { index: 9 }, 5: { index: 0, role: 'rebuilding' } };
+    expect(look(4, five, answers).refusal).toContain('is rebuilding');
+  });
+
+  test('a read replica if no voter is left, and then the one with the most data', () => {
     const kinds = { ...three, 5: 'replica' } as const;
     const left = { 4: { index: 12, term: 0 }, 5: { index: 13, term: 0 } };
-    expect(look(4, kinds, { ...left, 3: { index: 2 } }).refusal).toContain('run this on node 3');
+    expect(look(4, kinds, { ...left, 3: { index: 13 } }).refusal).toContain('run this on node 3');
     expect(look(4, kinds, left).refusal).toContain('node 5');
     const found = look(5, kinds, left);
     expect(found.refusal).toBeUndefined();

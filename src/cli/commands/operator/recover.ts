@@ -22,7 +22,8 @@ const LOST_WRITES = `If writes were lost, the vault is as if they had never happ
   - Repeat deletions and changes of secrets, policies and members.
   - Rotate again: databases and clouds may have passwords and accounts that the vault does not know.
   - Encrypt again: data under a lost transit key version cannot be decrypted, and the next rotation reuses its number.
-  - Log in again: tokens that were issued are unknown. Reads with the index of a lost write are refused.`;
+  - Log in again: tokens that were issued are unknown. Reads with the index of a lost write are refused: restart such clients.
+  - Keep the previous key shares: they apply again if a rekey or a rotation of the root key was lost.`;
 
 type Survey = ResponseOf<'recovery.survey'>;
 
@@ -54,8 +55,9 @@ async function recover(cli: Cli): Promise<void> {
     await confirm(cli, lost);
     const request = { controlKey, nodes: lost.map((one) => one.node) };
     const options = { signal: io.signal, timeoutMs: WRITE_OFF_MS };
-    const { voters } = await node.call('recovery.writeOff', request, options);
-    return { before: found, remaining: voters };
+    await node.call('recovery.writeOff', request, options);
+    const voters = seen.filter(({ answers, kind }) => answers && kind === 'voter');
+    return { before: found, remaining: voters.map((one) => one.node) };
   });
   const after = await untilSurvivorsFollow(cli, before, remaining);
   const voters = after.nodes.map(({ node }) => node);
@@ -109,7 +111,7 @@ async function surveyWithLeader(cli: Cli, before: Survey): Promise<Survey> {
   }
   throw new StrongroomError(
     'raft.no-leader',
-    'The recovery was recorded, but the node has not come back as the leader: see its log. It continues at its next start',
+    'The recovery was recorded, but the node has not come back as the leader: see its log. If it has no leader after its next start, run this again',
     { cause },
   );
 }
@@ -136,7 +138,7 @@ function outcomeText(found: Survey): string {
       'A restore was interrupted. The vault serves nothing until you run it again.',
     following.length > 0 && `Following: ${namesOf(following)}.`,
     behind.length > 0 &&
-      `Not following yet: ${namesOf(behind)}. Each has to fetch the whole state: watch "strongroom operator members list".`,
+      `Not following yet: ${namesOf(behind)}. Each has to fetch the whole state: watch "strongroom operator members list".\nIf one stays behind, see docs/lost-majority.md.`,
     unreachable.length > 0 &&
       `Not reached: ${namesOf(unreachable)}. Each follows by itself once it is reachable. Until then it may serve the old\ncluster's data, so keep clients away from it. Remove it if it is lost, too.`,
     'Now get back to three or more voters: "strongroom operator members promote" promotes a read',
