@@ -238,8 +238,7 @@ class KeyringBarrier implements Barrier {
         ? 'Cannot decrypt a stored value: its bytes were changed'
         : 'Cannot decrypt a stored value: it was encrypted for another location or under another key; "strongroom doctor" says what to do',
       // After a restore, the latest keyring may have another key for the same epoch.
-      this.#held.isKeyringOld?.() === true ? { details: { isKeyringOld: true } } : {},
-      { details: { epoch } },
+      { details: this.#held.isKeyringOld?.() === true ? { epoch, isKeyringOld: true } : { epoch } },
     );
   }
 
