@@ -31,6 +31,7 @@ export const ESSENTIAL = {
     'test/system/lost-majority.',
     'test/system/membership.',
     'test/system/replaced-leader.',
+    'test/system/survivors.',
   ],
   storage: ['test/store/', 'test/system/data-directory.', 'test/system/integrity.'],
   seals: [
@@ -42,6 +43,7 @@ export const ESSENTIAL = {
   restore: [
     'chaos/test/operators/',
     'test/system/backups.',
+    'test/system/damaged-records.',
     'test/system/disaster-recovery.',
     'test/system/secrets-back.',
   ],

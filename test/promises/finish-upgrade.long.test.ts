@@ -29,12 +29,12 @@ async function nextRelease(): Promise<string> {
 function operatorOf(cluster: TestCluster) {
   const run = (line: string) => strongroom(cluster, line.split(' '));
   return {
-    async ok(line: string) {
+    ok: async (line: string) => {
       const { status, out, err } = await run(line);
-      expect(status, err).toBe(0);
+      expect({ status, err }).toEqual({ status: 0, err });
       return out;
     },
-    async refused(line: string) {
+    refused: async (line: string) => {
       const { status, err } = await run(line);
       expect(status).not.toBe(0);
       return err;

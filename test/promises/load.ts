@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { expect } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { eventually } from '../harness/cluster.ts';
 
@@ -38,7 +37,7 @@ export class Load {
       stop.abort();
       await Promise.all(running);
     }
-    expect(this.#failures).toEqual([]);
+    assert.deepEqual(this.#failures, []);
   }
 
   async untilWritten(): Promise<void> {
@@ -58,9 +57,12 @@ export class Load {
         const read = await Promise.all(
           counts.map(({ count }) => kv.get(`${folder}/${count}`, { address })),
         );
-        expect(read.map(({ data }) => data)).toEqual(counts);
+        assert.deepEqual(
+          read.map(({ data }) => data),
+          counts,
+        );
       }
-      expect((await kv.get(`${folder}/counter`, { address })).version).toBe(acknowledged);
+      assert.equal((await kv.get(`${folder}/counter`, { address })).version, acknowledged);
     }
   }
 }

@@ -71,7 +71,7 @@ async function expectAllWrites({ cluster, client, load }: Running): Promise<void
   await Promise.all(cluster.nodes.map(({ ready }) => load.expectAllAt(client, ready.apiAddress)));
 }
 
-async function update(running: Running): Promise<void> {
+async function expectUpdate(running: Running): Promise<void> {
   const { cluster, client, load } = running;
   await load.during(() => addTenant(running));
   const metricsBefore = await metricsOf(cluster);
@@ -87,7 +87,7 @@ async function update(running: Running): Promise<void> {
 
 test.each(releases.slice(0, -1))(
   'a cluster of release %s is updated node by node under load, without a failed request or a lost write',
-  async (release) => update(await startRelease(release)),
+  async (release) => expectUpdate(await startRelease(release)),
 );
 
 test('a cluster of the last release goes up, down and up again under load, and loses nothing that a new leader did', async () => {
@@ -95,9 +95,9 @@ test('a cluster of the last release goes up, down and up again under load, and l
   const { cluster, client, load, program } = running;
   const operator = async (...args: readonly string[]) => {
     const { status, err } = await strongroom(cluster, ['operator', ...args]);
-    expect(status, err).toBe(0);
+    expect({ status, err }).toEqual({ status: 0, err });
   };
-  await update(running);
+  await expectUpdate(running);
   await load.during(async () => {
     await operator('rotate', 'root');
     await operator('backup');

@@ -14,7 +14,12 @@ async function readAt(cluster: TestCluster, node: number, consistency?: Consiste
 }
 
 /** Writes the secret at the first node, and waits until each one serves it. No node may return anything else. */
-async function spread(cluster: TestCluster, value: string, first: number, ...others: number[]) {
+async function expectSpread(
+  cluster: TestCluster,
+  value: string,
+  first: number,
+  ...others: number[]
+) {
   await using client = await cluster.client({ addresses: [cluster.node(first).ready.apiAddress] });
   const { revision } = await insist(() => client.kv.put('secret', { value }), 'the write');
   const consistency = { kind: 'at-least', revision } as const;
@@ -28,11 +33,11 @@ async function spread(cluster: TestCluster, value: string, first: number, ...oth
 test('replicas of any region and id follow two recoveries, even if they were away and had lost writes', async () => {
   await using cluster = await TestCluster.start({ voters: 1, replicas: ['west', 'west', 'asia'] });
   const client = await cluster.client();
-  const kept = await spread(cluster, 'kept', 1, 2, 3, 4);
+  const kept = await expectSpread(cluster, 'kept', 1, 2, 3, 4);
   await cluster.node(3).stop();
   await client.call('seal.rotateKeyring', {});
   await client.call('seal.rotateRoot', {});
-  const lost = await spread(cluster, 'lost', 1, 2, 4);
+  const lost = await expectSpread(cluster, 'lost', 1, 2, 4);
   await cluster.node(2).stop();
   for (const node of [1, 4]) await cluster.node(node).signal('SIGSTOP');
   await cluster.node(3).start();
@@ -45,7 +50,7 @@ test('replicas of any region and id follow two recoveries, even if they were awa
   await cluster.node(2).start();
   for (const node of [1, 4]) await cluster.node(node).signal('SIGCONT');
   expect(await insist(() => readAt(cluster, 2), 'n2 serves')).toEqual({ value: 'kept' });
-  await spread(cluster, 'first', 3, 2, 4);
+  await expectSpread(cluster, 'first', 3, 2, 4);
   await eventually(async () => !cluster.node(1).running, 'the old voter retires');
 
   await cluster.node(3).stop('SIGKILL');
@@ -58,7 +63,7 @@ test('replicas of any region and id follow two recoveries, even if they were awa
     behind: [],
     unreachable: [],
   });
-  await spread(cluster, 'second', next, other);
+  await expectSpread(cluster, 'second', next, other);
   for (const node of [2, 4]) {
     await expect(readAt(cluster, node, lost)).rejects.toMatchObject({
       code: 'replication.unknown-revision',
@@ -71,34 +76,34 @@ test('a learner, and a replica whose promotion was lost, follow a recovery durin
   const client = await cluster.client();
   await insist(() => client.call('cluster.demote', { node: 2 }), 'n2 is a learner');
   await client.call('seal.rotateCa', {});
-  await spread(cluster, 'kept', 1, 2, 3, 4);
+  await expectSpread(cluster, 'kept', 1, 2, 3, 4);
   await cluster.node(4).stop();
   await insist(() => client.call('cluster.promote', { node: 3 }), 'n3 votes');
-  await spread(cluster, 'lost', 1, 2, 3);
+  await expectSpread(cluster, 'lost', 1, 2, 3);
   await Promise.all([1, 2, 3].map((node) => cluster.node(node).stop('SIGKILL')));
   await cluster.node(4).start();
   await writeOff(cluster, 4);
   await Promise.all([2, 3].map((node) => cluster.node(node).start()));
-  await spread(cluster, 'after', 4, 2, 3);
+  await expectSpread(cluster, 'after', 4, 2, 3);
   await insist(() => client.call('cluster.promote', { node: 3 }), 'n3 votes again');
-  await spread(cluster, 'promoted', 4, 2, 3);
+  await expectSpread(cluster, 'promoted', 4, 2, 3);
 });
 
 test('two voters of four both vote again, although they have restarted without a majority', async () => {
   await using cluster = await TestCluster.start({ voters: 4 });
-  await spread(cluster, 'kept', 1, 3, 4);
+  await expectSpread(cluster, 'kept', 1, 3, 4);
   for (const node of [3, 4, 2, 1]) await cluster.node(node).stop('SIGKILL');
   await Promise.all([3, 4].map((node) => cluster.node(node).start()));
   const next = (await recover(cluster, 4)).text.includes('has more data') ? 3 : 4;
   expect(await writeOff(cluster, next)).toMatchObject({ voters: [3, 4] });
   expect(await insist(() => readAt(cluster, 3), 'n3 serves')).toEqual({ value: 'kept' });
-  await spread(cluster, 'after', 4, 3);
+  await expectSpread(cluster, 'after', 4, 3);
 });
 
 test('a write that only a replica still has survives, and the last voter follows that replica', async () => {
   await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
   await cluster.node(3).stop();
-  await spread(cluster, 'kept', 1, 4);
+  await expectSpread(cluster, 'kept', 1, 4);
   await Promise.all([1, 2].map((node) => cluster.node(node).stop('SIGKILL')));
   // A request of a process that has died since must not make the voter go on alone.
   const note = { gone: [1, 2], process: 'an earlier one' };

@@ -77,6 +77,7 @@ export class FakeControls {
         corrupt: () => this.#set('backups', 'spoilt'),
         spare: () => this.#clear('backups'),
         list: () => Promise.resolve([]),
+        listVerified: () => Promise.resolve([]),
         find: () => Promise.reject(new Error('There are none')),
         inspect: () => Promise.resolve('a backup'),
       },

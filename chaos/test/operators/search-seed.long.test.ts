@@ -8,6 +8,6 @@ test('a node keeps its data through restores that overlap with other actions and
 }) => {
   const folder = join(temporaryFolder(), 'run');
   const { kind, about, completed } = await searchSeed({ seed: 3, rounds: 5, folder, signal });
-  expect(kind, about).toBe('passed');
+  expect(`${kind}: ${about}`).toMatch(/^passed/);
   expect(completed).toContain('restore');
 });

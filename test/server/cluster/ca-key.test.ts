@@ -59,7 +59,8 @@ it.each([
     await expect(rotate(false)).rejects.toThrow('latest keyring');
 
     await storeFirstKey(lost);
-    if (lost === nextCaKey) await expect(rotate(true)).rejects.toThrow('without --finish');
+    const refusal = await rotate(true).then(() => '', String);
+    expect(refusal.includes('without --finish')).toBe(lost === nextCaKey);
     expect(isCaKeyLost(records, barrier)).toBe(true);
     await rotation.advance(signal);
     expect(readAuthority(records)?.stage).toBe(stage);

@@ -125,7 +125,7 @@ it('after the first seal-wrapped mount, no older release starts with the data di
 it('the first link waits for every node, and then keeps older releases out', async () => {
   const dataDir = temporaryFolder();
   const config = { dataDir } as NodeConfig;
-  using _noting = noteFormatsInUse({ records, config, version: '3.0', log: quietLogger });
+  using _noting = noteFormatsInUse({ end() {}, records, config, version: '3.0', log: quietLogger });
   const prepare = (...nodes: (NodeReport | undefined)[]) =>
     prepareFormat(
       { records, reports: () => Promise.resolve(new Map(nodes.entries())) },

@@ -408,7 +408,7 @@ it('a namespace whose deletion has destroyed only its key does not prevent a res
   const create = vi.spyOn(fixture.backend.namespaceKeys, 'create');
   await fixture.call('namespace.create', { path: 'half' });
   for (const [uuid] of create.mock.calls) await fixture.backend.namespaceKeys.destroy(uuid);
-  const onWarning = vi.fn();
+  const onWarning = vi.fn<(warning: string) => void>();
   await restore(file, { onWarning });
   expect(create).toHaveBeenCalled();
   expect(onWarning).not.toHaveBeenCalled();
