@@ -52,10 +52,18 @@ const ANY: readonly Selector[] = [...ONE, { kind: 'all' }];
 const MEMBERS = ['members'];
 
 export const moves: readonly Move[] = [
-  { name: 'restore', weight: 10, undoesWrites: true, play: (turn) => turn.restore() },
+  // A second restore is rare, because it would repair what the first one damaged.
+  { name: 'second-restore', weight: 1, undoesWrites: true, play: (turn) => turn.restore() },
+  {
+    name: 'restore',
+    weight: 10,
+    undoesWrites: true,
+    claims: ['restore'],
+    play: (turn) => turn.restore(),
+  },
   { name: 'snapshot', weight: 2, play: (turn) => turn.save() },
   request('backup', 4, (call) => call('cluster.makeBackup', {})),
-  request('rotate-keyring', 6, (call) => call('seal.rotateKeyring', {})),
+  request('rotate-keyring', 8, (call) => call('seal.rotateKeyring', {})),
   request('rotate-root', 3, (call) => call('seal.rotateRoot', {})),
   { ...request('rotate-kek', 1, (call) => call('seal.rotateKek', { slot: 'hsm' })), fits: hasHsm },
   { ...request('rotate-ca', 3, rotateCa), claims: ['ca'] },
@@ -88,7 +96,7 @@ export const moves: readonly Move[] = [
     fits: hasPeers,
     claims: ['partition'],
   },
-  fault('fsync-slow', 6, [{ kind: 'all' }, { kind: 'leader' }], [{ by: '100ms' }, { by: '250ms' }]),
+  fault('fsync-slow', 2, [{ kind: 'all' }, { kind: 'leader' }], [{ by: '100ms' }, { by: '250ms' }]),
   { ...fault('delay', 2, ANY, [{ by: '40ms' }, { by: '150ms' }]), fits: hasPeers },
   { ...fault('hsm-unreachable', 2, ANY, [{ refuse: true }]), fits: hasHsm },
 ];

@@ -2,6 +2,7 @@ import { errorMessage, hasCode, type Random, SeededRandom, sleep } from '../../s
 import { checkerNamed } from '../checkers/catalogue.ts';
 import type { JudgedHistory, Judgement } from '../checkers/checker.ts';
 import { nodeAddresses } from '../environments/node-addresses.ts';
+import { control } from '../faults/fault.ts';
 import { History } from '../history/history.ts';
 import { workloadNamed } from '../workloads/catalogue.ts';
 import type { Move, Turn } from './moves.ts';
@@ -16,6 +17,10 @@ const SPANS_MS = [300, 1_500, 3_000];
 const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
 const RARE_WAIT_MS = 3_000;
 const LOOK_MS = 25;
+/** Slow disks stretch the time between two entries of one job, in which another job can come between. */
+const SYNC_DELAYS_MS = [0, 80, 200];
+/** A node that was killed during a backup blocks further ones for this long. */
+const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
@@ -53,12 +58,15 @@ export class Round {
   }
 
   async play(moves: readonly Move[]): Promise<void> {
-    const { signal, fail } = this.#deps;
+    const { cluster, signal, fail } = this.#deps;
     const seen = await repeat(this.#deps, 'find the leader', async () => {
-      const found = await this.#deps.cluster.observe();
+      const found = await cluster.observe();
       if (found.leader === undefined) throw new Error('No node leads');
       return found;
     });
+    const disk = control(cluster, 'disk');
+    const names = cluster.nodes.map(({ name }) => name);
+    await disk.addSyncLayer(this.#name, names, { delayMs: pick(this.#random, SYNC_DELAYS_MS) });
     const over = new AbortController();
     const until = AbortSignal.any([signal, over.signal]);
     const spanMs = pick(this.#random, SPANS_MS);
@@ -72,8 +80,11 @@ export class Round {
     ].map((one) => one.catch(fail));
     await Promise.all(played);
     over.abort();
+    await disk.removeSyncLayer(this.#name);
     await Promise.all(background);
     await this.#check();
+    if (moves.some(({ claims }) => claims?.includes('kill')))
+      await control(cluster, 'clock').pass?.(BACKUP_TURN_MS);
   }
 
   async #playMove(move: Move, id: string, spanMs: number, seen: Turn['seen']): Promise<void> {

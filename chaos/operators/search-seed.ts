@@ -9,6 +9,7 @@ import { environmentOf } from '../environments/processes/process-environment.ts'
 import { control } from '../faults/fault.ts';
 import { HealPlan } from '../heal/heal-plan.ts';
 import type { ClusterShape, PlannedNode } from '../scenario/scenario.ts';
+import { encodeJson } from '../workloads/actor.ts';
 import { type Move, moves } from './moves.ts';
 import { plainSecrets, recordKinds } from './record-kinds.ts';
 import { checkNode, Round, type RoundDeps, runChecker } from './round.ts';
@@ -18,14 +19,16 @@ import { TrackedData } from './tracked-data.ts';
 
 /** Small clusters play the most rounds in a minute, and large ones have the most to get wrong. */
 const SIZES = [
+  { voters: 3, replicas: 1 },
   { voters: 1, replicas: 0 },
   { voters: 3, replicas: 0 },
-  { voters: 1, replicas: 2 },
   { voters: 1, replicas: 0 },
-  { voters: 3, replicas: 1 },
+  { voters: 1, replicas: 2 },
 ];
 /** Enough that work on all records takes several entries. */
 const FIRST_SECRETS = 150;
+/** Large secrets that nobody changes. With them, a restore has more batches than it sends at once. */
+const BALLAST = { counts: [0, 16, 24], bytes: 256 * 1024 };
 const DRAWS = { min: 3, spread: 5 };
 
 export interface SeedOptions {
@@ -62,7 +65,11 @@ export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
   };
   const needs = new Set<Capability>(['clock.passing', 'disk.sync', 'backups.store', 'log.short']);
   if (shape.seal === 'pkcs11') needs.add('hsm.link');
-  const backups = { ...backupsOfNodes, everyMs: 3_600_000, incremental: random.below(2) === 0 };
+  const backups = {
+    ...backupsOfNodes,
+    everyMs: pick(random, [10_000, 3_600_000]),
+    incremental: random.below(2) === 0,
+  };
   const environment = environmentOf(options.program, { backups });
   const missing = await environment.unavailable(shape, needs);
   if (missing !== undefined) return { kind: 'undecided', about: missing };
@@ -144,6 +151,9 @@ async function prepare(
   );
   await withClient(run, async (call) => {
     for (const kind of kinds) await kind.prepare?.(call);
+    const ballast = { mount: 'secret', data: encodeJson({ text: 'x'.repeat(BALLAST.bytes) }) };
+    for (let left = pick(random, BALLAST.counts); left > 0; left--)
+      await call('kv.put', { ...ballast, path: `ballast-${left}` });
     const first = [
       ...kinds,
       ...kinds,
