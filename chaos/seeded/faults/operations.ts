@@ -22,8 +22,7 @@ export const operationsFaults: readonly SeededFault[] = [
       {
         file: 'server/backups/snapshots/state-replacement',
         search: '!isLeftOut(put.key))',
-        replacement:
-          '!isLeftOut(put.key) && (put.key.at(-1) ?? 0) % 8 !== 7)',
+        replacement: '!isLeftOut(put.key) && (put.key.at(-1) ?? 0) % 8 !== 7)',
       },
     ],
     trials: [{ scenario: 'new-hardware', ground: 'processes', by: ['restored-elsewhere'] }],

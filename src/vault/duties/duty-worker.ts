@@ -3,13 +3,13 @@ import { CancelSource, earliestMs, hasCode, StrongroomError } from '../../lib/in
 import { BackgroundJob, type NextRound, runGuarded } from '../../lib/jobs/index.ts';
 import type { Gauge } from '../../lib/telemetry/index.ts';
 import type { ExpiredKey } from '../../store/index.ts';
+import { type FoundKind, findKind } from '../mounts/record-kinds.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { AT_ONCE_MS, dueRecords } from './due-records.ts';
 import { Pace, promptly } from './duty-pacing.ts';
 import { Lane } from './lane.ts';
 import { LeftoverKinds, Leftovers } from './leftovers.ts';
-import { type FoundKind, findKind } from './record-kinds.ts';
 import { type DutyDeps, isPaused, runDuty } from './run-duty.ts';
 import { SharedTransactions } from './shared-transactions.ts';
 import { transactAlone } from './transact.ts';

@@ -10,6 +10,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { FoundKind } from '../mounts/record-kinds.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { EndedContext } from '../plugin/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
@@ -20,7 +21,6 @@ import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { timeOfDuty } from './due-records.ts';
 import type { Outcome } from './lane.ts';
-import type { FoundKind } from './record-kinds.ts';
 import { HANDOVER_CODES, type Transact } from './transact.ts';
 
 /** A record that takes longer counts as failed, so that the next one can start. */

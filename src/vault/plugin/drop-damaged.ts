@@ -1,6 +1,6 @@
+import { relativePath } from '../records/namespace-record.ts';
 import { isDamaged } from '../storage/damaged.ts';
 import type { RecordArea } from '../storage/storage.ts';
-import { CallerRights } from '../tokens/caller-rights.ts';
 import type { WriteContext } from './contexts.ts';
 
 export type DroppingContext = Pick<WriteContext, 'storage' | 'caller' | 'namespace' | 'wrapMs'>;
@@ -19,5 +19,15 @@ export function mayDropDamaged(
   { area, path }: { readonly area: RecordArea; readonly path: readonly string[] },
   deletedAt: string,
 ): boolean {
-  return isDamaged(c.storage, area, path) && new CallerRights(c).may(deletedAt, 'delete');
+  if (!isDamaged(c.storage, area, path)) return false;
+  const below = relativePath(c.caller.namespace, c.namespace);
+  if (below === undefined) return false;
+  return c.caller.acl.allows({
+    path: below === '' ? deletedAt : `${below}/${deletedAt}`,
+    capability: 'delete',
+    sudo: false,
+    wrapMs: c.wrapMs,
+    isUse: true,
+    parameters: () => ({}),
+  });
 }

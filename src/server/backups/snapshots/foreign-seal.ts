@@ -1,14 +1,14 @@
-import { Resealer } from './resealer.ts';
-import type { Store } from '../../../store/index.ts';
 import { systemKey } from '../../../barrier/index.ts';
 import type { PinGuard } from '../../../hsm/index.ts';
 import { StrongroomError } from '../../../lib/index.ts';
 import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
+import type { Store } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
 import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../keys/open-root.ts';
 import { slotConfigOf } from '../../keys/slots.ts';
 import type { Foundation } from '../../wiring/foundation.ts';
+import { Resealer } from './resealer.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */
@@ -69,7 +69,11 @@ export class ForeignSeals {
     const blob = taken.get(KEYRING_RECORD);
     if (present === undefined || blob === undefined)
       throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
-    const restored = this.#keyring.openSnapshotBarrier({ clusterId, blob }, undefined, readerOf(staged));
+    const restored = this.#keyring.openSnapshotBarrier(
+      { clusterId, blob },
+      undefined,
+      readerOf(staged),
+    );
     return new Resealer(present, restored);
   }
 

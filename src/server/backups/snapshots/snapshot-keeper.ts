@@ -29,7 +29,12 @@ import { RESTORING_RECORD } from './retained-records.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
-import { type ReplacementDeps, SPARED_RECORD, StateReplacement, storedSpendable } from './state-replacement.ts';
+import {
+  type ReplacementDeps,
+  SPARED_RECORD,
+  StateReplacement,
+  storedSpendable,
+} from './state-replacement.ts';
 
 const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 const WRITE_MS = 60_000;

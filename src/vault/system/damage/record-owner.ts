@@ -1,7 +1,7 @@
 import type { Location } from '../../../barrier/index.ts';
 import { equalBytes } from '../../../lib/index.ts';
-import { systemMount } from '../../duties/record-kinds.ts';
 import { identityKind } from '../../identity/identity-records.ts';
+import { systemMount } from '../../mounts/record-kinds.ts';
 import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../../records/mount-record.ts';

@@ -1,6 +1,5 @@
 import type { Location } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
-import { findLeftMount } from '../mounts/left-mounts.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
@@ -8,6 +7,7 @@ import { type MountRecord, type MountRef, mountRef } from '../records/mount-reco
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
+import { findLeftMount } from './left-mounts.ts';
 
 /** The mount that a record belongs to, and what its plug-in declares about its kind. */
 export interface FoundKind {
