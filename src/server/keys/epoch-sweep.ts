@@ -9,7 +9,7 @@ import { sealedRecords } from './sealed-records.ts';
 
 const RECORDS_PER_SECOND = 5_000;
 const BYTES_PER_SECOND = 32 * 1024 * 1024;
-/** Records that cannot be decrypted are tried again after this time, because they may have been restored meanwhile. */
+/** Records that cannot be decrypted are tried again after this time, because they may have been replaced meanwhile. */
 const DAMAGED_REST_MS = 600_000;
 const NOTHING: Census = new Map();
 
@@ -30,6 +30,10 @@ export class EpochSweep {
   constructor(parts: Parts, keyring: KeyringKeeper) {
     this.#parts = parts;
     this.#keyring = keyring;
+    // A restore may have repaired the records, or made them look damaged while it ran.
+    keyring.onBarrier(() => {
+      this.#restsUntilMs = 0;
+    });
     this.#records = parts.metrics.gauge({
       name: 'strongroom_barrier_epoch_records',
       help: 'Records under each epoch of the keyring, as last counted by the leader',
