@@ -19,6 +19,17 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
       },
     ],
   ],
-  ['unfenced-sweep', [unfenced("writes.some(({ kind }) => kind === 'rewrap')")]],
+  [
+    'unfenced-sweep',
+    [
+      unfenced("writes.some(({ kind }) => kind === 'rewrap')"),
+      // The sweep of 0b370333e expected the marker to be unchanged, instead of absent.
+      {
+        file: 'server/keys/epoch-sweep',
+        search: '[unchanged(store, KEYRING_RECORD)]',
+        replacement: "[unchanged(store, KEYRING_RECORD), unchanged(store, 'cluster/restoring')]",
+      },
+    ],
+  ],
   ['unfenced-requests', [unfenced('transaction.rangeReads !== undefined')]],
 ]);

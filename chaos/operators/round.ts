@@ -18,7 +18,7 @@ const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
 const RARE_WAIT_MS = 3_000;
 const LOOK_MS = 25;
 /** Slow disks stretch the time between two entries of one job, in which another job can come between. */
-const SYNC_DELAYS_MS = [0, 80, 200];
+const SYNC_DELAYS_MS = [0, 120, 250];
 /** A node that was killed during a backup blocks further ones for this long. */
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
@@ -92,7 +92,10 @@ export class Round {
     const random = this.#ownRandom();
     const note = (text: string) => this.#deps.note(`${id} ${move.name}: ${text}`);
     const usable = snapshots.settled.filter(({ revision }) => revision >= preparedAt);
-    if (random.below(3) === 0) await untilRareState(this.#deps);
+    // A move that undoes writes often comes last, so that it meets the work which the others have started.
+    if (move.undoesWrites === true && random.below(2) === 0)
+      await sleep(cluster.clock, spanMs, signal);
+    else if (random.below(3) === 0) await untilRareState(this.#deps);
     else await sleep(cluster.clock, random.below(spanMs), signal);
     note('begins');
     try {

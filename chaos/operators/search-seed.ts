@@ -28,7 +28,7 @@ const SIZES = [
 /** Enough that work on all records takes several entries. */
 const FIRST_SECRETS = 150;
 /** Large secrets that nobody changes. With them, a restore has more batches than it sends at once. */
-const BALLAST = { counts: [0, 16, 24], bytes: 256 * 1024 };
+const BALLAST = { counts: [24, 24, 24, 0], bytes: 256 * 1024 };
 const DRAWS = { min: 3, spread: 5 };
 
 export interface SeedOptions {
