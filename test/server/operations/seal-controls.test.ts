@@ -53,6 +53,7 @@ describe('the seal of a cluster', () => {
       reports,
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      records: { get: () => undefined },
     } as unknown as SealControlsDeps);
   const leader = async () => {
     const own = seal(1, ['old', 'new']);
@@ -142,6 +143,7 @@ describe('the seal of a cluster', () => {
       seal: await leader(),
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      records: { get: () => undefined },
       reports: () => new Promise(() => {}),
     } as unknown as SealControlsDeps);
     const anonymous = { isTrusted: () => false } as never;
@@ -154,6 +156,7 @@ describe('the seal of a cluster', () => {
       seal: await leader(),
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      records: { get: () => undefined },
       reports: async () => {
         rounds++;
         await new Promise(setImmediate);
