@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, normalize } from 'node:path';
+import { dirname, join, normalize, relative } from 'node:path';
 
 /** Finds links between pages whose file or heading doesn't exist. */
 export function deadLinks(pages: readonly string[]): readonly string[] {
@@ -22,9 +22,9 @@ export function deadLinks(pages: readonly string[]): readonly string[] {
 export function unlistedPages(pages: readonly string[]): readonly string[] {
   const list = textOf('docs/README.md');
   return pages
-    .filter((page) => dirname(page) === 'docs' && page !== 'docs/README.md')
-    .filter((page) => !list.includes(`](${basename(page)})`))
-    .map((page) => `docs/README.md: no link to ${basename(page)}`);
+    .filter((page) => page.startsWith('docs/') && page !== 'docs/README.md')
+    .filter((page) => !list.includes(`](${relative('docs', page)})`))
+    .map((page) => `docs/README.md: no link to ${relative('docs', page)}`);
 }
 
 function textOf(page: string): string {
@@ -51,14 +51,20 @@ export function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-/** Headings that messages and alerts refer to, such as `see "Limits" in configuration.md`, but that no page has. */
-export function missingHeadings(files: readonly string[]): readonly string[] {
+/** A page of the manual that a message, alert or comment names, perhaps with a heading before it or an anchor after it. */
+const REFERENCE = /(?:"([^"\n]+)" in )?\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
+
+/** Finds references from other files to pages or headings that don't exist. */
+export function deadReferences(files: readonly string[]): readonly string[] {
   return files.flatMap((file) =>
-    [...readFileSync(file, 'utf8').matchAll(/"([^"\n]+)" in (?:docs\/)?([a-z-]+\.md)/g)].flatMap(
-      ([, heading = '', page = '']) =>
-        new RegExp(`^#+ ${heading}`, 'm').test(textOf(join('docs', page)))
-          ? []
-          : [`${file}: ${page} has no heading "${heading}"`],
+    [...readFileSync(file, 'utf8').matchAll(REFERENCE)].flatMap(
+      ([whole, heading, page = '', anchor]) => {
+        const anchors = existsSync(page) ? [...anchorsOf(textOf(page))] : [];
+        const isFound = anchors.some((one) =>
+          anchor === undefined ? one.startsWith(anchorOf(heading ?? '')) : one === anchor,
+        );
+        return isFound ? [] : [`${file}: the manual has no ${whole}`];
+      },
     ),
   );
 }

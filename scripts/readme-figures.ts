@@ -1,4 +1,4 @@
-/** Measured figures that the README repeats, in its order, and their place in docs/performance.md. */
+/** Measured figures that the README repeats, in its order, and their place in docs/guides/operations/performance.md. */
 const sources = [
   { name: 'writes', pattern: /^\| Writes a second.*?\(([\d.]+) times\)/m },
   { name: 'reads', pattern: /^\| Reads a second.*?\(([\d.]+) times\)/m },
@@ -13,8 +13,11 @@ export function wrongFigures(readme: string, performance: string): readonly stri
   }
   return sources.flatMap(({ name, pattern }, at) => {
     const [, measured] = pattern.exec(performance) ?? [];
-    if (measured === undefined) return [`docs/performance.md: no figure for ${name}`];
+    if (measured === undefined)
+      return [`docs/guides/operations/performance.md: no figure for ${name}`];
     if (measured === shown[at]) return [];
-    return [`README.md: ${shown[at]} times for ${name}, but docs/performance.md has ${measured}`];
+    return [
+      `README.md: ${shown[at]} times for ${name}, but docs/guides/operations/performance.md has ${measured}`,
+    ];
   });
 }

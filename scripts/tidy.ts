@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorTable } from '../src/lib/index.ts';
 import { allPlugins } from '../src/server/plugins.ts';
-import { deadLinks, missingHeadings, unlistedPages } from './dead-links.ts';
+import { deadLinks, deadReferences, unlistedPages } from './dead-links.ts';
 import { unclearFolders } from './plain-comments.ts';
 import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
 import { staleFiles } from './protocol/stale-files.ts';
@@ -21,15 +21,17 @@ const sources = [...files('src', '.ts'), ...files('console', '.ts')];
 
 /** A section may describe several codes, which are then all in its heading. */
 function errorDocsInStep(): void {
-  const headings = readFileSync('docs/errors.md', 'utf8').match(/^### .+$/gm) ?? [];
+  const headings = readFileSync('docs/reference/errors.md', 'utf8').match(/^### .+$/gm) ?? [];
   const documented = new Set(
     headings.flatMap((line) => [...line.matchAll(/`([a-z.-]+)`/g)].map(([, code = '']) => code)),
   );
   const ofPlugins = allPlugins().flatMap(({ errors }) => Object.keys(errors ?? {}));
   for (const code of new Set([...Object.keys(errorTable), ...ofPlugins])) {
-    if (!documented.delete(code)) problems.push(`docs/errors.md: no section for \`${code}\``);
+    if (!documented.delete(code))
+      problems.push(`docs/reference/errors.md: no section for \`${code}\``);
   }
-  for (const code of documented) problems.push(`docs/errors.md: \`${code}\` is no error code`);
+  for (const code of documented)
+    problems.push(`docs/reference/errors.md: \`${code}\` is no error code`);
 }
 
 const overviews = readdirSync('src').map((folder) => join('src', folder, 'README.md'));
@@ -151,9 +153,12 @@ oneTitleAPage();
 problems.push(...deadLinks(pages));
 problems.push(...unlistedPages(pages));
 problems.push(
-  ...wrongFigures(readFileSync('README.md', 'utf8'), readFileSync('docs/performance.md', 'utf8')),
+  ...wrongFigures(
+    readFileSync('README.md', 'utf8'),
+    readFileSync('docs/guides/operations/performance.md', 'utf8'),
+  ),
 );
-problems.push(...missingHeadings([...sources, ...files('deploy', '.yaml')]));
+problems.push(...deadReferences([...sources, ...files('deploy', '.yaml')]));
 foldersHaveOverviews();
 mapsInStep();
 noLeftovers();

@@ -20,7 +20,7 @@ import { setElements } from './set-elements.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 import { watchComplete } from './watch-complete.ts';
 
-/** All checkers. `docs/chaos-development.md` says how to add one. */
+/** All checkers. `docs/contributing/chaos-development.md` says how to add one. */
 export const checkers: readonly Checker[] = [
   linearizable,
   setElements,

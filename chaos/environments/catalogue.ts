@@ -5,7 +5,7 @@ import { liveEnvironmentOf } from './live/live-environment.ts';
 import { processEnvironment } from './processes/process-environment.ts';
 import { simulationEnvironment } from './simulation/simulation-environment.ts';
 
-/** The environments of this build. `docs/chaos-development.md` says how to add one. */
+/** The environments of this build. `docs/contributing/chaos-development.md` says how to add one. */
 export const environments: Readonly<Partial<Record<EnvironmentName, Environment>>> = {
   simulation: simulationEnvironment,
   processes: processEnvironment,

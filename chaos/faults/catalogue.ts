@@ -28,7 +28,7 @@ import { switchRegion } from './regions.ts';
 import { rollingRestart, upgrade } from './rolling.ts';
 import { rotate, seal } from './seal.ts';
 
-/** All faults. `docs/chaos-development.md` says how to add one. */
+/** All faults. `docs/contributing/chaos-development.md` says how to add one. */
 export const faults: readonly Fault[] = [
   kill,
   powerCut,

@@ -69,6 +69,8 @@ export class Problems {
 /** @param problems one line each. Duplicates are removed. */
 export function invalidFile(problems: readonly string[]): StrongroomError {
   return new StrongroomError('config.invalid', [...new Set(problems)].join('\n'), {
-    details: { next: 'correct the file; docs/chaos.md describes scenarios and targets' },
+    details: {
+      next: 'correct the file; docs/guides/game-days/scenarios.md describes scenarios and targets',
+    },
   });
 }

@@ -9,7 +9,7 @@ import { usesFaults } from './faults/uses.ts';
 import { vaultFaults } from './faults/vault.ts';
 import type { SeededFault } from './seeded-fault.ts';
 
-/** All seeded faults. The table in `docs/chaos-development.md` shows which check catches which fault. */
+/** All seeded faults. The table in `docs/contributing/chaos-development.md` shows which check catches which fault. */
 export const seededFaults: readonly SeededFault[] = [
   ...raftFaults,
   ...vaultFaults,

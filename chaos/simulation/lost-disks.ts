@@ -38,7 +38,7 @@ interface HiddenLoss {
 }
 
 /**
- * Damages disks, empties them and sets them back, as far as docs/raft-edge-cases.md promises safety.
+ * Damages disks, empties them and sets them back, as far as docs/design/raft-edge-cases.md promises safety.
  *
  * One disk is lost at a time. A node with an older disk gets every message while it must wait for the other voters. If
  * none has told it of a later promise by then, the loss is impossible to notice. So it gets no further messages until one

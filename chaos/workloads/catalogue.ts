@@ -15,7 +15,7 @@ import { watch } from './watch.ts';
 import type { Workload } from './workload.ts';
 import { wrapped } from './wrapped.ts';
 
-/** All workloads. `docs/chaos-development.md` says how to add one. */
+/** All workloads. `docs/contributing/chaos-development.md` says how to add one. */
 export const workloads: readonly Workload[] = [
   register,
   set,

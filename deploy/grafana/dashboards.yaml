@@ -141,63 +141,63 @@
     - title: What is wrong
       panels:
         - title: Alerts
-          about: docs/monitoring.md#when-an-alert-fires
+          about: docs/guides/operations/monitoring.md#when-an-alert-fires
           as: table
           show:
             - query: ALERTS{alertname=~"Strongroom.*",$in}
     - title: The chain, from the client to the disk
       panels:
         - title: Nodes that serve
-          about: docs/monitoring.md#clients-are-not-served
+          about: docs/guides/operations/monitoring.md#clients-are-not-served
           as: stat
           target: { min: 1 }
           show:
             - query: sum by (cluster) (strongroom_serving_ratio{$in})
               name: "{{cluster}}"
         - title: Leaders
-          about: docs/lost-majority.md#lost-quorum
+          about: docs/guides/problems/lost-majority.md#lost-quorum
           as: stat
           target: { min: 1 }
           show:
             - query: sum by (cluster) (strongroom_raft_is_leader{$in})
               name: "{{cluster}}"
         - title: Sealed nodes
-          about: docs/unseal.md#unseal-a-node
+          about: docs/guides/operations/unseal.md#unseal-a-node
           as: stat
           target: { max: 1 }
           show:
             - query: sum by (cluster) (1 - strongroom_seal_unsealed_ratio{$in})
               name: "{{cluster}}"
         - title: Failing seal slots
-          about: docs/hsm.md#when-a-call-fails
+          about: docs/guides/operations/hsm.md#when-a-call-fails
           as: stat
           target: { max: 1 }
           show:
             - query: sum by (cluster) (1 - strongroom_seal_slot_ok_ratio{$in})
               name: "{{cluster}}"
         - title: Failing audit files
-          about: docs/audit.md#when-a-sink-fails
+          about: docs/guides/operations/audit.md#when-a-sink-fails
           as: stat
           target: { max: 1 }
           show:
             - query: sum by (cluster) (1 - strongroom_audit_sink_healthy{$in})
               name: "{{cluster}}"
         - title: Least free disk
-          about: docs/troubleshooting.md#a-disk-fills-up
+          about: docs/guides/problems/troubleshooting.md#a-disk-fills-up
           as: stat
           unit: bytes
           show:
             - query: min by (cluster) (strongroom_disk_free_bytes{$in})
               name: "{{cluster}}"
         - title: Overdue leases
-          about: docs/tokens.md#when-the-other-system-is-down
+          about: docs/guides/access/tokens.md#when-the-other-system-is-down
           as: stat
           target: { max: 1 }
           show:
             - query: max by (cluster) (strongroom_lease_overdue{$in})
               name: "{{cluster}}"
         - title: Since the last verified backup
-          about: docs/backups.md#when-backups-fail
+          about: docs/guides/operations/backups.md#when-backups-fail
           as: stat
           unit: s
           none: no backups
@@ -213,7 +213,7 @@
             - query: sum by (outcome) (rate(strongroom_vault_requests_total{$in}[$__rate_interval]))
               name: "{{outcome}}"
         - title: Fetch latency
-          about: docs/monitoring.md#a-node-is-slow
+          about: docs/guides/operations/monitoring.md#a-node-is-slow
           as: lines
           unit: s
           target: { max: 0.2 }
@@ -225,7 +225,7 @@
             - within: { share: 0.99, of: strongroom_fetch_seconds }
               name: 99 %
         - title: Replication lag by region
-          about: docs/replication.md#lag
+          about: docs/concepts/replication.md#lag
           as: lines
           unit: s
           target: { max: 10 }
@@ -233,7 +233,7 @@
             - query: max by (cluster, region) (strongroom_replication_lag_seconds{$in})
               name: "{{cluster}} {{region}}"
         - title: Denied requests
-          about: docs/monitoring.md#many-unauthenticated-requests
+          about: docs/guides/operations/monitoring.md#many-unauthenticated-requests
           as: lines
           unit: reqps
           show:

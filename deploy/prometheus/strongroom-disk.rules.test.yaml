@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: A node's disk is filling up
               description: "The state folder of a is low on space. Free some before writes are refused."
-              runbook: https://prometheus.example.org/user/docs/troubleshooting.md#a-disk-fills-up
+              runbook: https://prometheus.example.org/user/docs/guides/problems/troubleshooting.md#a-disk-fills-up
       - eval_time: 25m
         alertname: StrongroomDiskFull
         exp_alerts: []
@@ -35,4 +35,4 @@ tests:
             exp_annotations:
               summary: A disk is nearly full, and its node refuses new data
               description: "The state folder of a."
-              runbook: https://prometheus.example.org/user/docs/troubleshooting.md#a-disk-fills-up
+              runbook: https://prometheus.example.org/user/docs/guides/problems/troubleshooting.md#a-disk-fills-up

@@ -23,7 +23,7 @@ tests:
             exp_annotations:
               summary: A node runs but could not unseal after a restart
               description: Repair the seal of a before anything restarts it.
-              runbook: /user/docs/hsm.md#what-to-watch
+              runbook: /user/docs/guides/operations/hsm.md#what-to-watch
   - name: connections near the limit of a port are told before it is reached
     interval: 1m
     input_series:
@@ -42,7 +42,7 @@ tests:
             exp_annotations:
               summary: A port is near its connection limit
               description: The api port of a will soon close new ones.
-              runbook: /user/docs/configuration.md#limits
+              runbook: /user/docs/reference/configuration.md#limits
   - name: a cluster whose backups are no longer proved warns, and so does one that never had any
     interval: 1m
     input_series:
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               summary: Expired leases are not revoked, and their credentials still work
               description: A database or another server is unreachable, or refuses. strongroom lease list --stuck says which, and why.
-              runbook: /user/docs/tokens.md#when-the-other-system-is-down
+              runbook: /user/docs/guides/access/tokens.md#when-the-other-system-is-down
   - name: a program that has not read a changed secret for a quarter of an hour warns, and one that has does not
     interval: 1m
     input_series:
@@ -106,7 +106,7 @@ tests:
             exp_annotations:
               summary: A program still has an older version of a secret that was changed
               description: strongroom drift --all says which one. Restart it.
-              runbook: /user/docs/leaks-and-offboarding.md#who-has-which-version
+              runbook: /user/docs/guides/problems/leaks-and-offboarding.md#who-has-which-version
   - name: a rotation that keeps failing warns, and one that failed once does not
     interval: 10m
     input_series:
@@ -137,7 +137,7 @@ tests:
             exp_annotations:
               summary: Something expires within two days, and no program renews it
               description: It is a certificate. strongroom inventory --ending says which.
-              runbook: /user/docs/inventory.md#expiry-warnings
+              runbook: /user/docs/guides/secrets/inventory.md#expiry-warnings
   - name: a leak that is not answered within an hour pages, and one that is does not
     interval: 1m
     input_series:
@@ -153,4 +153,4 @@ tests:
             exp_annotations:
               summary: A secret leaked and can still be used
               description: strongroom list sys/leaks/found says which. Replace it with strongroom leaked.
-              runbook: /user/docs/leaks-and-offboarding.md#revoke-a-leaked-password-or-token
+              runbook: /user/docs/guides/problems/leaks-and-offboarding.md#revoke-a-leaked-password-or-token

@@ -45,7 +45,7 @@ tests:
             exp_annotations:
               summary: No node serves clients, or none did for a while
               description: At this rate, the 30-day error budget is used up within days.
-              runbook: /user/docs/monitoring.md#clients-are-not-served
+              runbook: /user/docs/guides/operations/monitoring.md#clients-are-not-served
   - name: nodes of an older release, which do not say whether they serve, count as serving while one leads
     interval: 10s
     input_series:

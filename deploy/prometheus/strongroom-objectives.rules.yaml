@@ -39,7 +39,7 @@ groups:
         annotations:
           summary: No node serves clients, or none did for a while
           description: At this rate, the 30-day error budget is used up within days.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#clients-are-not-served'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#clients-are-not-served'
       - alert: StrongroomOftenUnavailable
         expr: >-
           avg_over_time(strongroom:unserved:ratio[3d]) > 0.0005
@@ -48,7 +48,7 @@ groups:
         annotations:
           summary: Short outages exceed the error budget of 99.95 % availability
           description: No single one was long. Look for what they have in common.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#clients-are-not-served'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#clients-are-not-served'
       - alert: StrongroomFetchesFail
         expr: >-
           (
@@ -67,7 +67,7 @@ groups:
         annotations:
           summary: Programs do not get their secrets
           description: Fetches fail because of the vault, more often than the 99.9 % objective allows.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#fetches-fail'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#fetches-fail'
       - alert: StrongroomFetchesOftenFail
         expr: >-
           avg_over_time(strongroom:failed_fetches:rate5m[3d])
@@ -79,7 +79,7 @@ groups:
         annotations:
           summary: More fetches fail than the 99.9 % objective allows
           description: The failure rate is low but steady. Most clients retry and notice nothing.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#fetches-fail'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#fetches-fail'
       - alert: StrongroomFetchesSlow
         expr: >-
           (
@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: Most programs wait long for their secrets
           description: Fetches take over 200 ms, far more often than one in twenty.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#a-node-is-slow'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#a-node-is-slow'
       - alert: StrongroomFetchesOftenSlow
         expr: >-
           avg_over_time(strongroom:slow_fetches:rate5m[3d])
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: More than one fetch in twenty takes over 200 ms
           description: This has lasted for hours, and clients may notice.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/monitoring.md#a-node-is-slow'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/monitoring.md#a-node-is-slow'
       # Too rare for a rate: each one counts.
       - alert: StrongroomEmergencyUsed
         expr: sum by (cluster) (increase(strongroom_emergency_steps_total{event="used"}[15m])) > 0
@@ -118,4 +118,4 @@ groups:
         annotations:
           summary: Emergency access is in use
           description: strongroom emergency list says who, and why. Review what was done once the access has ended.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/emergency-access.md#emergency-access'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/access/emergency-access.md#emergency-access'

@@ -55,7 +55,7 @@ tests:
             exp_annotations:
               summary: The cluster has no leader
               description: Writes and linearizable reads stop.
-              runbook: https://git.example.org/strongroom/blob/main/docs/lost-majority.md#lost-quorum
+              runbook: https://git.example.org/strongroom/blob/main/docs/guides/problems/lost-majority.md#lost-quorum
   - name: whoever opens a node with shares is noticed at once
     interval: 1m
     input_series:
@@ -71,7 +71,7 @@ tests:
             exp_annotations:
               summary: A node was unsealed with shares although there is an HSM
               description: If none of you did that on a, seal the cluster. The root key is rotated once an HSM is back.
-              runbook: /user/docs/hsm.md#break-glass
+              runbook: /user/docs/guides/operations/hsm.md#break-glass
   - name: seal-wrapped mounts that an HSM should open are missed after two minutes
     interval: 1m
     input_series:
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               summary: Seal-wrapped mounts are unavailable on a node
               description: No HSM has decrypted their key for a for an hour, or since it started. strongroom status says why.
-              runbook: /user/docs/hsm.md#seal-wrapped-mounts
+              runbook: /user/docs/guides/operations/hsm.md#seal-wrapped-mounts
   - name: new shares are told to everybody, since those who hold the former ones do not see them end
     interval: 1m
     input_series:
@@ -104,7 +104,7 @@ tests:
             exp_annotations:
               summary: Shares of the root key were replaced or removed
               description: The old shares are invalid. If none of you did that, somebody may have all of the new ones. strongroom status says since when.
-              runbook: /user/docs/hsm.md#custodians
+              runbook: /user/docs/guides/operations/hsm.md#custodians
   # A day is too long to be played: that it waits for its day is enough.
   - name: a keyring rotation that comes to its end is quiet, and one that does not is told
     interval: 1m
@@ -139,4 +139,4 @@ tests:
             exp_annotations:
               summary: A voter lags behind the committed log
               description: Losing another one may stop writes. strongroom operator members list says how far a is behind.
-              runbook: /user/docs/troubleshooting.md#is-the-cluster-healthy
+              runbook: /user/docs/guides/problems/troubleshooting.md#is-the-cluster-healthy

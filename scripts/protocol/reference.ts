@@ -5,7 +5,7 @@ import { innerMessage, snakeCase, upperFirst } from './collect.ts';
 
 const KINDS = { secrets: 'Secrets engines', auth: 'Auth methods', system: 'System' } as const;
 
-/** The index of the API reference, as Markdown for the end of `docs/api-reference.md`. */
+/** The index of the API reference, as Markdown for the end of `docs/reference/api-reference.md`. */
 export function referenceIndex(groups: readonly Group[]): string {
   const sections = Object.entries(KINDS).map(([kind, title]) => {
     const items = groups

@@ -26,7 +26,7 @@ await client.close();
 \`\`\`
 
 \`${NAME}/functions\` is a smaller client for serverless functions. Strongroom's manual describes both, in
-\`docs/clients.md\` and \`docs/functions.md\`. \`LICENSES.txt\` has the licences of the bundled packages.
+\`docs/guides/delivery/clients.md\` and \`docs/guides/delivery/functions.md\`. \`LICENSES.txt\` has the licences of the bundled packages.
 `;
 
 /** @returns the path of `strongroom-client-VERSION.tgz`, which has the same bytes in every checkout of a commit. */

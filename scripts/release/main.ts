@@ -1,6 +1,6 @@
 /**
  * `npm run release`: builds all files of a release. It works in a fresh copy of the commit with freshly installed
- * packages, so that nothing else in the checkout can get into them. See docs/releases.md.
+ * packages, so that nothing else in the checkout can get into them. See docs/contributing/releases.md.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -24,20 +24,20 @@ export function navigationOf(pages: Pages) {
     text,
     link: `/${overviewOf(text)}`,
     collapsed: true,
-    items: entriesOf(list.get(text) ?? '', '###', pages),
+    items: entriesOf(list.get(text) ?? '', '###', 'docs', pages),
   }));
-  const index = String(pages.get('docs/api-reference.md'));
+  const index = String(pages.get('docs/reference/api-reference.md'));
   const reference = [
     { text: 'Reference', link: `/${overviewOf('Reference')}` },
-    { text: 'API reference', link: '/docs/api-reference.md' },
-    ...entriesOf(index, '##', pages),
+    { text: 'API reference', link: '/docs/reference/api-reference.md' },
+    ...entriesOf(index, '##', 'docs/reference', pages),
   ];
   const nav = parts.map((part) => ({
     text: part.text,
     link: part.link,
     activeMatch: `^(${pathsIn(part).join('|')})(/|$)`,
   }));
-  return { nav, sidebar: { '/docs/api-reference/': reference, '/': parts } };
+  return { nav, sidebar: { '/docs/reference/api-reference/': reference, '/': parts } };
 }
 
 /** The text below each heading of one level. The text before the first has the heading "". */
@@ -47,10 +47,10 @@ export function sectionsOf(text: string, level: string): ReadonlyMap<string, str
 }
 
 /** An entry for each item `- [Title](page.md): ...`, in a group if it stands below a heading. */
-function entriesOf(text: string, level: string, pages: Pages): readonly Entry[] {
+function entriesOf(text: string, level: string, folder: string, pages: Pages): readonly Entry[] {
   return [...sectionsOf(text, level)].flatMap(([heading, section]): readonly Entry[] => {
     const items = [...section.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(
-      ([, title = '', link = '']) => entryOf(title, join('docs', link), pages),
+      ([, title = '', link = '']) => entryOf(title, join(folder, link), pages),
     );
     return heading === '' ? items : [{ text: heading, collapsed: true, items }];
   });

@@ -45,13 +45,14 @@ function generatedPages(): Map<string, string> {
   const groups = allGroups();
   const messages = new Messages(groups);
   const list = readFileSync('docs/README.md', 'utf8');
-  const reference = readFileSync('docs/api-reference.md', 'utf8') + referenceIndex(groups);
+  const reference =
+    readFileSync('docs/reference/api-reference.md', 'utf8') + referenceIndex(groups);
   const pages = new Map([
     ['index.md', frontPage()],
-    ['docs/api-reference.md', `---\npageClass: overview\n---\n${reference}`],
+    ['docs/reference/api-reference.md', `---\npageClass: overview\n---\n${reference}`],
   ]);
   for (const group of groups)
-    pages.set(`docs/api-reference/${group.name}.md`, referencePage(group, messages));
+    pages.set(`docs/reference/api-reference/${group.name}.md`, referencePage(group, messages));
   for (const part of PARTS) {
     const body = sectionOf('docs/README.md', list, part)
       .replace(/^###/gm, '##')

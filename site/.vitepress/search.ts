@@ -7,7 +7,7 @@ export const search: NonNullable<DefaultTheme.Config['search']> = {
     detailedView: true,
     _render(source, env, md) {
       // Operations are found by name, purpose and path. Their fields would match nearly every word.
-      const isReference = env.relativePath.startsWith('docs/api-reference/');
+      const isReference = env.relativePath.startsWith('docs/reference/api-reference/');
       const text = isReference
         ? source.replace(/^## Messages$[\s\S]*|^(\||Request:|Response:).*$/gm, '')
         : source;
@@ -38,7 +38,7 @@ export const search: NonNullable<DefaultTheme.Config['search']> = {
         // Guides come first, unless the search has the name of an operation.
         boostDocument: (id, term) => {
           if (term.startsWith('=')) return 4;
-          return /^\/(docs\/api-reference\/|CHANGELOG)/.test(id) ? 0.3 : 1;
+          return /^\/(docs\/reference\/api-reference\/|CHANGELOG)/.test(id) ? 0.3 : 1;
         },
       },
     },

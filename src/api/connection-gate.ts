@@ -181,7 +181,7 @@ export class ConnectionGate {
     if (nowMs - this.#loggedAtMs < LOG_MS) return false;
     this.#log.warn(
       { port: this.#port, because, from, closed: this.#unlogged, ...this.#bounds },
-      'Closed connections: see "Limits" in configuration.md',
+      'Closed connections: see "Limits" in docs/reference/configuration.md',
     );
     this.#loggedAtMs = nowMs;
     this.#unlogged = 0;

@@ -25,7 +25,7 @@
  *
  * The barrier doesn't hide the lengths of values or when they are written. Nor does it notice an old value that is put
  * back in its own location, because a value has to stay readable after a restore.
- * See "What leaks" in docs/security-model.md, which also has the formats and the limits.
+ * See "What leaks" in docs/concepts/security-model.md, which also has the formats and the limits.
  */
 
 import type { SecretBytes } from '../lib/index.ts';

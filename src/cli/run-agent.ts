@@ -41,7 +41,7 @@ export async function runAgentCommand(
       `Cannot start the agent: ${errors.map(sentence).join('\n       ')}`,
       {
         details: {
-          next: 'docs/agent.md lists the settings; --check validates them without starting',
+          next: 'docs/guides/delivery/file-agent.md lists the settings; --check validates them without starting',
         },
       },
     );

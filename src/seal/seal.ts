@@ -26,7 +26,7 @@
  * root key encrypted under the old one, and a slot that is behind follows these records (`root.ts`). After a
  * compromise the old key must not lead to the new one, so such slots are dropped instead.
  *
- * See "How a node unseals" in docs/hsm.md, and "The keys" in docs/security-model.md.
+ * See "How a node unseals" in docs/guides/operations/hsm.md, and "The keys" in docs/concepts/security-model.md.
  */
 
 import type { PinGuard, PrestartedProcesses, TokenDeadlines } from '../hsm/index.ts';

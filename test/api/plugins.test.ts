@@ -142,7 +142,8 @@ describe('third-party plug-ins', () => {
   });
 
   it('are written as the manual shows it', async () => {
-    const [, shown = ''] = /```ts\n([^]*?)```/.exec(readFileSync('docs/plug-ins.md', 'utf8')) ?? [];
+    const [, shown = ''] =
+      /```ts\n([^]*?)```/.exec(readFileSync('docs/contributing/write-a-plugin.md', 'utf8')) ?? [];
     const own = readFileSync('test/harness/tally.ts', 'utf8');
     expect(shown.replace('../../../vault/', '../../src/vault/')).toBe(own);
     await cli('secrets enable tally');

@@ -7,7 +7,7 @@ import { managedKeys, noHsms } from '../../src/vault/index.ts';
 import { samplesOf } from '../harness/manual/samples.ts';
 import { startTlsVault } from '../harness/tls-vault.ts';
 
-const samples = samplesOf(readFileSync('docs/gitops.md', 'utf8'));
+const samples = samplesOf(readFileSync('docs/guides/delivery/gitops.md', 'utf8'));
 const textOf = (wanted: RegExp) => samples.find(({ text }) => wanted.test(text))?.text ?? '';
 
 // sops isn't in any registry that the project's tools come from, so its calls are made here:

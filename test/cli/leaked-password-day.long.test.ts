@@ -13,7 +13,7 @@ const TOOLS = ['setpriv', 'date', 'id'];
 it.runIf(hasPostgres)(
   'both people of the game day for a leaked password complete it as its page describes',
   async () => {
-    const page = readFileSync('docs/game-days/keys-and-backups.md', 'utf8');
+    const page = readFileSync('docs/guides/game-days/keys-and-backups.md', 'utf8');
     const [prepare = '', tryLogin = '', answer = ''] = samplesOf(page).map(({ text }) => text);
     expect([prepare, tryLogin, answer].map((text) => text.split(' ')[0])).toEqual([
       'strongroom',

@@ -27,8 +27,8 @@ function walk(
 
 const commands = walk(program, 'strongroom');
 
-describe('docs/cli.md', () => {
-  const page = readFileSync('docs/cli.md', 'utf8');
+describe('docs/reference/cli.md', () => {
+  const page = readFileSync('docs/reference/cli.md', 'utf8');
 
   it.each(commands.map(({ path }) => path))('names %s', (path) => {
     expect(page).toContain(`\`${path.replace(/^strongroom /, '')}`);

@@ -4,7 +4,10 @@ import { chromiumPath } from '../harness/chromium.ts';
 import { type ConsoleFixture, startConsole, timeout } from './browser.ts';
 
 /** The first example of the manual. */
-const manual = readFileSync(new URL('../../docs/policies.md', import.meta.url), 'utf8');
+const manual = readFileSync(
+  new URL('../../docs/guides/access/policies.md', import.meta.url),
+  'utf8',
+);
 const [, TEAM = ''] = /```hcl\n([^`]+)```/.exec(manual) ?? [];
 
 let fixture: ConsoleFixture;

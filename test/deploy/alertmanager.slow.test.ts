@@ -64,7 +64,7 @@ it.skipIf(!hasMonitoring)(
     );
     const alert = (alertname: string, labels: Readonly<Record<string, string>>) => ({
       labels: { alertname, ...labels },
-      annotations: { runbook: 'docs/monitoring.md' },
+      annotations: { runbook: 'docs/guides/operations/monitoring.md' },
     });
     const page = { severity: 'page', cluster: 'east' };
     const sent = await fetch(`${url}/api/v2/alerts`, {

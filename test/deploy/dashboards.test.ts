@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -64,7 +64,7 @@ describe('dashboards', () => {
     expect(alerts.length).toBeGreaterThan(35);
     const runbooks = alerts.map(({ alert, annotations }) => {
       const [, page = ''] =
-        /^\{\{.*\}\}\/(docs\/[\w-]+\.md#[\w-]+)$/.exec(annotations?.runbook ?? '') ?? [];
+        /^\{\{.*\}\}\/(docs\/[\w/-]+\.md#[\w-]+)$/.exec(annotations?.runbook ?? '') ?? [];
       expect(page, `${alert}`).not.toBe('');
       return page;
     });
@@ -75,8 +75,7 @@ describe('dashboards', () => {
       (one) => `[link](${relative(dirname(page), resolve(one))})`,
     );
     writeFileSync(page, links.join('\n'));
-    const manual = readdirSync('docs').filter((name) => name.endsWith('.md'));
-    const pages = manual.map((name) => resolve('docs', name));
+    const pages = globSync('docs/**/*.md').map((name) => resolve(name));
     expect(deadLinks([page, ...pages]).filter((fault) => fault.includes(page))).toEqual([]);
   });
 });

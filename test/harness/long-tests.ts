@@ -19,7 +19,7 @@ const LONGEST = [
   'test/system/lost-majority.long.test.ts',
 ];
 
-/** The long tests that CI runs every time, by the beginnings of their paths. Keep them quick (docs/testing.md). */
+/** The long tests that CI runs every time, by the beginnings of their paths. Keep them quick (docs/contributing/testing.md). */
 export const ESSENTIAL = {
   consensus: [
     'chaos/test/seeds.',

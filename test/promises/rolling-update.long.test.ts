@@ -135,7 +135,7 @@ test.each(releases)(
   },
 );
 
-// "To a release before 0b370333e" in docs/upgrade.md.
+// "To a release before 0b370333e" in docs/guides/operations/upgrade.md.
 test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {
   const program = programIn(await buildRelease(BEFORE_KEY_RECORDS));
   await using cluster = await TestCluster.start({ voters: 3, program });

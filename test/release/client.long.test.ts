@@ -105,7 +105,7 @@ test('a typed program and the samples of the manual compile, and mistakes do not
     // @ts-expect-error
     (await client.call('kv.get', {})).revision = 1;`;
   const manual = ['clients', 'functions']
-    .map((name) => readFileSync(`docs/${name}.md`, 'utf8'))
+    .map((name) => readFileSync(`docs/guides/delivery/${name}.md`, 'utf8'))
     .join('\n');
   const samples = [...manual.matchAll(/```js\n([\s\S]*?)```/g)].map(([, code = '']) => code);
   const files = [PROGRAM, mistakes, ...samples].map((code, at) => {

@@ -22,7 +22,9 @@ test('a second build has the same bytes, and the commands of the manual check it
   );
   expect(linesOf(first)).toEqual(expect.arrayContaining(compared));
 
-  const steps = /```sh\n(.*?)```/s.exec(readFileSync('docs/install.md', 'utf8'))?.[1] ?? 'false';
+  const steps =
+    /```sh\n(.*?)```/s.exec(readFileSync('docs/getting-started/install.md', 'utf8'))?.[1] ??
+    'false';
   const check = () => spawnSync('sh', ['-ec', `cp ${key}.pub .\n${steps}`], { cwd: again }).status;
   expect(check()).toBe(0);
   writeFileSync(join(again, 'SHA256SUMS'), `${linesOf(again).slice(1).join('\n')}\n`);

@@ -229,7 +229,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
   });
 
   it("creates credentials for the cluster with its pods' own account", async () => {
-    const manual = samplesOf(readFileSync('docs/kubernetes-accounts.md', 'utf8'));
+    const manual = samplesOf(readFileSync('docs/guides/engines/kubernetes-accounts.md', 'utf8'));
     await apply(parse(manual.find(({ language }) => language === 'yaml')?.text ?? ''));
     await sh(`kubectl create namespace shop
       kubectl create clusterrolebinding accounts --clusterrole=strongroom-accounts --serviceaccount=vault:strongroom`);
@@ -258,7 +258,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
   });
 
   it('delivers secrets and their changes by injector and controller as the manual says', async () => {
-    const samples = samplesOf(readFileSync('docs/kubernetes.md', 'utf8'));
+    const samples = samplesOf(readFileSync('docs/guides/delivery/kubernetes-pods.md', 'utf8'));
     const sample = (words: string) => samples.find(({ text }) => text.includes(words))?.text ?? '';
     const text = (sample('helm install') + sample('auth enable'))
       .replace(/(?<=helm install \S+ )\S+/, `'${await releaseFile('secrets-chart')}'`)

@@ -56,7 +56,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     for (const { sh } of all) await sh(`test -z "$(which node c++)"; ${install}`);
     await first.sh(MAKE_TOKEN);
     const [found = '', joins = ''] =
-      readFileSync('docs/first-cluster.md', 'utf8').match(
+      readFileSync('docs/getting-started/first-cluster.md', 'utf8').match(
         /(?<=^sudo )strongroom setup (?:.*\\\n)*.*/gm,
       ) ?? [];
     const withPin = (command: string) => `cd /carried; echo 12345678 | ${command} --hsm-pin - 2>&1`;
@@ -132,7 +132,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
       first.sh(`${AS_OPERATOR} strongroom kv put secret/${path} from=${path}`);
     const steps =
       /## From an npm installation.*?```sh\n(.*?)```/s.exec(
-        readFileSync('docs/upgrade.md', 'utf8'),
+        readFileSync('docs/guides/operations/upgrade.md', 'utf8'),
       )?.[1] ?? '';
     await write('before');
     for (const { host, sh } of all.toReversed()) {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { wrongFigures } from '../../scripts/readme-figures.ts';
 
 const readme = readFileSync('README.md', 'utf8');
-const performance = readFileSync('docs/performance.md', 'utf8');
+const performance = readFileSync('docs/guides/operations/performance.md', 'utf8');
 
 test('the README has the measured figures of the page about performance', () => {
   expect(wrongFigures(readme, performance)).toEqual([]);
@@ -12,7 +12,9 @@ test('the README has the measured figures of the page about performance', () => 
 test('a figure that was measured again is reported until the README has it too', () => {
   const measuredAgain = performance.replace(/(?<=Reads a second.*\()[\d.]+/, '99.9');
   expect(wrongFigures(readme, measuredAgain)).toEqual([
-    expect.stringMatching(/^README.md: [\d.]+ times for reads, but docs\/performance.md has 99.9$/),
+    expect.stringMatching(
+      /^README.md: [\d.]+ times for reads, but docs\/guides\/operations\/performance.md has 99.9$/,
+    ),
   ]);
 });
 

@@ -28,10 +28,10 @@ with a paragraph -->
 
 ${LITERAL}
 
-\`{{ .Data }}\` is in [a file](../package.json), beside [a folder](../.ci/).
+\`{{ .Data }}\` is in [a file](../../package.json), beside [a folder](../../.ci/).
 `;
 
-/** A checkout with its own `docs/` and `site/`, and with `text` at the end of `docs/cli.md`. */
+/** A checkout with its own `docs/` and `site/`, and with `text` at the end of `docs/reference/cli.md`. */
 function checkoutIn(folder: string, text: string): string {
   const filter = (path: string) => !/^site\/(node_modules|dist|pages)$/.test(path);
   for (const name of readdirSync('.')) {
@@ -39,16 +39,16 @@ function checkoutIn(folder: string, text: string): string {
       cpSync(name, join(folder, name), { recursive: true, filter });
     else if (name !== 'node_modules') symlinkSync(resolve(name), join(folder, name));
   }
-  appendFileSync(join(folder, 'docs/cli.md'), text);
+  appendFileSync(join(folder, 'docs/reference/cli.md'), text);
   return folder;
 }
 
 it('a link to a missing page, heading or file fails the build', () => {
-  const links = ['missing.md', 'cli.md#missing', '../deploy/missing.yaml'];
+  const links = ['missing.md', 'cli.md#missing', '../../deploy/missing.yaml'];
   const cwd = checkoutIn(temporaryFolder(), links.map((link) => `\n[a](${link})\n`).join(''));
   const { status, stderr } = spawnSync(process.execPath, [SCRIPT, '--build'], { cwd });
   expect(String(stderr).trim().split('\n')).toEqual(
-    links.map((link) => `docs/cli.md: a link leads nowhere: ${link}`),
+    links.map((link) => `docs/reference/cli.md: a link leads nowhere: ${link}`),
   );
   expect(status).toBe(1);
 });
@@ -148,18 +148,23 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
     ]);
     await parts.nth(1).click();
     await page.locator('.overview main a[href$="/backups.html"]').click();
-    await page.locator('.VPSidebar .is-active a[href="/docs/backups.html"]').waitFor();
+    await page
+      .locator('.VPSidebar .is-active a[href="/docs/guides/operations/backups.html"]')
+      .waitFor();
     expect(await page.locator('.VPNavBarMenu a.active').textContent()).toBe('Guides');
   });
 
   it('every page of the manual is in the sidebar', async () => {
     const manual = globSync('{docs,deploy}/**/*.md').filter((file) => file !== 'docs/README.md');
-    const listed = await linksIn(await open('/docs/cli.html'), '.VPSidebar a');
+    const listed = await linksIn(await open('/docs/reference/cli.html'), '.VPSidebar a');
     expect(manual.map(addressOf).filter((address) => !listed.includes(address))).toEqual([]);
   });
 
   it('every operation is on a page in the sidebar of the API reference', async () => {
-    const listed = await linksIn(await open('/docs/api-reference/kv.html'), '.VPSidebar a');
+    const listed = await linksIn(
+      await open('/docs/reference/api-reference/kv.html'),
+      '.VPSidebar a',
+    );
     const html = listed.map((path) => readFileSync(join(folder, 'site/dist', path))).join();
     const shown = new Set(html.match(/(?<=<h2 [^>]+>)[\w.]+/g));
     const operations = Object.keys(JSON.parse(readFileSync('proto/repeats.json', 'utf8')));
@@ -168,10 +173,10 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
   });
 
   it.each([
-    ['how do I restore a backup', /^\/docs\/backups\.html/],
-    ['revoke token', /^\/docs\/(?!api-reference)/],
-    ['token.revoke', /^\/docs\/api-reference\/token\.html#tokenrevoke$/],
-    ['kv.deleteVersions', /^\/docs\/api-reference\/kv\.html#kvdeleteversions$/],
+    ['how do I restore a backup', /^\/docs\/guides\/operations\/backups\.html/],
+    ['revoke token', /^\/docs\/(?!reference\/api-reference)/],
+    ['token.revoke', /^\/docs\/reference\/api-reference\/token\.html#tokenrevoke$/],
+    ['kv.deleteVersions', /^\/docs\/reference\/api-reference\/kv\.html#kvdeleteversions$/],
   ])('a search for "%s" leads to %s', async (words, address) => {
     const page = await open('/');
     await page.getByRole('button', { name: 'Search' }).click();
@@ -181,7 +186,7 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
   });
 
   it('braces and angle brackets are text, comments are hidden, and linked files are shown', async () => {
-    const page = await open('/docs/cli.html');
+    const page = await open('/docs/reference/cli.html');
     const text = await page.locator('main').innerText();
     expect(text).toContain(LITERAL);
     expect(text).toContain('{{ .Data }}');

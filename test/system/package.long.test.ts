@@ -36,7 +36,9 @@ test('a package has the command, and a client whose documented use compiles', ()
   const printed = run('-e', `${names}; console.log(typeof connect, StrongroomError.name)`);
   expect(printed).toBe('function StrongroomError\n');
 
-  const pages = ['clients', 'functions'].map((name) => readFileSync(`docs/${name}.md`, 'utf8'));
+  const pages = ['clients', 'functions'].map((name) =>
+    readFileSync(`docs/guides/delivery/${name}.md`, 'utf8'),
+  );
   const examples = [...pages.join('\n').matchAll(/```js\n([\s\S]*?)```/g)].map(([, code = '']) =>
     code.replaceAll('strongroom-client', 'strongroom'),
   );

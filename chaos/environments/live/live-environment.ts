@@ -13,7 +13,9 @@ export function liveEnvironmentOf(target: Target | undefined): Environment {
     capabilities: target === undefined ? liveCapabilities : capabilitiesOf(target),
     unavailable: () =>
       Promise.resolve(
-        target === undefined ? 'name the cluster with --target FILE; see docs/chaos.md' : undefined,
+        target === undefined
+          ? 'name the cluster with --target FILE; see docs/guides/game-days/scenarios.md'
+          : undefined,
       ),
     start: (_shape, { healPlan }) => {
       if (target === undefined) throw new Error('A running cluster has to be named');

@@ -103,7 +103,7 @@ test('the release contains no seeded fault', () => {
 });
 
 test.each(seededFaults)('the documentation says what catches $name', ({ name, trials }) => {
-  const page = readFileSync(`${project}/docs/chaos-development.md`, 'utf8');
+  const page = readFileSync(`${project}/docs/contributing/chaos-development.md`, 'utf8');
   const row = page.split('\n').find((line) => line.includes(`| \`${name}\``)) ?? '';
   for (const { scenario, by } of trials)
     for (const word of [scenario, ...by]) expect(row).toContain(word);

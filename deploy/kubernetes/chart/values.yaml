@@ -15,13 +15,13 @@ server:
   # Read replicas, which answer reads and don't vote.
   readReplicas: 0
 
-  # How the nodes unseal: the fields of `seal.slots` in docs/configuration.md. With key shares, people unseal each pod.
+  # How the nodes unseal: the fields of `seal.slots` in docs/reference/configuration.md. With key shares, people unseal each pod.
   # With an HSM or a cloud's key service, the cluster also initialises itself.
   seal:
     - name: custodians
       kind: shamir
 
-  # More settings of the nodes, such as `backups`: see docs/configuration.md.
+  # More settings of the nodes, such as `backups`: see docs/reference/configuration.md.
   config:
     audit:
       files:

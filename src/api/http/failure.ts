@@ -37,7 +37,7 @@ const codesWithMessage: ReadonlySet<string> = new Set([
 export interface Refusal {
   readonly status: number;
   readonly body: Json;
-  /** Stable code for programs, from docs/errors.md. */
+  /** Stable code for programs, from docs/reference/errors.md. */
   readonly code?: ErrorCode;
   readonly headers?: Readonly<Record<string, string>>;
 }

@@ -8,7 +8,7 @@ const SHARES =
 /** Commands of Vault or OpenBao that this server does not support, with the reason. */
 const ABSENT: Readonly<Record<string, string>> = {
   'auth help':
-    '"vault path-help auth/PATH" shows the fields of a method, and docs/logins.md how to log in',
+    '"vault path-help auth/PATH" shows the fields of a method, and docs/guides/access/logins.md how to log in',
   debug: '"strongroom status", "top" and "operator members" show the state of the nodes',
   'namespace delete-sealed': SHARES,
   'namespace seal': SHARES,
@@ -16,7 +16,7 @@ const ABSENT: Readonly<Record<string, string>> = {
   'namespace unseal': SHARES,
   'operator diagnose': '"strongroom status" shows why a node is unhealthy',
   'operator migrate':
-    'other storage backends cannot be read: docs/from-vault.md describes how to import their data',
+    'other storage backends cannot be read: docs/guides/migration/import-over-api.md describes how to import their data',
   'operator raft join': 'a node joins with a token: see "strongroom operator members join-token"',
   'operator validate-config': '"vault server -config=FILE" reports problems before it starts',
   'plugin runtime': 'plug-ins run in a sandbox of the node, and not in containers',

@@ -25,7 +25,7 @@ export const accessChecks: readonly Check[] = [
       );
       return few(tokens, ({ id, name }) => ({
         found: `"${safeForTerminal(name)}" is a root token`,
-        mend: `first create another administrator (docs/doctor.md shows how) and log in as them, then: strongroom token revoke --accessor ${textOf(id)}`,
+        mend: `first create another administrator (docs/guides/problems/doctor.md shows how) and log in as them, then: strongroom token revoke --accessor ${textOf(id)}`,
       }));
     },
   },

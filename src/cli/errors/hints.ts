@@ -12,7 +12,7 @@ export const hints: Readonly<Record<string, string>> = {
   'client.unreachable':
     'check the address (STRONGROOM_ADDR, --address), the CA (STRONGROOM_CACERT), and that the node is running',
   'cluster.join-refused': 'create a new join token: "strongroom operator members join-token"',
-  'config.invalid': 'fix the file; docs/configuration.md lists every field',
+  'config.invalid': 'fix the file; docs/reference/configuration.md lists every field',
   'config.unreadable': "check the file's path, given with -c or in the configuration",
   'kv.already-there':
     'choose another path, or bring the changes there as a new version: "strongroom kv promote FROM TO"',

@@ -158,7 +158,7 @@ function isPolicy(file: string): boolean {
 
 function onePolicy(file: string): StrongroomError {
   return usageError(`Cannot test ${file} by itself: it is a policy, not a file of expectations`, {
-    next: 'test one request with --path and --capability; or write a file with "policies:" and "expect:", as docs/policies.md shows',
+    next: 'test one request with --path and --capability; or write a file with "policies:" and "expect:", as docs/guides/access/policies.md shows',
   });
 }
 

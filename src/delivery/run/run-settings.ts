@@ -254,6 +254,6 @@ function nameOf(at: Path): string {
 function invalid(path: string, line: number | undefined, why: string): StrongroomError {
   const position = line === undefined ? '' : ` line ${line}:`;
   return new StrongroomError('config.invalid', `Cannot use ${path}:${position} ${why}`, {
-    details: { next: 'fix the file; docs/run.md lists its fields' },
+    details: { next: 'fix the file; docs/guides/delivery/run.md lists its fields' },
   });
 }

@@ -1,6 +1,6 @@
 import type { ErrorTraits } from './traits.ts';
 
-/** Every failure that a caller can see, by its stable code. `docs/errors.md` has a section for each. */
+/** Every failure that a caller can see, by its stable code. `docs/reference/errors.md` has a section for each. */
 export const errorTable = {
   // Errors that any request can cause.
   'request.invalid': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },

@@ -39,7 +39,7 @@ const ELECTION_WAITS = 3;
  *
  * It never listens to a node that has not responded. But it does not wait long for the others, or one dead node would
  * keep another from returning. The leader shares all voters' promises with every voter, so each one remembers nearly
- * the same. docs/raft-edge-cases.md states when that is not enough.
+ * the same. docs/design/raft-edge-cases.md states when that is not enough.
  */
 export class RollbackCheck {
   readonly #options: RollbackCheckOptions;

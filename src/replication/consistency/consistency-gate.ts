@@ -25,7 +25,7 @@
  * and policies are as fresh as the data. If freshness can't be proved, the read fails, and the client tries elsewhere.
  *
  * Only `raft.leaseReads`, which is off by default, trusts clocks: it skips the round while a majority has promised to
- * elect nobody else (`raft/core/lease.ts`). See also "How fresh a read is" in docs/replication.md.
+ * elect nobody else (`raft/core/lease.ts`). See also "How fresh a read is" in docs/concepts/replication.md.
  */
 
 import {

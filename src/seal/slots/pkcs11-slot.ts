@@ -79,7 +79,7 @@ export class Pkcs11Slot implements SlotKey {
         if (this.#config.mechanism === undefined && mechanism !== 'aes-gcm') {
           this.#log.warn(
             { slot: this.name, mechanism },
-            'This HSM has no AES-GCM, so its key wraps in a weaker way: see "What the HSM must support" in hsm.md',
+            'This HSM has no AES-GCM, so its key wraps in a weaker way: see "What the HSM must support" in docs/guides/operations/hsm.md',
           );
         }
         return factsOf(kek, kekGeneration);

@@ -111,6 +111,6 @@ function parse(pem: string): X509Certificate {
 function invalid(why: string): StrongroomError {
   return new StrongroomError(
     'cluster.certificate-invalid',
-    `Cannot use the certificate: ${why}; join again, or restore the tls folder (see docs/tls.md)`,
+    `Cannot use the certificate: ${why}; join again, or restore the tls folder (see docs/guides/operations/tls.md)`,
   );
 }

@@ -30,7 +30,7 @@ const unsealed = rightOf('unsealed', 'unsealed');
 
 /**
  * The rights of members at other nodes. A stolen disk holds the key of one member, so each has only the rights that its
- * role needs, and can write only about itself. `docs/members.md` describes this for operators.
+ * role needs, and can write only about itself. `docs/guides/operations/members.md` describes this for operators.
  */
 export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   /** The right to vote, lead and write the log. */

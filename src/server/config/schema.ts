@@ -125,7 +125,7 @@ const forwardedFor = z.strictObject({
 });
 const proxyProtocol = z.strictObject({ proxies, refuseOthers: z.boolean().default(false) });
 
-/** One node's configuration file. `docs/configuration.md` explains every field. */
+/** One node's configuration file. `docs/reference/configuration.md` explains every field. */
 export const nodeConfigSchema = z
   .strictObject({
     name,

@@ -24,12 +24,12 @@
  *   limit, `replica.stalenessMaxMs`.
  * - a wrong clock, because the gate depends on records and their revisions, never on a time. Staleness and timeouts use
  *   the monotonic clock. If that runs fast, a worker is killed early, which only closes connections. Tokens expire by
- *   the main process's time (docs/clocks.md), which a worker learns within a second.
+ *   the main process's time (docs/guides/problems/clocks.md), which a worker learns within a second.
  *
  * A worker that has had little to do gets no further clients, and is stopped after its last connection has closed.
  * Until then it follows the log and orders to seal like any other. So stopping it cuts no request.
  *
- * The price is that each worker has the root key: see "Workers get the root key" in docs/security-model.md.
+ * The price is that each worker has the root key: see "Workers get the root key" in docs/concepts/security-model.md.
  */
 
 import { randomUUID } from 'node:crypto';

@@ -125,7 +125,10 @@ describe('a field that Vault documents', () => {
   });
 
   it('is listed in the manual exactly if it is refused', () => {
-    const manual = readFileSync(new URL('../../../docs/from-vault.md', import.meta.url), 'utf8');
+    const manual = readFileSync(
+      new URL('../../../docs/guides/migration/import-over-api.md', import.meta.url),
+      'utf8',
+    );
     const [, table = ''] = /### Fields that are refused\n(.*?)\n#/s.exec(manual) ?? [];
     const patterns = [...table.matchAll(/^\|[^|]*\|([^|]*)\|/gm)]
       .flatMap(([, cell = '']) => cell.match(/(?<=`)[\w*]+(?=`)/g) ?? [])

@@ -29,7 +29,7 @@ async function startNginx(
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((name) => `${name}_temp_path ${folder}/${name};`)
     .join('\n');
-  const page = readFileSync('docs/load-balancers.md', 'utf8');
+  const page = readFileSync('docs/guides/operations/load-balancers.md', 'utf8');
   const [, shown = ''] = /```nginx\n([^]*?)```/.exec(page) ?? [];
   const fitted = shown
     .replace(/ +server 10[^]*(?= +keepalive)/, `  server ${api.address};\n`)

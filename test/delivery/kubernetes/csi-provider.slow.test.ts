@@ -175,8 +175,8 @@ it('the CSI provider refuses a volume whose value is not in the encoding of its 
 });
 
 it('the CSI provider mounts the class of the manual', async () => {
-  const sample = samplesOf(readFileSync('docs/kubernetes.md', 'utf8')).find(({ text }) =>
-    text.includes('kind: SecretProviderClass'),
+  const sample = samplesOf(readFileSync('docs/guides/delivery/kubernetes-pods.md', 'utf8')).find(
+    ({ text }) => text.includes('kind: SecretProviderClass'),
   );
   const { parameters } = parse(sample?.text ?? '').spec;
   await all.put('shop/db', { password: 'of-the-manual' });

@@ -4,7 +4,7 @@ import { environmentFunctions } from '../../../src/delivery/templates/functions/
 import { helpers } from '../../../src/delivery/templates/functions/helpers.ts';
 import { ConsulTemplate } from '../../../src/delivery/templates/index.ts';
 
-const manual = readFileSync('docs/templates.md', 'utf8');
+const manual = readFileSync('docs/reference/templates.md', 'utf8');
 const [before = '', sprig = '', differences = ''] = manual.split(/^##+ (?:sprig|Differences)$/m);
 const namesIn = (text: string) => new Set(Array.from(text.matchAll(/`(\w+)/g), ([, name]) => name));
 const all = Object.keys({ ...helpers(() => 0), ...environmentFunctions({}) });

@@ -4,7 +4,7 @@ import { aws } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 import { hasMoto, MOTO_ACCOUNT, type Moto, startMoto } from '../../harness/servers/moto.ts';
 
-/** Exactly the rights that `docs/aws.md` names. */
+/** Exactly the rights that `docs/guides/access/aws-login.md` names. */
 const RIGHTS = ['iam:ListAccessKeys', 'iam:CreateAccessKey', 'iam:DeleteAccessKey', 'iam:GetRole'];
 /** Waits end at once, so that a slow cloud costs no time. */
 const clock = {

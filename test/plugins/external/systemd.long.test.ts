@@ -41,7 +41,7 @@ test.runIf(hasGo && hasRoot() && hasBubblewrap())(
     }
 
     expect(await sandboxAfterRestart()).toBe('missing');
-    const manual = readFileSync('docs/external-plugins.md', 'utf8');
+    const manual = readFileSync('docs/guides/engines/run-vault-plugins.md', 'utf8');
     writeFileSync(join(overrides, 'override.conf'), /```ini\n(.*?)```/s.exec(manual)?.[1] ?? '');
     expect(await sandboxAfterRestart()).toBe('on');
   },

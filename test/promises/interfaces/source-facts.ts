@@ -47,7 +47,8 @@ export async function nameFacts(root: string): Promise<readonly Fact[]> {
   const named = (kind: string, text: string, pattern: RegExp) =>
     [...text.matchAll(pattern)].map(([name]): Fact => [`${kind} ${name}`, []]);
   // `npm run check` makes sure that this page has exactly the codes of the sources.
-  const headings = read('docs/errors.md').match(/^### .+$/gm) ?? [];
+  const [errorsPage = ''] = globSync('docs/**/errors.md', { cwd: root });
+  const headings = read(errorsPage).match(/^### .+$/gm) ?? [];
   const { exitStatus } = await importFrom<typeof exitStatuses>(
     root,
     'src/cli/errors/exit-status.ts',

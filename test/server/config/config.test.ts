@@ -69,7 +69,7 @@ describe('node configuration', () => {
   });
 
   it('accepts the example of the documentation, and documents every field', () => {
-    const page = readFileSync('docs/configuration.md', 'utf8');
+    const page = readFileSync('docs/reference/configuration.md', 'utf8');
     const example = /```yaml\n([\s\S]*?)```/.exec(page)?.[1] ?? '';
     expect(parseNodeConfig(example, 'example').seal.slots[0]?.kind).toBe('pkcs11');
     const fields = (value: object, at = ''): string[] =>

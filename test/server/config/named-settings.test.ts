@@ -7,7 +7,12 @@ import { sealStatusResponse } from '../../../src/vault/system/seal/seal-messages
 
 /** Errors and pages of the manual that explain how to configure a seal and its HSM. */
 const speakers = ['src/hsm', 'src/seal', 'src/server/keys', 'src/seal/ceremony'];
-const pages = ['docs/hsm.md', 'docs/errors.md', 'docs/first-cluster.md', 'docs/second-site.md'];
+const pages = [
+  'docs/guides/operations/hsm.md',
+  'docs/reference/errors.md',
+  'docs/getting-started/first-cluster.md',
+  'docs/guides/operations/second-site.md',
+];
 
 /** Names that look like settings but aren't: of Kubernetes, the log, or the details of an error. */
 const others = ['fsGroup', 'newSlots', 'isFinal'];

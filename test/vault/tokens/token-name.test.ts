@@ -40,7 +40,7 @@ it('tokens with a checksum keep their earlier form, so that older nodes and clie
 
 it("the manual's rule for other scanners finds tokens in a text", () => {
   const [, rule = ''] =
-    /regex = '''(.+srt.+)'''/.exec(readFileSync('docs/tokens.md', 'utf8')) ?? [];
+    /regex = '''(.+srt.+)'''/.exec(readFileSync('docs/guides/access/tokens.md', 'utf8')) ?? [];
   const expression = RE2JS.compile(rule);
   fc.assert(
     fc.property(tokens, (token) => {

@@ -138,7 +138,7 @@ function outcomeText(found: Survey): string {
       'A restore was interrupted. The vault serves nothing until you run it again.',
     following.length > 0 && `Following: ${namesOf(following)}.`,
     behind.length > 0 &&
-      `Not following yet: ${namesOf(behind)}. Each has to fetch the whole state: watch "strongroom operator members list".\nIf one stays behind, see docs/lost-majority.md.`,
+      `Not following yet: ${namesOf(behind)}. Each has to fetch the whole state: watch "strongroom operator members list".\nIf one stays behind, see docs/guides/problems/lost-majority.md.`,
     unreachable.length > 0 &&
       `Not reached: ${namesOf(unreachable)}. Each follows by itself once it is reachable. Until then it may serve the old\ncluster's data, so keep clients away from it. Remove it if it is lost, too.`,
     'Now get back to three or more voters: "strongroom operator members promote" promotes a read',

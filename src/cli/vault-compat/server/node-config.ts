@@ -125,7 +125,7 @@ function storageOf(settings: Settings, { env, temporaryFolder }: Surroundings) {
     );
   if (own.has('retry_join'))
     throw refused(
-      'retry_join is not supported, because nodes join with a token: start the node with "strongroom server -c FILE", as docs/members.md explains',
+      'retry_join is not supported, because nodes join with a token: start the node with "strongroom server -c FILE", as docs/guides/operations/members.md explains',
     );
   const path = (kind === 'raft' ? env['VAULT_RAFT_PATH'] : undefined) || own.text('path');
   if (path === undefined) throw refused(`storage "${kind}" has no path`);
@@ -151,7 +151,7 @@ function refuseForeign(folder: string): void {
   const found = FOREIGN.find((name) => names.includes(name));
   if (found === undefined) return;
   throw refused(
-    `${folder} contains the data of another vault ("${found}"), which Strongroom cannot read: use an empty folder, and import the secrets as docs/from-vault.md describes`,
+    `${folder} contains the data of another vault ("${found}"), which Strongroom cannot read: use an empty folder, and import the secrets as docs/guides/migration/import-over-api.md describes`,
   );
 }
 
@@ -169,7 +169,7 @@ function refuseSeals(settings: Settings): void {
     .find(({ kind, settings: own }) => kind !== 'shamir' && own.flag('disabled') !== true);
   if (other === undefined) return;
   throw refused(
-    `seal "${other.kind}" is not supported in this file, so the vault would be unsealed by key shares: configure an HSM in Strongroom's own format, see docs/hsm.md`,
+    `seal "${other.kind}" is not supported in this file, so the vault would be unsealed by key shares: configure an HSM in Strongroom's own format, see docs/guides/operations/hsm.md`,
   );
 }
 

@@ -131,7 +131,7 @@ export function parseSettings(text: string, file: string): HclBlock {
 
 export function refused(why: string): StrongroomError {
   return new StrongroomError('config.invalid', `Cannot start the server: ${why}`, {
-    details: { next: 'correct the file; docs/vault-server.md lists the settings' },
+    details: { next: 'correct the file; docs/reference/vault-server.md lists the settings' },
   });
 }
 

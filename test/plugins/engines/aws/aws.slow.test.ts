@@ -9,7 +9,7 @@ import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts'
 import { type FaultyFront, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { hasMoto, MOTO_ACCOUNT, type Moto, startMoto } from '../../../harness/servers/moto.ts';
 
-/** The rights that `docs/cloud-credentials.md` names, and that for sessions, which AWS itself does not require. */
+/** The rights that `docs/guides/engines/cloud-credentials.md` names, and that for sessions, which AWS itself does not require. */
 const RIGHTS = [
   'sts:AssumeRole',
   'sts:GetFederationToken',

@@ -6,7 +6,7 @@ import { serviceAccountEngine } from '../../../../src/plugins/engines/index.ts';
 import { startApiServer } from '../../../harness/kubernetes/api-server.ts';
 import { startVault } from '../../../harness/vault.ts';
 
-const page = readFileSync('docs/kubernetes-accounts.md', 'utf8');
+const page = readFileSync('docs/guides/engines/kubernetes-accounts.md', 'utf8');
 const clusterRole = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const mount = 'kubernetes';

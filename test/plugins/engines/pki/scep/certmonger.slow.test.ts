@@ -46,7 +46,7 @@ describe.skipIf(!hasCertmonger)('certmonger', () => {
 
   it('does what the manual shows', async () => {
     const folder = temporaryFolder();
-    const page = readFileSync('docs/devices.md', 'utf8');
+    const page = readFileSync('docs/guides/engines/devices.md', 'utf8');
     const [, sample = ''] = /```sh\n(getcert add-scep-ca [^`]+)```/.exec(page) ?? [];
     const commands = sample
       .replaceAll('http://devices.example.com', `http://${vault.plainAddress}`)
