@@ -73,7 +73,13 @@ export function damagePlugin(deps: DamageDeps): Plugin {
         summary:
           'Decrypts the next records of all namespaces, and returns those for which that fails',
         capability: 'read',
-        request: { from: { ...id, about: 'The `next` of the previous response; empty at first' } },
+        request: {
+          from: {
+            ...id,
+            sensitive: true,
+            about: 'The `next` of the previous response; empty at first',
+          },
+        },
         response: {
           revision,
           records: {
