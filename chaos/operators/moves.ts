@@ -18,6 +18,8 @@ export interface Turn extends SearchRun {
   /** The cluster at the start of the round. During a restore, nodes don't report who leads. */
   readonly seen: Observation;
   readonly save: () => Promise<void>;
+  /** Sends so many writes at once that the slow ones queue up. */
+  readonly burst: () => Promise<unknown>;
   /** Tries once to restore a random snapshot. */
   readonly restore: () => Promise<void>;
   /** Allows the loss of the writes after this revision. */
@@ -62,6 +64,7 @@ export const moves: readonly Move[] = [
     play: (turn) => turn.restore(),
   },
   { name: 'snapshot', weight: 2, play: (turn) => turn.save() },
+  { name: 'write-burst', weight: 10, claims: ['burst'], play: (turn) => turn.burst() },
   request('backup', 4, (call) => call('cluster.makeBackup', {})),
   request('rotate-keyring', 12, (call) => call('seal.rotateKeyring', {})),
   request('rotate-root', 3, (call) => call('seal.rotateRoot', {})),

@@ -22,6 +22,8 @@ const SYNC_DELAYS_MS = [0, 120, 250];
 /** A node that was killed during a backup blocks further ones for this long. */
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
+/** How many records of each kind a burst creates. */
+const BURST = 12;
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
 const QUICK_WRITES = 40;
@@ -106,6 +108,7 @@ export class Round {
         random,
         note,
         save: () => snapshots.save(),
+        burst: () => this.#burst(),
         restore: () => this.#restore(pick(random, usable)),
         mayLoseAfter: (revision) => (this.#lostAfter = Math.max(revision, this.#checkedAt)),
       });
@@ -115,6 +118,20 @@ export class Round {
       note(errorMessage(error));
       this.#judge(move.name, error);
     }
+  }
+
+  #burst(): Promise<unknown> {
+    const { data, kinds } = this.#deps;
+    const wanted = kinds.flatMap((kind) => Array<RecordKind>(BURST).fill(kind));
+    return withClient(this.#deps, (call) =>
+      Promise.all(
+        wanted.map((kind) =>
+          data
+            .create(call, kind)
+            .catch((error: unknown) => this.#judge(`a write of a ${kind.name}`, error)),
+        ),
+      ),
+    );
   }
 
   async #restore(snapshot: Snapshot): Promise<void> {
