@@ -1,25 +1,18 @@
 // Builds `dist/everyday/`: the same sources as the whole command line, cut to what `kv get`, `run`, `login` and `status`
 // run. `src/cli/everyday/run-everyday.ts` loads it. Our code is one file, `main.js`. Each package has a file of its own,
 // which is loaded when one of its members is first used, and so are Node's modules.
-import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
 /** Modules that `everydayCommand` keeps out of reach. */
 const UNREACHABLE = /\/(?:server\/index|run-brokered|run-vault|procedures)\.ts$/;
-/** The codecs in `main.js`. A command that needs another one loads all, which takes 5 MB. */
-const USUAL_MESSAGES =
-  /^(?:Pipeline|ErrorDetail|Kv(?:Get|List|Patch|Put)Re|SealStatus|Cluster(?:Status|Backups)|Token(?:Self|LookupResponse)|DatabaseCreds)/;
-const CODECS = './src/lib/wire/generated/api.js';
-/** Every command needs it. */
-const BUNDLED = 'commander';
-/** The one package that other files share, because the codecs recognise its readers by their class. */
-const PROTOBUF = 'protobufjs/minimal.js';
+/** Every command needs these. */
+const BUNDLED = /^(?:commander|protobufjs\/.*|long)$/;
 
 /** @returns the source files in the bundle. */
 export async function buildEveryday(root, outdir) {
-  const apart = new Set([CODECS]);
+  const apart = new Set();
   const inputs = [];
   const bundle = async (entry, name, plugins) => {
     const { metafile } = await build({
@@ -46,14 +39,13 @@ export async function buildEveryday(root, outdir) {
     });
     inputs.push(...Object.keys(metafile.inputs));
   };
-  await bundle('src/cli/run.ts', 'main.js', [onlyWhatRuns(root, apart), usualCodecs]);
-  for (const path of apart)
-    await bundle(path, fileOf(path), path === CODECS ? [sharedProtobuf] : []);
+  await bundle('src/cli/run.ts', 'main.js', [onlyWhatRuns(root, apart)]);
+  for (const path of apart) await bundle(path, fileOf(path), []);
   return inputs;
 }
 
 function fileOf(path) {
-  return path === CODECS ? 'codecs.js' : `${path.replace(/^@|\.js$/g, '').replaceAll('/', '-')}.js`;
+  return `${path.replace(/^@|\.js$/g, '').replaceAll('/', '-')}.js`;
 }
 
 /** @param apart gets the packages that need a file. */
@@ -72,13 +64,13 @@ function onlyWhatRuns(root, apart) {
       sideEffects: false,
     }));
     onResolve({ filter: /^[^.]/ }, ({ path, kind, namespace }) => {
-      if (kind === 'entry-point' || path === BUNDLED) return undefined;
+      if (kind === 'entry-point' || BUNDLED.test(path)) return undefined;
       if (namespace === 'late') return { path, external: true };
       if (!isBuiltin(path)) apart.add(path);
       return { path, namespace: 'late', sideEffects: false };
     });
     onResolve({ filter: /^\.\/[\w-]+\.js$/ }, ({ path, namespace }) =>
-      namespace === 'late' || path === `./${fileOf(CODECS)}` ? { path, external: true } : undefined,
+      namespace === 'late' ? { path, external: true } : undefined,
     );
     // esbuild copies the members of a module, but keeps its prototype. It also reads `__esModule` of every import, which
     // must not load one of Node's modules.
@@ -90,34 +82,3 @@ function onlyWhatRuns(root, apart) {
   };
   return { name: 'only-what-runs', setup };
 }
-
-const sharedProtobuf = {
-  name: 'shared-protobuf',
-  setup: ({ onResolve }) =>
-    onResolve({ filter: /^protobufjs/ }, () => ({ path: `./${fileOf(PROTOBUF)}`, external: true })),
-};
-
-/** Keeps the usual codecs and those that they use. The others come from `codecs.js`. */
-const usualCodecs = {
-  name: 'usual-codecs',
-  setup({ onLoad }) {
-    onLoad({ filter: /generated.api\.js$/ }, ({ path }) => {
-      // `generate-wire.mjs` defines each message as `late(scope, "Name", function () {...})`.
-      const parts = readFileSync(path, 'utf8').split(
-        /(?<=[, ])(?=[\w$]+\([\w$]+,"[A-Z]\w*",function\(\))/,
-      );
-      const nameOf = (part) => /^[\w$]+\([\w$]+,"(\w+)"/.exec(part)?.[1];
-      const byName = new Map(parts.slice(1).map((part) => [nameOf(part), part]));
-      const kept = new Set([...byName.keys()].filter((name) => USUAL_MESSAGES.test(name)));
-      if (kept.size === 0) throw new Error('Cannot find the messages in the generated code');
-      for (const name of kept)
-        for (const [, inner] of byName.get(name).matchAll(/\.v1\.(\w+)/g)) kept.add(inner);
-      // The last one is followed by the end of the module.
-      kept.add(nameOf(parts.at(-1)));
-      const others = `Object.setPrototypeOf(strongroom.v1, new Proxy({}, {
-        get: (_, name) => require("./${fileOf(CODECS)}").strongroom.v1[name] }));`;
-      const code = parts.filter((part, at) => at === 0 || kept.has(nameOf(part))).join('');
-      return { contents: `${code};${others}` };
-    });
-  },
-};

@@ -13,7 +13,6 @@ const common = [
   'scripts/generate-wire.mjs',
   'scripts/licences.mjs',
   'scripts/method-table.mjs',
-  'scripts/packed-codecs.mjs',
 ];
 const inputs = { dist: [...common, 'proto'], 'dist-chaos': [...common, 'chaos'] };
 

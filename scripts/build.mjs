@@ -25,7 +25,6 @@ import { buildEveryday } from './build-everyday.mjs';
 import { commitOf, identityOf, sourceDateOf } from './build-identity.mjs';
 import { packageIn, packagesOf, sbomOf, textOf } from './licences.mjs';
 import { LIBRARIES } from './native-code.mjs';
-import { packedCodecs } from './packed-codecs.mjs';
 
 const project = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -277,7 +276,7 @@ async function bundle(outdir, entryPoints, inNodeModules = external, options = {
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
-    plugins: [ownNativeCode, packedCodecs, httpAlone, withoutCloudLogins],
+    plugins: [ownNativeCode, httpAlone, withoutCloudLogins],
     ...options,
   });
   return Object.keys(metafile.inputs);

@@ -1,12 +1,13 @@
-// Generates src/lib/wire/generated from proto/: static protobufjs modules, and the table of all methods with their
-// types. There is one module for the public API, one for the protocol between nodes, one for external plug-ins, and one
-// for the gRPC standards.
+// Generates src/lib/wire/generated from proto/: the schemas from which `lazyCodecs` makes codecs, their types, and
+// the table of all methods. There is one module for the public API, one for the protocol between nodes, one for
+// external plug-ins, and one for the gRPC standards.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
-import { transform } from 'esbuild';
+import { brotliCompressSync } from 'node:zlib';
+import protobuf from 'protobufjs';
 import { writeMethodTable } from './method-table.mjs';
 
 const out = 'src/lib/wire/generated';
@@ -51,70 +52,44 @@ writeFileSync(stampFile, stamp);
 
 async function generate(name, files) {
   const js = join(out, `${name}.js`);
-  const skipped = ['verify', 'delimited', 'service', 'typeurl'].map((one) => `--no-${one}`);
-  const options = ['-t', 'static-module', '-w', 'es6', '--force-number', ...skipped];
-  await run('pbjs', ...options, '--root', `strongroom-${name}`, '-p', 'proto', '-o', js, ...files);
-  writeFileSync(js, withoutUnused(shareEmptyBytes(readFileSync(js, 'utf8'))));
-  // Reading the comments of the public API would take most of the time. `writeMethodTable` generates its types.
-  if (name !== 'api') {
-    const types = join(out, `${name}.d.ts`);
-    await run('pbts', '-o', types, js);
-    // It runs a helper process, and reports success even if that was killed.
-    if (!readFileSync(types, 'utf8').includes('namespace '))
-      throw new Error(`Cannot generate ${types}: it came out empty; try again`);
-  }
-  // Minified, because nobody reads it, but each process that starts has to.
-  const { code } = await transform(madeLate(readFileSync(js, 'utf8')), { minify: true });
-  writeFileSync(js, code);
+  // That would take a minute for the public API, so `writeMethodTable` generates its types.
+  if (name !== 'api') await declareTypes(js, join(out, `${name}.d.ts`), files);
+  const root = new protobuf.Root();
+  root.resolvePath = (_, file) => join('proto', file);
+  root.loadSync(files.map((file) => relative('proto', file))).resolveAll();
+  const exports = root.nestedArray.map((one) => `export const ${one.name} = ${sourceOf(one)};\n`);
+  writeFileSync(js, `import { lazyCodecs } from '../lazy-codecs.ts';\n${exports.join('')}`);
 }
 
-/**
- * Removes a third of the code, which every process would read at its start. Nothing here creates messages
- * from objects in this way.
- */
-function withoutUnused(code) {
-  return code.replace(
-    /^([ \t]*)\/\*\*\n(?:\1 \*.*\n)+\1[\w$.]+\.(?:fromObject|toJSON) = function[\s\S]*?\n\1\};\n/gm,
-    '',
+/** pbts reads the comments of a static module, which is needed for nothing else. */
+async function declareTypes(js, types, files) {
+  const skipped = ['create', 'verify', 'delimited', 'service', 'typeurl'].map(
+    (one) => `--no-${one}`,
   );
+  const options = ['-t', 'static-module', '-w', 'es6', '--force-number', ...skipped];
+  await run('pbjs', ...options, '-p', 'proto', '-o', js, ...files);
+  await run('pbts', '-o', types, js);
+  // It runs a helper process, and reports success even if that was killed.
+  if (!readFileSync(types, 'utf8').includes('namespace '))
+    throw new Error(`Cannot generate ${types}: it came out empty; try again`);
 }
 
-/**
- * The generated code creates a new empty buffer as the default of each bytes field, even if the message has a
- * value. That is half of the cost of reading a call. An empty buffer can't change, so all fields share one.
- */
-function shareEmptyBytes(code) {
-  const aliases = /^const .*\$util = \$protobuf\.util;$/m;
-  if (!aliases.test(code)) throw new Error('The generated code names its utilities otherwise');
-  return code
-    .replace(aliases, (line) => `${line}\nconst $noBytes = $util.newBuffer([]);`)
-    .replace(/(object\.\w+) = \$util\.newBuffer\(\1\);/g, '$1 = $noBytes;');
-}
-
-/**
- * Creates each message class on first use. A process needs few of the hundreds, and every command would wait
- * for all of them.
- */
-function madeLate(code) {
-  const late = [
-    'const $late = (scope, name, make) =>',
-    '    $Object.defineProperty(scope, name, { configurable: true, enumerable: true, get() {',
-    '        const value = make();',
-    '        $Object.defineProperty(scope, name, { value, enumerable: true });',
-    '        return value;',
-    '    } });',
-  ].join('\n');
-  let count = 0;
-  const made = code
-    .replace(
-      /^([ \t]+)(\w+)\.([A-Z]\w*) = \(function\(\) \{\n([\s\S]*?\n)\1\}\)\(\);$/gm,
-      (...match) => {
-        const [, indent, scope, name, body] = match;
-        count++;
-        return `${indent}$late(${scope}, '${name}', function() {\n${body}${indent}});`;
-      },
-    )
-    .replace(/^const \$Object = .*$/m, (line) => `${line}\n${late}`);
-  if (count === 0 || !made.includes(late)) throw new Error('The generated code looks otherwise');
-  return made;
+function sourceOf({ nestedArray }) {
+  const messages = new Set(nestedArray.filter((one) => one instanceof protobuf.Type));
+  if (messages.size === 0)
+    return `{ ${nestedArray.map((one) => `${one.name}: ${sourceOf(one)}`).join(', ')} }`;
+  const lines = new Map();
+  for (const message of messages) {
+    const json = message.toJSON();
+    // A package gets its own copy of the messages that it imports.
+    for (const { name, resolvedType } of message.fieldsArray) {
+      if (!(resolvedType instanceof protobuf.Type)) continue;
+      messages.add(resolvedType);
+      json.fields[name].type = resolvedType.name;
+    }
+    if (lines.has(message.name)) throw new Error(`Two messages are called ${message.name}`);
+    lines.set(message.name, `${message.name} ${JSON.stringify(json)}\n`);
+  }
+  const schema = brotliCompressSync(`\n${[...lines.values()].join('')}`);
+  return `/* @__PURE__ */ lazyCodecs('${schema.toString('base64')}')`;
 }

@@ -59,8 +59,7 @@ function tableSource(methods) {
   const rows = methods.map((one) =>
     ['operation', 'path', 'kind', 'repeat', 'request', 'response'].map((name) => one[name]),
   );
-  return `import root from './api.js';
-const { v1 } = root.strongroom;
+  return `import { strongroom } from './api.js';
 class Method {
   #row;
   constructor(row) {
@@ -70,8 +69,8 @@ class Method {
     this.repeat = row[3];
     this.#row = row;
   }
-  get request() { return v1[this.#row[4]]; }
-  get response() { return v1[this.#row[5]]; }
+  get request() { return strongroom.v1[this.#row[4]]; }
+  get response() { return strongroom.v1[this.#row[5]]; }
 }
 export const methods = /* @__PURE__ */ (() => {
   // Without a prototype, V8 makes it a hash table. Otherwise each method would cost a new hidden class.

@@ -8,7 +8,6 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { licences } from '../licences.mjs';
-import { packSchema } from './client-schema.ts';
 import { clientTypes } from './client-types.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -126,16 +125,6 @@ async function bundle() {
 const withoutServer: Plugin = {
   name: 'without-server',
   setup(build) {
-    build.onResolve({ filter: /\/(?:api|methods)\.js$/ }, ({ path, resolveDir }) =>
-      dirname(join(resolveDir, path)).endsWith('/wire/generated')
-        ? { path: 'schema', namespace: 'schema', sideEffects: false }
-        : undefined,
-    );
-    build.onLoad({ filter: /./, namespace: 'schema' }, () => ({
-      resolveDir: root,
-      contents: `import { unpackSchema } from './scripts/release/client-codecs.ts';
-        export const { strongroom, methods } = unpackSchema('${packSchema(root)}');`,
-    }));
     // Leaves out our modules that are imported and not used, such as those that look for the program's files.
     build.onResolve(
       { filter: /^\.\.?\/(?:.*\.ts|generated\/.*\.js)$/ },

@@ -13,17 +13,8 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
-import protobuf from 'protobufjs/light.js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { packClient } from '../../scripts/release/client.ts';
-import { unpackSchema } from '../../scripts/release/client-codecs.ts';
-import { packSchema } from '../../scripts/release/client-schema.ts';
-import {
-  type AnyMethod,
-  anyMethods,
-  decodeMessage,
-  encodeMessage,
-} from '../../src/lib/wire/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { oldestNode } from '../harness/release.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -174,44 +165,3 @@ test('a checkout in another folder, with another umask, packs the same bytes', a
     true,
   );
 });
-
-test("the package's codecs agree with those of a node on every message", () => {
-  const { methods } = unpackSchema(packSchema(resolve('.')));
-  expect(Object.keys(methods)).toEqual([...anyMethods.keys()]);
-  for (const { request, response, ...row } of anyMethods.values()) {
-    const packed = methods[row.operation];
-    expect({ ...packed, request: undefined, response: undefined }).toEqual(row);
-    for (const [generated, type] of [
-      [request, packed?.request],
-      [response, packed?.response],
-    ] as const) {
-      if (type === undefined) throw new Error(`${row.operation} lacks a message`);
-      const codec = type as unknown as AnyMethod['request'];
-      for (const message of [{}, sampleOf(type, 0), sampleOf(type, 1)]) {
-        const bytes = encodeMessage(generated, message);
-        expect([type.name, encodeMessage(codec, message), decodeMessage(codec, bytes)]).toEqual([
-          type.name,
-          bytes,
-          decodeMessage(generated, bytes),
-        ]);
-      }
-    }
-  }
-});
-
-/** A message in which every field is set: to its default value, or to another one. */
-function sampleOf(type: protobuf.Type, size: 0 | 1): Record<string, unknown> {
-  const scalars: Record<string, unknown> = {
-    string: 'ä'.repeat(size),
-    bytes: Buffer.alloc(size),
-    bool: size === 1,
-    uint32: size * 2 ** 31,
-    uint64: size * 2 ** 52,
-  };
-  return Object.fromEntries(
-    type.fieldsArray.map(({ name, resolvedType: inner, type: kind, map, repeated }) => {
-      const value = inner instanceof protobuf.Type ? sampleOf(inner, size) : scalars[kind];
-      return [name, map ? { key: value } : repeated ? [value, value] : value];
-    }),
-  );
-}

@@ -49,13 +49,13 @@ test.each([
   'status',
   'login --method userpass username=ann password=-',
 ])(
-  '"strongroom %s" loads neither other commands nor the codecs of all messages',
+  '"strongroom %s" loads no other command',
   (line) => {
     const folder = temporaryFolder();
     expect(run(line.split(' '), { NODE_V8_COVERAGE: folder })).toMatchObject({ status: 0 });
     const loaded = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
     expect(loaded.join()).toContain('everyday/main.js');
-    expect(loaded.join()).not.toMatch(/dist\/modules\/|everyday\/codecs\.js/);
+    expect(loaded.join()).not.toMatch(/dist\/modules\//);
     expect(loadedIn(folder).folders).not.toContain('vault');
   },
   START_MS,
