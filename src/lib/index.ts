@@ -83,6 +83,7 @@ export {
   otpKeyText,
   stepOfCode,
 } from './one-time-password.ts';
+export { Pacer, restMsFor } from './pacer.ts';
 export { partitionPoint } from './partition-point.ts';
 export { isPayload, jsonObjectIn, type Payload } from './payload.ts';
 export { faultOfName } from './plain-name.ts';

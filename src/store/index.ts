@@ -7,7 +7,6 @@ export type { FolderRules } from './folder-rules.ts';
 export { transactionLimits } from './limits.ts';
 export { type OpenStoreOptions, openStore } from './open-store.ts';
 export { ScanPace } from './scan-pace.ts';
-export { ScanSlices } from './scan-slices.ts';
 export { verifySnapshot } from './snapshot/read-snapshot.ts';
 export { type SnapshotPart, snapshotOf, snapshotParts } from './snapshot/snapshot-pieces.ts';
 export { SnapshotReader } from './snapshot/snapshot-reader.ts';

@@ -1,15 +1,13 @@
-import type { Clock } from '../lib/index.ts';
+import { type Clock, restMsFor } from '../lib/index.ts';
 
 /** A node is busy if more requests and log entries than this arrive in a second. */
 const BUSY_PER_SECOND = 50;
 /** The shortest time over which arrivals are counted. */
 const WINDOW_MS = 100;
-/** The pause after a step, as a multiple of its duration: a scan takes a quarter of a core, or a thirtieth. */
-const REST = { quiet: 3, busy: 29 } as const;
+/** The share of a core that a scan takes. */
+const SHARE = { quiet: 1 / 4, busy: 1 / 30 } as const;
 /** The most work in one step of a scan. A step that took longer was waiting for its turn, which costs nothing. */
 const WORK_MS_MAX = 5;
-/** The longest pause, because a step may have included a time in which the whole machine was suspended. */
-const REST_MS_MAX = 1_000;
 
 /**
  * Sets the pauses of background scans that read the whole state. A scan of ten million secrets runs for many minutes,
@@ -45,11 +43,11 @@ export class ScanPace {
   restMs(stepMs: number, workMsMax = WORK_MS_MAX): number {
     const urgentMs = urgentRestMs(stepMs);
     if (!this.isBusy) return urgentMs;
-    return Math.max(urgentMs, REST.busy * Math.min(stepMs, workMsMax));
+    return Math.max(urgentMs, restMsFor(Math.min(stepMs, workMsMax), SHARE.busy));
   }
 }
 
 /** The pause after a step of a scan whose result is needed soon, however busy the node is. */
 export function urgentRestMs(stepMs: number): number {
-  return Math.min(REST.quiet * stepMs, REST_MS_MAX);
+  return restMsFor(stepMs, SHARE.quiet);
 }

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../../lib/index.ts';
+import { type Clock, Pacer, restMsFor, sleep } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -7,8 +7,7 @@ import type { StateMachine } from './state-machine.ts';
 const FIRST_REST_MS = 2_000;
 /** The work per turn of the event loop. */
 const WORK_MS = 5;
-/** The pause, as a multiple of the work before it. */
-const REST = 3;
+const CORE_SHARE = 1 / 4;
 
 /** Reads the segments that a node skipped when it opened its log, while it already serves requests. */
 export async function readOlderLog(options: {
@@ -20,15 +19,14 @@ export async function readOlderLog(options: {
 }): Promise<void> {
   const { raftLog, stateMachine, clock, log, onFailure } = options;
   const { older } = raftLog;
-  let sinceMs: number | undefined;
-  const rest = () => {
-    const workMs = sinceMs === undefined ? FIRST_REST_MS / REST : clock.monotonicMs() - sinceMs;
-    if (workMs < WORK_MS) return undefined;
-    const isWanted = older.awaited.then(() => sleep(clock, 0));
-    return Promise.race([sleep(clock, REST * workMs), isWanted]).then(() => {
-      sinceMs = clock.monotonicMs();
-    });
+  const wait = (ms: number) =>
+    Promise.race([sleep(clock, ms), older.awaited.then(() => sleep(clock, 0))]);
+  let pacer: Pacer | undefined;
+  const begin = async () => {
+    await wait(FIRST_REST_MS);
+    pacer = new Pacer(clock, WORK_MS, (stepMs) => wait(restMsFor(stepMs, CORE_SHARE)));
   };
+  const rest = () => (pacer === undefined ? begin() : pacer.pause());
   try {
     const damage = await raftLog.readOlder(rest, () =>
       stateMachine.persist(stateMachine.applied().index),

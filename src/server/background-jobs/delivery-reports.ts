@@ -1,6 +1,5 @@
-import type { Cancellation } from '../../lib/index.ts';
+import { type Cancellation, Pacer, sleep } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import { ScanSlices } from '../../store/index.ts';
 import { DELIVERIES_AT_ONCE } from '../cluster/peer-request.ts';
 import { leaderGauge } from '../monitoring/leader-gauge.ts';
 import type { Foundation } from '../wiring/foundation.ts';
@@ -61,11 +60,14 @@ export function countLag(
       for (const gauge of [consumers, oldest]) gauge.clear();
       return COUNT_MS;
     }
-    const slices = new ScanSlices(store.scans, clock, signal);
-    const lag = await deliveries.lag(dueNamespaces, signal, () => slices.pause());
+    const pacer = new Pacer(clock, 1, async (stepMs) => {
+      await sleep(clock, store.scans.restMs(stepMs), signal);
+      signal.throwIfAborted();
+    });
+    const lag = await deliveries.lag(dueNamespaces, signal, () => pacer.pause());
     consumers.set(lag.consumers);
     oldest.set(lag.oldestMs / 1000);
-    const restMs = (COUNT_CYCLE_FACTOR - 1) * slices.workedMs - slices.restedMs;
+    const restMs = (COUNT_CYCLE_FACTOR - 1) * pacer.workedMs - pacer.restedMs;
     return Math.min(COUNT_REST_MS_MAX, Math.max(COUNT_MS, restMs));
   };
   return new BackgroundJob(foundation, {

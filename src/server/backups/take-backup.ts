@@ -5,7 +5,10 @@ import {
   earliestMs,
   hex,
   LinkedCancel,
+  Pacer,
+  restMsFor,
   StrongroomError,
+  sleep,
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Store } from '../../store/index.ts';
@@ -18,8 +21,8 @@ import type { TakenBackup } from './proof.ts';
 import { snapshotHeader, toFile } from './snapshots/snapshot-file.ts';
 
 const TRIES_MAX = 20;
-/** After this much work the backup pauses for as long. So it takes at most half of a busy node's time. */
-const TIME_SLICE_MS = 20;
+const STEP_MS = 20;
+const CORE_SHARE = 1 / 2;
 
 export interface TakeBackupOptions {
   readonly store: Store;
@@ -59,7 +62,11 @@ export async function takeBackup(
   async function* counted(): AsyncGenerator<Uint8Array> {
     const header = snapshotHeader(clusterId, takenAtMs, opened.meta);
     const chunks = toFile(header, opened.chunks());
-    for await (const chunk of resting(chunks, clock, signal)) {
+    const pacer = new Pacer(clock, STEP_MS, (stepMs) =>
+      sleep(clock, restMsFor(stepMs, CORE_SHARE)),
+    );
+    for await (const chunk of pacer.over(chunks)) {
+      signal.throwIfAborted();
       hash.update(chunk);
       bytes += chunk.length;
       yield chunk;
@@ -106,7 +113,7 @@ async function openBoth(
       const content = store.contentAt(revision, signal, async (records) => {
         read += records;
         const aheadMs = (read / recordsPerSecondMax) * 1000 - (clock.monotonicMs() - startMs);
-        if (aheadMs > 1) await pause(clock, aheadMs);
+        if (aheadMs > 1) await sleep(clock, aheadMs);
       });
       return { source, content, history: digest };
     }
@@ -116,28 +123,4 @@ async function openBoth(
     'store.conflict',
     'Cannot take a backup: the state changed each time while it was being opened',
   );
-}
-
-async function* resting(
-  chunks: AsyncIterable<Uint8Array>,
-  clock: Clock,
-  signal: Cancellation,
-): AsyncGenerator<Uint8Array> {
-  let workedMs = 0;
-  let sinceMs = clock.monotonicMs();
-  for await (const chunk of chunks) {
-    signal.throwIfAborted();
-    workedMs += clock.monotonicMs() - sinceMs;
-    if (workedMs >= TIME_SLICE_MS) {
-      await pause(clock, workedMs);
-      workedMs = 0;
-    }
-    yield chunk;
-    // Time spent waiting for the backup storage does not count as work.
-    sinceMs = clock.monotonicMs();
-  }
-}
-
-function pause(clock: Clock, ms: number): Promise<void> {
-  return new Promise((resolve) => clock.after(ms, resolve));
 }

@@ -1,6 +1,6 @@
 import { type Barrier, isSealWrapped, type Uuid } from '../../../barrier/index.ts';
 import { digestOf, partsOfSecret } from '../../../formats/leak-scanner/index.ts';
-import { type Clock, fromHex, hex, readU32 } from '../../../lib/index.ts';
+import { type Clock, fromHex, hex, readU32, restMsFor } from '../../../lib/index.ts';
 import {
   BackgroundJob,
   type JobDeps,
@@ -19,8 +19,7 @@ const VALUES_MAX = 6_000_000;
 const IDLE_MS = 5_000;
 const JOB = 'fingerprints';
 const PAUSE_MS = 40;
-/** The pause after each step as a multiple of its duration, so indexing takes at most a fifth of one processor. */
-const REST = 4;
+const CORE_SHARE = 1 / 5;
 /** A value in more records is a common text, not a secret. Each version of a secret is one record. */
 const RECORDS_MAX = 64;
 /** Fields whose values identify something, so they aren't secret, whatever they look like. */
@@ -141,7 +140,9 @@ export class KnownValues implements Disposable {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
     const hasMore = await this.#step();
-    return hasMore ? Math.max(PAUSE_MS, REST * (clock.monotonicMs() - startMs)) : 'again';
+    return hasMore
+      ? Math.max(PAUSE_MS, restMsFor(clock.monotonicMs() - startMs, CORE_SHARE))
+      : 'again';
   }
 
   /** Indexes the next records. Never rejects, because requests wait for it, too. */

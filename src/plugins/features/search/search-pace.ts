@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { type Clock, equalBytes } from '../../../lib/index.ts';
+import { type Clock, equalBytes, restMsFor } from '../../../lib/index.ts';
 import {
   BackgroundJob,
   type JobDeps,
@@ -14,12 +14,10 @@ import { type NamesUse, SearchedNames } from './searched-names.ts';
 const FIRST_MS = 5_000;
 /** Pause between two steps. */
 const PAUSE_MS = 40;
-/** While reading all names, the pause is this multiple of a step's time, so it takes at most a fifth of a processor. */
-const REST_READING = 4;
+/** The share of a core for reading all names, and for following changes. */
+const SHARE = { reading: 1 / 5, following: 1 / 20 };
 /** The most work in one step of reading, which takes several turns of the event loop. */
 const STEP_WORK_MS_MAX = 15;
-/** While following changes, the pause is this multiple of a step's time: at most a twentieth of a processor. */
-const REST = 19;
 /** Pause if more than `MUCH` names wait, which is more than a busy vault lets wait. */
 const SHORT_PAUSE_MS = 4;
 const MUCH = 32_768;
@@ -110,11 +108,14 @@ export class SearchPace implements Disposable {
     if (waiting === 0) return 'done';
     if (waiting > MUCH) return SHORT_PAUSE_MS;
     const stepMs = this.#clock.monotonicMs() - startMs;
-    return Math.max(PAUSE_MS, isRead ? REST * stepMs : this.#restWhileReading(stepMs));
+    return Math.max(
+      PAUSE_MS,
+      isRead ? restMsFor(stepMs, SHARE.following) : this.#restWhileReading(stepMs),
+    );
   }
 
   #restWhileReading(stepMs: number): number {
-    const promptMs = REST_READING * stepMs;
+    const promptMs = restMsFor(stepMs, SHARE.reading);
     if (this.#busyWrites.isSearching) return promptMs;
     return Math.max(promptMs, this.#scans.restMs(stepMs, STEP_WORK_MS_MAX));
   }
