@@ -133,7 +133,7 @@ const mayImport = {
   api: ['vault', 'lib/wire', 'lib', 'lib/telemetry'],
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
-  'formats/secret-files': [],
+  'formats/secret-files': ['lib'],
   'formats/database-setup': [],
   'formats/qr-code': [],
   'formats/line-diff': [],
@@ -296,10 +296,11 @@ for (const folder of folders) {
     from: { pathNot: [own(folder), '^(test|chaos|bench|scripts)/'] },
     to: {
       path: own(folder),
-      // The console takes the types of operations past the index, which needs Node, and members without the parsers.
+      // The console takes types and the JSON checker past the index, which needs Node, and members without the parsers.
       pathNot: [
         `^src/${folder}/index\\.ts$`,
         '^src/lib/wire/(generated|operations\\.ts$)',
+        '^src/lib/json-fault\\.ts$',
         '^src/formats/secret-files/members\\.ts$',
       ],
     },

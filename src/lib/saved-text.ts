@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { positionIn } from './position-in.ts';
 
 const REPLACED = '\ufffd';
 
@@ -48,21 +49,6 @@ export function savedLines(bytes: Uint8Array): string {
 /** Typed input, such as a password, without the line break that `echo`, an editor or the Enter key adds. */
 export function typedLine(text: string): string {
   return text.replace(/^([^\r\n]*)\r?\n$/, '$1');
-}
-
-/** Returns the line and column of an offset, counted from 1 as in editors. */
-export function positionIn(
-  text: string,
-  offset: number,
-): { readonly line: number; readonly column: number } {
-  let [line, start] = [1, 0];
-  for (let at = 0; at < offset; at++) {
-    const isPair = text[at] === '\r' && text[at + 1] === '\n' && at + 1 < offset;
-    if ((text[at] !== '\n' && text[at] !== '\r') || isPair) continue;
-    line++;
-    start = at + 1;
-  }
-  return { line, column: offset - start + 1 };
 }
 
 function utf16Of([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {

@@ -73,15 +73,19 @@ describe('a text as people save it', () => {
 
 describe('an error in a JSON text', () => {
   it.each([
-    ['{"a":1,\n "a":2}', 'a key is given twice, the second time at line 2, column 2'],
-    ['{"a":{"b":1,"\\u0062":2}}', 'a key is given twice, the second time at line 1, column 13'],
-    ['{"a":hunter2}', 'a value is expected at line 1, column 6'],
-    ['{"a":1 "b":2}', '"," or "}" is missing at line 1, column 8'],
-    ['{a:1}', 'a quoted key is expected at line 1, column 2'],
-    ['[1,]', 'a value is expected at line 1, column 4'],
-    ['{} x', 'something follows the end at line 1, column 4'],
+    ['{"a":1,\n "a":2}', 'a name is given twice at line 2, column 2'],
+    ['{"a":{"b":1,"\\u0062":2}}', 'a name is given twice at line 1, column 13'],
+    ['{"a":hunter2}', 'a string needs quotes at line 1, column 6'],
+    ['{"a":1 "b":2}', 'a comma is missing at line 1, column 7'],
+    ['{a:1}', 'a name in quotes is missing at line 1, column 2'],
+    ['[1,]', 'unexpected comma before ] at line 1, column 4'],
+    ['{} x', 'unexpected text after the end at line 1, column 4'],
   ])('is reported with its position and without the text: %j', (json, fault) => {
     expect(jsonFault(json)).toBe(fault);
+  });
+
+  it('is found behind a very long string', () => {
+    expect(jsonFault(`["${'x'.repeat(16_000_000)}"\n`)).toContain('] is missing');
   });
 
   it('is reported exactly if a parser rejects the text', () => {

@@ -4,8 +4,9 @@
  * Fields are `Member`s with the exact JSON text of their values, so no number loses a digit. What is written is read
  * back unchanged, and what a format can't carry is refused. No error, note or plan's list of changes contains a value.
  */
+
+export { faultInJson, type JsonFault } from '../../lib/json-fault.ts';
 export { type CollectedFolder, collectFolder, inBatches, namedSome } from './collect-folder.ts';
-export { faultInJson, type JsonFault } from './json-fault.ts';
 export { jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';
 export { readEnv } from './read-env.ts';

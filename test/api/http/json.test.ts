@@ -36,7 +36,7 @@ describe('the JSON of a body', () => {
   });
 
   it('is refused with a reason that does not quote it', () => {
-    expect(() => jsonMembers('{"password": hunter2}')).toThrow(/a value is expected at line 1/);
+    expect(() => jsonMembers('{"password": hunter2}')).toThrow(/a string needs quotes at line 1/);
     expect(() => jsonMembers('{"password": hunter2}')).not.toThrow(/hunter2/);
     expect(() => jsonMembers('["a"]')).toThrow(/not an object/);
     expect(() => jsonMembers('['.repeat(1_000_000))).toThrow(/deeper than 100/);
@@ -47,7 +47,7 @@ describe('the JSON of a body', () => {
 
   it('is refused at once if it has an unterminated string, however long it is', () => {
     const quotes = '\\"'.repeat(200_000);
-    expect(() => jsonMembers(`{"a": "${quotes}`)).toThrow(/a value is expected/);
+    expect(() => jsonMembers(`{"a": "${quotes}`)).toThrow(/no closing quote/);
     expect(jsonMembers(`{"a": "${quotes}"}`)?.get('a')).toHaveLength(quotes.length + 3);
   });
 });

@@ -31,9 +31,14 @@ describe('the text of a secret in the editor', () => {
 
   test('names the line in which people look for the error', () => {
     const lineOf = (json: string) => faultInJson(json)?.line;
-    expect(faultInJson('{\n  "a": 1\n  "b": 2\n}')).toEqual({ line: 2, why: 'a comma is missing' });
+    expect(faultInJson('{\n  "a": 1\n  "b": 2\n}')).toEqual({
+      line: 2,
+      column: 9,
+      why: 'a comma is missing',
+    });
     expect(faultInJson('{\n  "a": 1,\n  "b": two\n}')).toEqual({
       line: 3,
+      column: 8,
       why: 'a string needs quotes',
     });
     expect(lineOf('{\n  "a": 1,\n}')).toBe(3);
