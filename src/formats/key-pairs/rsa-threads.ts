@@ -1,38 +1,47 @@
+import type { RsaPrivateKey } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { deferred } from '../../lib/index.ts';
+import { type Deferred, deferred } from '../../lib/index.ts';
 
 const IDLE_MS = 10_000;
 
 /**
- * The thread's program. It is a string, because it has to be JavaScript even if the vault runs from source. The thread
- * creates the key synchronously, so it does not occupy Node's thread pool, which serves the disk. On Linux the priority
- * applies to this thread only.
+ * A thread's program. It is a string, because it has to be JavaScript even if the vault runs from source. It works
+ * synchronously, so it does not occupy Node's thread pool, which serves the disk. On Linux the priority applies to this
+ * thread only.
  */
-const MAKER = `
-  const { generateKeyPairSync } = require('node:crypto');
-  const { setPriority } = require('node:os');
+const PROGRAM = `
+  const crypto = require('node:crypto');
   const { parentPort, workerData: niceness } = require('node:worker_threads');
-  if (process.platform === 'linux' && niceness > 0) setPriority(0, niceness);
-  parentPort.on('message', (modulusLength) => {
-    const privateKeyEncoding = { type: 'pkcs8', format: 'der' };
-    const { privateKey } = generateKeyPairSync('rsa', { modulusLength, privateKeyEncoding });
-    const pkcs8 = new Uint8Array(privateKey);
-    privateKey.fill(0);
-    parentPort.postMessage(pkcs8, [pkcs8.buffer]);
+  if (process.platform === 'linux' && niceness > 0) require('node:os').setPriority(0, niceness);
+  const privateKeyEncoding = { type: 'pkcs8', format: 'der' };
+  parentPort.on('message', ({ operation, key, data, modulusLength }) => {
+    try {
+      const output = operation === 'create'
+        ? crypto.generateKeyPairSync('rsa', { modulusLength, privateKeyEncoding }).privateKey
+        : crypto[operation](key, data);
+      const result = new Uint8Array(output);
+      output.fill(0);
+      parentPort.postMessage({ result }, [result.buffer]);
+    } catch (error) {
+      parentPort.postMessage({ error });
+    }
   });
 `;
 
-interface Job {
-  readonly resolve: (pkcs8: Uint8Array) => void;
-  readonly reject: (error: Error) => void;
+type Response = { readonly result: Uint8Array } | { readonly error: Error };
+
+interface Thread {
+  readonly worker: Worker;
+  /** In the order in which the thread responds. */
+  readonly jobs: Deferred<Uint8Array>[];
+  idleTimer?: NodeJS.Timeout;
 }
 
-/** Threads that create RSA keys. Idle threads end. */
+/** Threads for work with RSA that would block the event loop. They start when needed, and end when they are idle. */
 export class RsaThreads {
   readonly #threadsMax: number;
   readonly #niceness: number;
-  readonly #idle = new Map<Worker, NodeJS.Timeout>();
-  readonly #busy = new Map<Worker, Job>();
+  readonly #threads = new Set<Thread>();
 
   /** @param niceness lowers the priority of the threads, from 0 (normal) to 19. */
   constructor(threadsMax: number, niceness: number) {
@@ -41,65 +50,78 @@ export class RsaThreads {
   }
 
   get areBusy(): boolean {
-    return this.#busy.size >= this.#threadsMax;
+    return [...this.#threads].filter(({ jobs }) => jobs.length > 0).length >= this.#threadsMax;
   }
 
-  /** Creates a key in a thread that is free, or in a new one. @returns the private key as PKCS#8, in DER. */
-  async create(bits: number): Promise<Uint8Array> {
-    const { promise, resolve, reject } = deferred<Uint8Array>();
-    const thread = this.#freeThread() ?? this.#newThread();
-    this.#busy.set(thread, { resolve, reject });
-    thread.postMessage(bits);
-    return await promise;
+  /** @returns a new private key as PKCS#8, in DER. */
+  create(bits: number): Promise<Uint8Array> {
+    return this.#send({ operation: 'create', modulusLength: bits }, []);
   }
 
-  /** Decides whether keys that are being created keep the process alive. */
+  /** Runs an operation that Node offers only synchronously. @throws the error of the operation. */
+  run(
+    operation: 'privateEncrypt' | 'privateDecrypt',
+    key: RsaPrivateKey,
+    data: Uint8Array,
+  ): Promise<Uint8Array> {
+    // The data is copied, because for a view the whole underlying buffer would be transferred to the thread.
+    const own = new Uint8Array(data);
+    return this.#send({ operation, key, data: own }, [own.buffer]);
+  }
+
+  /** Decides whether the jobs in progress keep the process alive. At first they do. */
   keepProcess(keepsAlive: boolean): void {
-    for (const thread of this.#busy.keys()) {
-      if (keepsAlive) thread.ref();
-      else thread.unref();
+    for (const { worker, jobs } of this.#threads) {
+      if (keepsAlive && jobs.length > 0) worker.ref();
+      else worker.unref();
     }
   }
 
-  #freeThread(): Worker | undefined {
-    for (const [thread, ending] of this.#idle) {
-      clearTimeout(ending);
-      this.#idle.delete(thread);
-      return thread;
-    }
-    return undefined;
+  async #send(request: object, transferred: ArrayBuffer[]): Promise<Uint8Array> {
+    const { areBusy } = this;
+    const thread =
+      [...this.#threads].find(({ jobs }) => areBusy || jobs.length === 0) ?? this.#start();
+    thread.worker.postMessage(request, transferred);
+    thread.worker.ref();
+    clearTimeout(thread.idleTimer);
+    const job = deferred<Uint8Array>();
+    thread.jobs.push(job);
+    return await job.promise;
   }
 
-  #newThread(): Worker {
-    const thread = new Worker(MAKER, {
+  #start(): Thread {
+    const worker = new Worker(PROGRAM, {
       eval: true,
       execArgv: [],
       env: {},
       workerData: this.#niceness,
     });
+    const thread: Thread = { worker, jobs: [] };
     let failure = new Error('the thread has ended');
-    thread.on('message', (pkcs8: Uint8Array) => {
-      const job = this.#busy.get(thread);
-      this.#busy.delete(thread);
-      thread.unref();
-      this.#idle.set(thread, setTimeout(() => this.#end(thread), IDLE_MS).unref());
-      job?.resolve(pkcs8);
-    });
-    thread.on('error', (error) => {
+    worker.on('message', (response: Response) => this.#onResponse(thread, response));
+    worker.on('error', (error) => {
       failure = error;
     });
-    thread.on('exit', () => {
-      clearTimeout(this.#idle.get(thread));
-      this.#idle.delete(thread);
-      const job = this.#busy.get(thread);
-      this.#busy.delete(thread);
-      job?.reject(failure);
+    worker.on('exit', () => {
+      this.#threads.delete(thread);
+      for (const { reject } of thread.jobs) reject(failure);
     });
+    this.#threads.add(thread);
     return thread;
   }
 
-  #end(thread: Worker): void {
-    this.#idle.delete(thread);
-    void thread.terminate();
+  #onResponse(thread: Thread, response: Response): void {
+    const job = thread.jobs.shift();
+    if ('error' in response) job?.reject(response.error);
+    else job?.resolve(response.result);
+    if (thread.jobs.length > 0) return;
+    thread.worker.unref();
+    thread.idleTimer = setTimeout(() => {
+      this.#threads.delete(thread);
+      void thread.worker.terminate();
+    }, IDLE_MS).unref();
   }
 }
+
+/** The thread for private operations. They take up to 10 ms, and must not wait seconds for a new key. */
+export const rsaThread = new RsaThreads(1, 0);
