@@ -7,10 +7,10 @@
 
 import { systemClock } from '../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../src/lib/telemetry/index.ts';
-import { openFileSink } from '../src/plugins/audit/index.ts';
+import { openFileSink } from '../src/plugins/audit-sinks/index.ts';
 import type { AuditRecord, AuditSink } from '../src/vault/index.ts';
-import { Auditor } from '../src/vault/request/audit/auditor.ts';
-import { sinkOptions, temporaryFolder } from '../test/plugins/audit/chain-fixture.ts';
+import { Auditor } from '../src/vault/request/audit-records/auditor.ts';
+import { sinkOptions, temporaryFolder } from '../test/plugins/audit-sinks/chain-fixture.ts';
 import { quantiles } from './measure.ts';
 
 const REQUESTS = 5_000;

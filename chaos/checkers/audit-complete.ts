@@ -5,7 +5,7 @@ import {
   describeProblem,
   type SignedHead,
   verifyAuditFiles,
-} from '../../src/plugins/audit/index.ts';
+} from '../../src/plugins/audit-sinks/index.ts';
 import type { Cluster, VaultClient } from '../environments/environment.ts';
 import type { Entry } from '../history/history.ts';
 import type { Checker, Evidence, Judgement } from './checker.ts';

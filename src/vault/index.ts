@@ -6,6 +6,37 @@ export type {
 export type { Consistency, Vault, VaultRequest, VaultResponse } from './contract/vault.ts';
 export type { VaultBackend } from './contract/vault-backend.ts';
 export {
+  type ApprovableRequest,
+  describeProgress,
+  type Participant,
+  participantFields,
+  participantOf,
+  type RequestState,
+  stateOfRequest,
+} from './core-operations/approvals/approvable-request.ts';
+export { approvalSteps } from './core-operations/approvals/approval-steps.ts';
+export {
+  allSteps,
+  nobodyListens,
+  type Step,
+  type StepEvent,
+  type StepListener,
+  StepNotifier,
+} from './core-operations/approvals/step-events.ts';
+export type { AuditControls } from './core-operations/audit-api/audit-controls.ts';
+export type { AuditNames, HashedFolder } from './core-operations/audit-api/audit-names.ts';
+export type {
+  BackupControls,
+  RestoreSecretsRequest,
+  RestoreSecretsResponse,
+} from './core-operations/cluster/backup-operations.ts';
+export type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
+export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';
+export { awaitsCutOver } from './core-operations/import/awaits-cut-over.ts';
+export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts';
+export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
+export type { SealControls } from './core-operations/seal/seal-controls.ts';
+export {
   createVault,
   type FullVault,
   type RunningVault,
@@ -33,6 +64,7 @@ export { isGrowing } from './mounts/convert-mount.ts';
 export { mountAt, mountsOf } from './mounts/mount-at.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
+export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
 export { authResponse } from './plugin/auth-response.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
@@ -98,7 +130,6 @@ export {
 } from './policy/index.ts';
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
-export { newPassword, warningsOfPolicy } from './policy-store/password-operations.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
 export { requireNotHeld } from './records/hold.ts';
 export type { ManagedKey } from './records/managed-key.ts';
@@ -133,37 +164,6 @@ export {
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
-export {
-  type ApprovableRequest,
-  describeProgress,
-  type Participant,
-  participantFields,
-  participantOf,
-  type RequestState,
-  stateOfRequest,
-} from './system/approvals/approvable-request.ts';
-export { approvalSteps } from './system/approvals/approval-steps.ts';
-export {
-  allSteps,
-  nobodyListens,
-  type Step,
-  type StepEvent,
-  type StepListener,
-  StepNotifier,
-} from './system/approvals/step-events.ts';
-export type { AuditControls } from './system/audit/audit-controls.ts';
-export type { AuditNames, HashedFolder } from './system/audit/audit-names.ts';
-export type {
-  BackupControls,
-  RestoreSecretsRequest,
-  RestoreSecretsResponse,
-} from './system/cluster/backup-operations.ts';
-export type { ClusterControls } from './system/cluster/cluster-controls.ts';
-export { bringsForeignRights } from './system/cluster/cluster-operations.ts';
-export { awaitsCutOver } from './system/import/awaits-cut-over.ts';
-export { declaredPlugins, operationsOf } from './system/own-plugins.ts';
-export type { RecoveryControls } from './system/recovery/recovery-operations.ts';
-export type { SealControls } from './system/seal/seal-controls.ts';
 export { TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';

@@ -2,6 +2,9 @@ import { type Clock, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { Vault } from './contract/vault.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
+import type { AuditNames } from './core-operations/audit-api/audit-names.ts';
+import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
+import type { Refusals } from './core-operations/refusals.ts';
 import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
 import type { EndOfNamespace } from './mounts/unmount.ts';
@@ -12,9 +15,6 @@ import type { AclSource } from './policy-store/acl-source.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
-import type { AuditNames } from './system/audit/audit-names.ts';
-import type { ClusterControls } from './system/cluster/cluster-controls.ts';
-import type { Refusals } from './system/refusals.ts';
 import type { Authenticator } from './tokens/authenticator.ts';
 
 /** The parts of a running vault on which features are built. */

@@ -23,7 +23,7 @@ it('an unknown part is refused', () => {
 
 it.each([
   ['src/engines/rabbitmq/client.ts', 'test/plugins/engines/rabbitmq/rabbitmq.long.test.ts'],
-  ['src/server/audit/heads/head-signer.ts', 'test/system/audit-heads.long.test.ts'],
+  ['src/server/audit-devices/heads/head-signer.ts', 'test/system/audit-heads.long.test.ts'],
   ['README.md', 'test/cli/docs-samples.long.test.ts'],
   ['package.json', 'test/system/package.long.test.ts'],
   ['test/console/people.long.test.ts', 'test/console/people.long.test.ts'],

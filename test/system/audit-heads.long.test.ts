@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { type SignedHead, verifyAuditFiles } from '../../src/plugins/audit/index.ts';
+import { type SignedHead, verifyAuditFiles } from '../../src/plugins/audit-sinks/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
 const data = new TextEncoder().encode('{"value":"there"}');

@@ -12,10 +12,10 @@ import { quietLogger } from '../../src/lib/telemetry/index.ts';
 import { internal, methods } from '../../src/lib/wire/index.ts';
 import { helloMessage, type NodeId } from '../../src/raft/index.ts';
 import { chainOf, createCertificateRequest } from '../../src/server/certificates/index.ts';
+import { PeerCalls } from '../../src/server/forwarding/peer-exchange.ts';
+import { HELLO_HEADER } from '../../src/server/forwarding/peer-link.ts';
+import { PeerLinks } from '../../src/server/forwarding/peer-links.ts';
 import { peerChannelCredentials } from '../../src/server/peers/peer-credentials.ts';
-import { PeerCalls } from '../../src/server/peers/peer-exchange.ts';
-import { HELLO_HEADER } from '../../src/server/peers/peer-link.ts';
-import { PeerLinks } from '../../src/server/peers/peer-links.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
 const place = { mount: 'secret', path: 'team/db' };

@@ -13,9 +13,9 @@ import {
   loadNodeTls,
   type NodeTls,
 } from '../../src/server/certificates/index.ts';
+import { PeerCalls } from '../../src/server/forwarding/peer-exchange.ts';
+import { PeerLinks } from '../../src/server/forwarding/peer-links.ts';
 import { peerChannelCredentials } from '../../src/server/peers/peer-credentials.ts';
-import { PeerCalls } from '../../src/server/peers/peer-exchange.ts';
-import { PeerLinks } from '../../src/server/peers/peer-links.ts';
 import type { VaultRequest } from '../../src/vault/index.ts';
 import { type Issued, issue } from '../harness/certificates.ts';
 import { TestCluster } from '../harness/cluster.ts';

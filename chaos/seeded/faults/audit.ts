@@ -13,7 +13,7 @@ export const auditFaults: readonly SeededFault[] = [
     what: 'now and then a response is missing from the audit log',
     patches: [
       {
-        file: 'vault/request/audit/auditor',
+        file: 'vault/request/audit-records/auditor',
         search: "    return this.#auditor.append({ type: 'response', members });",
         replacement:
           "    if (this.#about.nowMs % 20 === 0) return Promise.resolve();\n    return this.#auditor.append({ type: 'response', members });",
@@ -38,7 +38,7 @@ export const auditFaults: readonly SeededFault[] = [
     what: 'the chain of the audit log restarts in the middle of its file',
     patches: [
       {
-        file: 'plugins/audit/file/file-sink',
+        file: 'plugins/audit-sinks/file/file-sink',
         search: 'const head = file.last ?? previous?.last ?? options.startAfter ?? EMPTY_CHAIN;',
         replacement: 'const head = options.startAfter ?? EMPTY_CHAIN;',
       },
@@ -50,7 +50,7 @@ export const auditFaults: readonly SeededFault[] = [
     what: 'requests are served that no audit log can take',
     patches: [
       {
-        file: 'vault/request/audit/auditor',
+        file: 'vault/request/audit-records/auditor',
         search: 'this.#sinks.length === 1) return only.append(record);',
         replacement: 'this.#sinks.length === 1) return only.append(record).catch(() => undefined);',
       },

@@ -36,7 +36,7 @@ export const usesFaults: readonly SeededFault[] = [
     what: 'a wrapped answer can be opened again by anyone who sees its token',
     patches: [
       {
-        file: 'vault/system/wrapping/wrapping-operations',
+        file: 'vault/core-operations/wrapping/wrapping-operations',
         search:
           'storage.delete(wrappedArea(namespace), at);\n          const response: Opened = { body: wrapped.body };',
         replacement:

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { hex, SecretBytes, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
-import { openFileSink, type SignedHead, signHead } from '../../../src/plugins/audit/index.ts';
+import { openFileSink, type SignedHead, signHead } from '../../../src/plugins/audit-sinks/index.ts';
 import { auditComplete } from '../../checkers/audit-complete.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { observationOf } from '../../environments/observation.ts';

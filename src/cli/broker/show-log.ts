@@ -1,4 +1,4 @@
-import { findAudits } from '../audit/search-audits.ts';
+import { findAudits } from '../audit-queries/search-audits.ts';
 import type { Cli } from '../cli.ts';
 import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';

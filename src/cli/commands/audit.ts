@@ -1,12 +1,12 @@
 import type { http } from '../../lib/wire/index.ts';
-import type { VerifyOptions } from '../../plugins/audit/index.ts';
+import type { VerifyOptions } from '../../plugins/audit-sinks/index.ts';
 import {
   type ComparedHeads,
   fetchHeads,
   headsAsText,
   headsFromFile,
-} from '../audit/audit-heads.ts';
-import { searchAudits } from '../audit/search-audits.ts';
+} from '../audit-queries/audit-heads.ts';
+import { searchAudits } from '../audit-queries/search-audits.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
@@ -147,7 +147,7 @@ function reportProblems(cli: Cli, problems: readonly string[]): number {
 
 async function verify(cli: Cli, ...files: string[]): Promise<number> {
   const { describeProblems, oldestFirst, verifyAuditFiles } = await import(
-    '../../plugins/audit/index.ts'
+    '../../plugins/audit-sinks/index.ts'
   );
   const { nodesCompared, differences, ...heads } = await committedHeads(cli);
   const verdict = await verifyAuditFiles(oldestFirst(files), {

@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
-import { momentOf } from '../audit/search-audits.ts';
+import { momentOf } from '../audit-queries/search-audits.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';

@@ -1,6 +1,6 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
-import { searchMembers, shortPath } from '../audit/search-audits.ts';
+import { searchMembers, shortPath } from '../audit-queries/search-audits.ts';
 import type { Cli } from '../cli.ts';
 
 /** The most entities that one audit search takes. */

@@ -1,5 +1,5 @@
-import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
-import { HeadWatch } from '../audit/heads/head-watch.ts';
+import { auditSeed, HeadSigner } from '../audit-devices/heads/head-signer.ts';
+import { HeadWatch } from '../audit-devices/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
 import { noteFormatsInUse } from '../cluster/formats-in-use.ts';
 import { MembershipKeeper } from '../cluster/membership-keeper.ts';

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Cancellation, StrongroomError, utf8Text, withTimeout } from '../../lib/index.ts';
-import { auditSeedFile } from '../audit/heads/seed-file.ts';
+import { auditSeedFile } from '../audit-devices/heads/seed-file.ts';
 import { tlsPaths, writeAtomically } from '../certificates/index.ts';
 import { NOTICE_HEADER } from '../lost-majority/end-notice.ts';
 import type { Member } from './member.ts';

@@ -3,7 +3,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import type { SelfIdentity } from '../../raft/index.ts';
 import type { Members } from '../cluster/members.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
-import { handleNodes } from '../peers/handle-nodes.ts';
+import { handleNodes } from '../forwarding/handle-nodes.ts';
 import type { PeerPort } from '../peers/peer-port.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { FileSink } from '../../plugins/audit/index.ts';
+import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import { sinksThatCount } from '../../vault/index.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';

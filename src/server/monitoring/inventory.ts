@@ -1,13 +1,13 @@
 import { type Cancellation, utf8Bytes } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import { type ReceiverAddress, sendByPost } from '../../plugins/audit/index.ts';
+import { type ReceiverAddress, sendByPost } from '../../plugins/audit-sinks/index.ts';
 import {
   type Ahead,
   type EndingSoon,
   quantileOf,
   secretAges,
 } from '../../plugins/features/index.ts';
-import { addressOf } from '../audit/audit-targets.ts';
+import { addressOf } from '../audit-devices/audit-targets.ts';
 import { signatureOf, signingKeyOf } from '../webhooks/signed-webhooks.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { Service } from '../wiring/service.ts';

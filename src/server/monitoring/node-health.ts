@@ -1,6 +1,6 @@
 import { hasCode } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import type { FileSink } from '../../plugins/audit/index.ts';
+import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import { clockFault } from '../clock/clock-fault.ts';
 import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../leader-fitness/fitness.ts';

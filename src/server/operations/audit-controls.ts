@@ -1,9 +1,9 @@
 import { invalidRequest, utf8Text } from '../../lib/index.ts';
-import type { FileSink, Shipper } from '../../plugins/audit/index.ts';
+import type { FileSink, Shipper } from '../../plugins/audit-sinks/index.ts';
 import type { AuditControls } from '../../vault/index.ts';
-import type { AuditDevices } from '../audit/audit-devices.ts';
-import type { AuditKey } from '../audit/audit-key.ts';
-import { findRecords } from '../audit/audit-search.ts';
+import type { AuditDevices } from '../audit-devices/audit-devices.ts';
+import type { AuditKey } from '../audit-devices/audit-key.ts';
+import { findRecords } from '../audit-devices/audit-search.ts';
 import {
   HEAD_KEYS_PREFIX,
   HEADS_PREFIX,
@@ -11,7 +11,7 @@ import {
   headsOfNode,
   parseStoredHead,
   signedHead,
-} from '../audit/heads/head-records.ts';
+} from '../audit-devices/heads/head-records.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
 const HEADS_MAX = 10_000;

@@ -1,6 +1,6 @@
 import { hasCode } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import type { FileSink } from '../../plugins/audit/index.ts';
+import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { OwnCertificate } from '../api-certificate.ts';
 import type { LiveConfig, SealSlotConfig } from '../config/index.ts';

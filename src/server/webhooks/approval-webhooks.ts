@@ -1,8 +1,8 @@
 import { utf8Bytes } from '../../lib/index.ts';
 import type { Metrics } from '../../lib/telemetry/index.ts';
-import { type ReceiverAddress, sendByPost } from '../../plugins/audit/index.ts';
+import { type ReceiverAddress, sendByPost } from '../../plugins/audit-sinks/index.ts';
 import { allSteps, type StepListener } from '../../vault/index.ts';
-import { addressOf } from '../audit/audit-targets.ts';
+import { addressOf } from '../audit-devices/audit-targets.ts';
 import type { NodeConfig } from '../config/index.ts';
 
 /** Reports the steps of requests that need approval: to Prometheus as a count, and to the webhooks by POST. */

@@ -11,8 +11,8 @@ import {
 } from '../../lib/index.ts';
 import { runTask } from '../../lib/jobs/index.ts';
 import type { Counter, Logger } from '../../lib/telemetry/index.ts';
-import { type ReceiverAddress, sendByPost } from '../../plugins/audit/index.ts';
-import { addressOf } from '../audit/audit-targets.ts';
+import { type ReceiverAddress, sendByPost } from '../../plugins/audit-sinks/index.ts';
+import { addressOf } from '../audit-devices/audit-targets.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Foundation } from '../wiring/foundation.ts';

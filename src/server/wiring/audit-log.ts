@@ -1,10 +1,10 @@
 import { invariant } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import { type FileSink, type Shipper, stdoutReceiver } from '../../plugins/audit/index.ts';
-import { AuditDevices } from '../audit/audit-devices.ts';
-import { AuditRotation } from '../audit/audit-rotation.ts';
-import { isRotated, openSink, openSinks, type SinkDeps } from '../audit/audit-sinks.ts';
-import { forgetTarget, openTarget, openTargets } from '../audit/audit-targets.ts';
+import { type FileSink, type Shipper, stdoutReceiver } from '../../plugins/audit-sinks/index.ts';
+import { AuditDevices } from '../audit-devices/audit-devices.ts';
+import { AuditRotation } from '../audit-devices/audit-rotation.ts';
+import { isRotated, openSink, openSinks, type SinkDeps } from '../audit-devices/audit-sinks.ts';
+import { forgetTarget, openTarget, openTargets } from '../audit-devices/audit-targets.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
 

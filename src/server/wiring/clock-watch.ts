@@ -1,5 +1,5 @@
 import { watchClock } from '../clock/watch-clock.ts';
-import type { PeerCalls } from '../peers/peer-exchange.ts';
+import type { PeerCalls } from '../forwarding/peer-exchange.ts';
 import type { Foundation } from './foundation.ts';
 
 /** Compares this node's clock with those of the voters. */

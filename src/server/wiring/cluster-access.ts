@@ -1,9 +1,9 @@
 import { StrongroomError, withTimeout } from '../../lib/index.ts';
 import type { RunningVault, VaultBackend } from '../../vault/index.ts';
 import { KEY_RECORDS } from '../cluster/formats-in-use.ts';
+import { forwardToLeader } from '../forwarding/forward-to-leader.ts';
+import type { PeerCalls } from '../forwarding/peer-exchange.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
-import type { PeerCalls } from '../peers/peer-exchange.ts';
-import { forwardToLeader } from './forward-to-leader.ts';
 import type { Foundation } from './foundation.ts';
 import type { ClusterAccess } from './open-vault.ts';
 

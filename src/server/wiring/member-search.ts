@@ -6,9 +6,9 @@ import { type NodeId, openPeerClient } from '../../raft/index.ts';
 import type { PeerContact } from '../cluster/members.ts';
 import { contactsSchema } from '../cluster/peer-request.ts';
 import { Search } from '../cluster/search.ts';
+import { PeerCalls } from '../forwarding/peer-exchange.ts';
+import { PeerLinks } from '../forwarding/peer-links.ts';
 import { peerChannelCredentials } from '../peers/peer-credentials.ts';
-import { PeerCalls } from '../peers/peer-exchange.ts';
-import { PeerLinks } from '../peers/peer-links.ts';
 import type { Foundation } from './foundation.ts';
 
 /** Timeout of a query: enough for the handshakes and a response from the other side of the world. */

@@ -8,7 +8,7 @@ import {
   utf8Bytes,
 } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
-import type { FileSink } from '../../plugins/audit/index.ts';
+import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Deliveries, DueNamespaces, Inventory } from '../../plugins/features/index.ts';
 import { Agreement, createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';

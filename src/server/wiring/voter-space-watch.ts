@@ -1,7 +1,7 @@
 import { withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
+import type { PeerCalls } from '../forwarding/peer-exchange.ts';
 import { VoterSpace } from '../leader-fitness/voter-space.ts';
-import type { PeerCalls } from '../peers/peer-exchange.ts';
 import type { Foundation } from './foundation.ts';
 
 const LOOK_MS = 2_000;

@@ -1,4 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
+import { passwordErrors, passwordOperations } from '../password-policies/password-operations.ts';
 import { revision } from '../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import { message } from '../plugin/message.ts';
@@ -14,7 +15,6 @@ import type { PolicyRecord } from '../records/policy-record.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { lostRules } from './lost-rules.ts';
-import { passwordErrors, passwordOperations } from './password-operations.ts';
 import { name, policy, readOfPolicy } from './policy-fields.ts';
 import {
   addVersion,

@@ -7,7 +7,7 @@ import type { Caller } from '../records/caller.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
 import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
-import type { RequestAudit } from './audit/auditor.ts';
+import type { RequestAudit } from './audit-records/auditor.ts';
 import { authorise } from './authorise.ts';
 import type { RequestDeps } from './request-deps.ts';
 

@@ -1,8 +1,8 @@
 import { type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
+import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
+import type { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
-import { lockoutOf } from '../system/lockout/lockout-rule.ts';
-import type { LoginGuard } from './limits/login-guard.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
 import { WriteRunner } from './write-runner.ts';

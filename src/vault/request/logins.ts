@@ -1,13 +1,13 @@
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import type { Counter } from '../../lib/telemetry/index.ts';
+import { Lockout } from '../core-operations/lockout/lockout.ts';
+import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
 import { requireUnlocked } from '../namespaces/namespace-registry.ts';
 import { failedCheck, refusedLogin, wrongCredentials } from '../plugin/wrong-credentials.ts';
+import { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
-import { Lockout } from '../system/lockout/lockout.ts';
-import { lockoutOf } from '../system/lockout/lockout-rule.ts';
-import type { RefusedLogin, RequestAudit } from './audit/auditor.ts';
-import { LoginGuard } from './limits/login-guard.ts';
+import type { RefusedLogin, RequestAudit } from './audit-records/auditor.ts';
 import { LocalLogins } from './local-logins.ts';
 import { type MovedRequests, mayMove } from './moved-requests.ts';
 import { provenRefusal } from './proven-refusal.ts';

@@ -2,14 +2,14 @@ import type { Clock, Payload, Random } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { Refusals } from '../core-operations/refusals.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
-import type { Refusals } from '../system/refusals.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
-import type { Auditor } from './audit/auditor.ts';
+import type { Auditor } from './audit-records/auditor.ts';
 
 export interface RequestDeps {
   readonly operations: ReadonlyMap<string, Operation>;

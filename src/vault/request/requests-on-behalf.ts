@@ -1,8 +1,8 @@
 import type { VaultRequest } from '../contract/vault.ts';
+import type { RequestOnBehalf } from '../core-operations/approvals/approval-deps.ts';
 import type { CallContext } from '../plugin/contexts.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
-import type { RequestOnBehalf } from '../system/approvals/approval-deps.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import { authoriseRequest } from './authorise-request.ts';
 import type { RequestDeps } from './request-deps.ts';

@@ -1,12 +1,12 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { type OperationMetrics, RequestMetrics } from '../../lib/telemetry/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
+import { Traffic } from '../core-operations/traffic/traffic.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { writingRead } from '../plugin/writing-read.ts';
+import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
-import { QuotaGate } from '../system/quotas/quota-gate.ts';
-import { Traffic } from '../system/traffic/traffic.ts';
-import type { AuditedCall } from './audit/auditor.ts';
+import type { AuditedCall } from './audit-records/auditor.ts';
 import { CallerCheck } from './caller-check.ts';
 import { ResponseBudget } from './limits/response-budget.ts';
 import { TurnBudget } from './limits/turn-budget.ts';

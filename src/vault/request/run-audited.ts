@@ -1,5 +1,5 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
-import type { Traffic, TrafficContext } from '../system/traffic/traffic.ts';
+import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
 import type { TurnBudget } from './limits/turn-budget.ts';
 import { type MovedRequests, mayMove } from './moved-requests.ts';
 import { callContext } from './open-operations.ts';

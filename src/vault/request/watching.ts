@@ -14,7 +14,7 @@ import type { NamespaceRef } from '../records/namespace-record.ts';
 import { checkPolicyPath, folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea } from '../storage/storage.ts';
 import { permissionDenied, requireAddress } from '../tokens/authenticator.ts';
-import type { AuditedRequest } from './audit/auditor.ts';
+import type { AuditedRequest } from './audit-records/auditor.ts';
 import { pathForPolicies, policyRefusal } from './authorise.ts';
 import { endOf, type StreamEnd, withEnd } from './authorise-stream.ts';
 import type { RequestDeps } from './request-deps.ts';

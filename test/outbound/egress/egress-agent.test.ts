@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { CancelSource } from '../../../src/lib/index.ts';
 import { egressAgent } from '../../../src/outbound/egress/index.ts';
-import { sendByPost } from '../../../src/plugins/audit/ship/http-receiver.ts';
+import { sendByPost } from '../../../src/plugins/audit-sinks/ship/http-receiver.ts';
 import { requestJson } from '../../../src/plugins/auth/outside/request-json.ts';
 import { S3Client } from '../../../src/server/backups/s3-client.ts';
 import { testIdentity } from '../../harness/tls.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { auditSeed } from '../../../src/server/audit/heads/head-signer.ts';
+import { auditSeed } from '../../../src/server/audit-devices/heads/head-signer.ts';
 import { saveNodeTls } from '../../../src/server/certificates/index.ts';
 import { openJoinRequest } from '../../../src/server/cluster/join-request.ts';
 import { refuseRetired, retire } from '../../../src/server/cluster/removal.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { nodeConfigSchema } from '../../../src/server/config/schema.ts';
-import { sealStatusResponse } from '../../../src/vault/system/seal/seal-messages.ts';
+import { sealStatusResponse } from '../../../src/vault/core-operations/seal/seal-messages.ts';
 
 /** Errors and pages of the manual that explain how to configure a seal and its HSM. */
 const speakers = ['src/hsm', 'src/seal', 'src/server/keys', 'src/seal/ceremony'];

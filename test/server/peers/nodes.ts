@@ -17,13 +17,13 @@ import {
   type NodeTls,
 } from '../../../src/server/certificates/index.ts';
 import type { Member } from '../../../src/server/cluster/member.ts';
-import { handleNodes } from '../../../src/server/peers/handle-nodes.ts';
+import { handleNodes } from '../../../src/server/forwarding/handle-nodes.ts';
+import { PeerCalls, type PeerHandlers } from '../../../src/server/forwarding/peer-exchange.ts';
+import { PeerLinks, type PeerLinksOptions } from '../../../src/server/forwarding/peer-links.ts';
 import { KeyProof } from '../../../src/server/peers/key-proof.ts';
 import { LEGACY_PATH } from '../../../src/server/peers/legacy-protocol.ts';
 import { peerChannelCredentials } from '../../../src/server/peers/peer-credentials.ts';
-import { PeerCalls, type PeerHandlers } from '../../../src/server/peers/peer-exchange.ts';
 import type { PeerGate } from '../../../src/server/peers/peer-gate.ts';
-import { PeerLinks, type PeerLinksOptions } from '../../../src/server/peers/peer-links.ts';
 import { PeerPort } from '../../../src/server/peers/peer-port.ts';
 import type { Vault, VaultRequest } from '../../../src/vault/index.ts';
 

@@ -1,4 +1,5 @@
 import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { namespaceId } from '../../../vault/core-operations/index.ts';
 import { identityKind, readEntity } from '../../../vault/identity/index.ts';
 import {
   decodeRecord,
@@ -11,7 +12,6 @@ import {
 } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import type { DutyContext } from '../../../vault/plugin/index.ts';
-import { namespaceId } from '../../../vault/system/index.ts';
 import {
   type ClientRecord,
   type CountingSettings,

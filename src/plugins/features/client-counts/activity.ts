@@ -1,7 +1,7 @@
+import { namespaceId } from '../../../vault/core-operations/index.ts';
 import { decodeRecord, type NamespaceRef } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
-import { namespaceId } from '../../../vault/system/index.ts';
 import {
   type ClientRecord,
   clientArea,

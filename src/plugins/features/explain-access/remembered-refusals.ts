@@ -1,7 +1,7 @@
 import { addressGroupOfPeer, hasCode, type Random, StrongroomError } from '../../../lib/index.ts';
+import type { Refusals, RefusedRequest } from '../../../vault/core-operations/index.ts';
 import { type NamespaceRef, withCheck } from '../../../vault/index.ts';
 import type { Caller } from '../../../vault/records/index.ts';
-import type { Refusals, RefusedRequest } from '../../../vault/system/index.ts';
 import {
   type Authenticator,
   PolicyRefusal,

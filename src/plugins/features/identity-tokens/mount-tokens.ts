@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
+import { namespaceId } from '../../../vault/core-operations/index.ts';
 import type { ProcedureContext, ReadsMount } from '../../../vault/index.ts';
 import type { StorageTransaction } from '../../../vault/storage/index.ts';
-import { namespaceId } from '../../../vault/system/index.ts';
 import { configuredAddress, issuerAt, readKey } from './issuer-records.ts';
 import { DEFAULT_KEY, requireKey } from './key-operations.ts';
 import { sign } from './signing-key.ts';

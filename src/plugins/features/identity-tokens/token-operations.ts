@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
+import { namespaceId } from '../../../vault/core-operations/index.ts';
 import { readEntity } from '../../../vault/identity/index.ts';
 import { defineOperation, type Operation, type ReadContext } from '../../../vault/index.ts';
-import { namespaceId } from '../../../vault/system/index.ts';
 import { ClaimsTemplate } from './claims-template.ts';
 import * as messages from './issuer-messages.ts';
 import { allKeys, configuredAddress, issuerAt } from './issuer-records.ts';

@@ -1,4 +1,5 @@
 import { fromHex, hex } from '../../../lib/index.ts';
+import type { ApprovalRequest } from '../../../vault/core-operations/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../../../vault/identity/index.ts';
 import { decodeRecord, type NamespaceRef, type Plugin, systemKind } from '../../../vault/index.ts';
 import { CUBBYHOLE } from '../../../vault/leases/index.ts';
@@ -17,7 +18,6 @@ import {
   type StorageView,
   unlessDamaged,
 } from '../../../vault/storage/index.ts';
-import type { ApprovalRequest } from '../../../vault/system/index.ts';
 import { childrenOf, type TokenLocation } from '../../../vault/tokens/index.ts';
 
 /** A record that ends when a person leaves. */

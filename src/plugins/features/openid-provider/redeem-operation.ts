@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Payload, StrongroomError } from '../../../lib/index.ts';
+import { namespaceId } from '../../../vault/core-operations/index.ts';
 import {
   activePerson,
   defineOperation,
@@ -17,7 +18,6 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../../vault/storage/index.ts';
-import { namespaceId } from '../../../vault/system/index.ts';
 import { configuredAddress, readKey } from '../identity-tokens/issuer-records.ts';
 import { type SigningKey, sign, signsFor } from '../identity-tokens/signing-key.ts';
 import type { ClusterAddress } from '../identity-tokens/token-operations.ts';

@@ -1,5 +1,5 @@
+import { NamedHeaders } from '../../../vault/core-operations/index.ts';
 import type { RecordCache } from '../../../vault/storage/index.ts';
-import { NamedHeaders } from '../../../vault/system/index.ts';
 
 /** Headers of responses to browsers outside the API. Their names keep their upper and lower case. */
 export const pageHeaders = new NamedHeaders<{

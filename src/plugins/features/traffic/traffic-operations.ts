@@ -1,4 +1,11 @@
 import {
+  forOthers,
+  MANY,
+  type OtherNodes,
+  type TrafficContext,
+  type TrafficRow,
+} from '../../../vault/core-operations/index.ts';
+import {
   defineOperation,
   type MessageOf,
   type MessageSpec,
@@ -7,13 +14,6 @@ import {
   type Plugin,
   revision,
 } from '../../../vault/index.ts';
-import {
-  forOthers,
-  MANY,
-  type OtherNodes,
-  type TrafficContext,
-  type TrafficRow,
-} from '../../../vault/system/index.ts';
 
 const ROWS_DEFAULT = 50;
 const ROWS_RETURNED_MAX = 1_000;

@@ -1,0 +1,141 @@
+import { isIP } from 'node:net';
+import { defineOperation, type Operation } from '../plugin/define-operation.ts';
+import type { MessageOf } from '../plugin/message.ts';
+import { NamedRecords } from '../plugin/named-records.ts';
+import { allTogether } from '../plugin/record-store.ts';
+import { type Grouping, groupings, type RateQuota } from '../records/quota-record.ts';
+import type { StorageView } from '../storage/storage.ts';
+import { leaseQuotaOperations } from './lease-quota-operations.ts';
+import * as messages from './quota-messages.ts';
+import { resolveQuotaPath } from './quota-path.ts';
+import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
+
+const INTERVAL_MS = 1_000;
+
+/** Operations on quotas. Each node counts requests separately. */
+export function quotaOperations(): readonly Operation[] {
+  return [...rateOperations(), ...leaseQuotaOperations(), ...settingsOperations()];
+}
+
+export const quotaErrors = {
+  'cluster.quota-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'cluster.too-many-leases': { grpc: 'RESOURCE_EXHAUSTED', http: 429, retry: 'never' },
+} as const;
+
+const rateQuotas = new NamedRecords<RateQuota, 'namespace'>({
+  type: 'cluster',
+  what: 'RateQuota',
+  noun: 'rate quota',
+  path: 'sys/quotas/rate-limit/{name}',
+  request: messages.quotaRequest,
+  store: allTogether({
+    read: ({ storage }) => readQuotas(storage).rates,
+    write({ storage }, rates) {
+      requireFew(rates);
+      putQuotas(storage, { ...readQuotas(storage), rates });
+    },
+  }),
+  readableFields: messages.rateQuota,
+  listedAs: 'names',
+  answers: { put: messages.change, delete: messages.change },
+  notFound: 'cluster.quota-not-found',
+  rootNamespaceOnly: true,
+});
+
+function rateOperations(): readonly Operation[] {
+  return [
+    rateQuotas.put({
+      summary: 'Creates or changes a rate limit',
+      requestFields: messages.rateChange,
+      addsData: false,
+      changed: ({ storage }, request, _, name) => rateOf(storage, request, name),
+    }),
+    ...rateQuotas.others({
+      get: 'Shows a rate limit',
+      delete: 'Deletes a rate limit, if it exists',
+      describe(quota) {
+        const { rate, namespace: _, ...rest } = quota;
+        return { ...rest, rate: String(rate) };
+      },
+    }),
+  ];
+}
+
+function settingsOperations(): readonly Operation[] {
+  const shared = { pathTemplate: 'sys/quotas/config', rootNamespaceOnly: true } as const;
+  return [
+    defineOperation({
+      ...shared,
+      name: 'cluster.getQuotaSettings',
+      summary: 'Shows the general settings for quotas',
+      capability: 'read',
+      request: messages.settingsRequest,
+      response: messages.settingsResponse,
+      run: { kind: 'read', handle: ({ storage }) => readQuotas(storage).settings },
+    }),
+    defineOperation({
+      ...shared,
+      name: 'cluster.putQuotaSettings',
+      summary: 'Changes these settings; omitted fields keep their values',
+      capability: 'update',
+      request: messages.putSettingsRequest,
+      response: messages.change,
+      run: {
+        kind: 'write',
+        handle({ storage }, request) {
+          const record = readQuotas(storage);
+          const { settings } = record;
+          putQuotas(storage, {
+            ...record,
+            settings: {
+              tellsAll: request.tellsAll ?? settings.tellsAll,
+              audits: request.audits ?? settings.audits,
+              exempt:
+                request.setsExempt || request.exempt.length > 0
+                  ? request.exempt.map((path) => path.replace(/^\//, ''))
+                  : settings.exempt,
+            },
+          });
+          return {};
+        },
+      },
+    }),
+  ];
+}
+
+/** Validates a rate quota. Useless ones are rejected, because each request is checked against all of them. */
+function rateOf(
+  storage: StorageView,
+  request: MessageOf<typeof messages.rateChange>,
+  name: string,
+): RateQuota {
+  const { role, identity, address, groupBy } = request;
+  const rate = /^\d{1,9}(?:\.\d{1,9})?$/.test(request.rate) ? Number(request.rate) : 0;
+  if (rate === 0) throw refused("'rate' is invalid: it must be a number above 0");
+  if (groupBy !== '' && !groupings.includes(groupBy))
+    throw refused(`'group_by' must be one of ${groupings.join(', ')}`);
+  if (address !== '') checkNetwork(address);
+  const { path, namespace } = resolveQuotaPath(storage, request.path);
+  requireRoles(path, role);
+  return {
+    name,
+    path,
+    namespace,
+    inheritable: path === '' || (request.inheritable ?? false),
+    role: role.toLowerCase(),
+    identity,
+    address,
+    rate,
+    intervalMs: request.intervalMs || INTERVAL_MS,
+    blockMs: request.blockMs,
+    groupBy: (groupBy || 'ip') as Grouping,
+  };
+}
+
+function checkNetwork(network: string): void {
+  const [host = '', bits] = network.split('/');
+  const family = isIP(host);
+  const most = family === 4 ? 32 : 128;
+  if (family !== 0 && /^\d{1,3}$/.test(bits ?? '0') && Number(bits ?? 0) <= most) return;
+  throw refused("'address' must be a network such as 10.0.0.0/8");
+}

@@ -1,0 +1,40 @@
+import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import {
+  noQuotas,
+  QUOTA_PATH,
+  QUOTAS_MAX,
+  type QuotaRecord,
+  quotaArea,
+} from '../records/quota-record.ts';
+import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+
+export function readQuotas(storage: Pick<StorageView, 'get'>): QuotaRecord {
+  const bytes = storage.get(quotaArea, QUOTA_PATH);
+  return bytes === undefined ? noQuotas : decodeRecord<QuotaRecord>(bytes);
+}
+
+export function putQuotas(storage: StorageTransaction, record: QuotaRecord): void {
+  storage.put(quotaArea, QUOTA_PATH, encodeRecord(record));
+}
+
+/** Whether a quota limits the number of leases and tokens. Those that have ended count until they are deleted. */
+export function areLeasesBounded(storage: StorageView): boolean {
+  return Object.keys(readQuotas(storage).leases ?? {}).length > 0;
+}
+
+/** Limits the number of quotas, which each request checks. @throws StrongroomError `request.invalid` */
+export function requireFew(quotas: Readonly<Record<string, unknown>>): void {
+  if (Object.keys(quotas).length > QUOTAS_MAX)
+    throw refused(`the limit of ${QUOTAS_MAX} quotas is reached`);
+}
+
+/** Checks that a quota with a role is for an auth method. @throws StrongroomError `request.invalid` */
+export function requireRoles(path: string, role: string): void {
+  if (role !== '' && !/(?:^|\/)auth\//.test(path))
+    throw refused('only an auth method has roles: name its path');
+}
+
+export function refused(why: string): StrongroomError {
+  return invalidRequest(`Invalid quota: ${why}`);
+}
