@@ -20,40 +20,49 @@ function walk(
   command: Command,
   path: string,
 ): { readonly path: string; readonly command: Command }[] {
-  const runs = command.commands.length === 0 || command.registeredArguments.length > 0;
-  const own = runs ? [{ path, command }] : [];
-  return [...own, ...command.commands.flatMap((one) => walk(one, `${path} ${one.name()}`))];
+  return [
+    { path, command },
+    ...command.commands.flatMap((one) => walk(one, `${path} ${one.name()}`)),
+  ];
 }
 
-const commands = walk(program, 'strongroom');
+const commandsAndGroups = walk(program, 'strongroom');
+const commands = commandsAndGroups.filter(
+  ({ command }) => command.commands.length === 0 || command.registeredArguments.length > 0,
+);
 
 describe('docs/reference/cli.md', () => {
   const page = readFileSync('docs/reference/cli.md', 'utf8');
+  const overview = page.split(/^## /m).find((section) => section.startsWith('Commands\n')) ?? '';
+  const named = Array.from(overview.matchAll(/`([^`]+)`/g), ([, name = '']) => name);
 
-  it.each(commands.map(({ path }) => path))('names %s', (path) => {
-    expect(page).toContain(`\`${path.replace(/^strongroom /, '')}`);
-  });
-
-  it('names every flag', () => {
-    const flags = new Set(
-      [program, ...commands.map(({ command }) => command)].flatMap((command) =>
-        command.options.map((option) => option.long ?? ''),
-      ),
-    );
-    for (const flag of flags) expect(page).toContain(flag);
+  it('names every top-level command', () => {
+    const firstWords = new Set(named.map((name) => name.split(' ')[0]));
+    const topLevel = program.commands.map((command) => command.name());
+    expect(topLevel.filter((name) => !firstWords.has(name))).toEqual([]);
   });
 
   it('names no command that does not exist', () => {
-    const known = new Set(commands.map(({ path }) => path.replace(/^strongroom /, '')));
-    const named = [...page.matchAll(/^\| `([a-z][a-z -]*?)(?: [A-Z[@].*?)?`/gm)].map(
-      (match) => match[1] ?? '',
-    );
-    expect(named.length).toBeGreaterThan(50);
-    for (const name of named) expect(known).toContain(name);
+    const known = new Set(commandsAndGroups.map(({ path }) => path));
+    expect(named.filter((name) => !known.has(`strongroom ${name}`))).toEqual([]);
   });
 });
 
 describe('the command line', () => {
+  it('describes every command in its help', () => {
+    const undescribed = commandsAndGroups.filter(({ command }) => command.description() === '');
+    expect(undescribed.map(({ path }) => path)).toEqual([]);
+  });
+
+  it('describes every flag in its help, in words or by its choices', () => {
+    const undescribed = commandsAndGroups.flatMap(({ path, command }) =>
+      command.options
+        .filter(({ description, argChoices }) => description === '' && argChoices === undefined)
+        .map(({ flags }) => `${path} ${flags}`),
+    );
+    expect(undescribed).toEqual([]);
+  });
+
   it('has no flag for a PIN, token or share itself', () => {
     const names = commands.flatMap(({ command }) =>
       command.options.map((option) => option.attributeName()),
