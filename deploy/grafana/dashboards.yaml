@@ -169,7 +169,7 @@
             - query: sum by (cluster) (1 - strongroom_seal_unsealed_ratio{$in})
               name: "{{cluster}}"
         - title: Failing seal slots
-          about: docs/guides/operations/hsm.md#when-a-call-fails
+          about: docs/guides/operations/hsm-failures.md#when-a-call-fails
           as: stat
           target: { max: 1 }
           show:

@@ -23,7 +23,7 @@ tests:
             exp_annotations:
               summary: A node runs but could not unseal after a restart
               description: Repair the seal of a before anything restarts it.
-              runbook: /user/docs/guides/operations/hsm.md#what-to-watch
+              runbook: /user/docs/guides/operations/hsm-failures.md#what-to-watch
   - name: connections near the limit of a port are told before it is reached
     interval: 1m
     input_series:

@@ -72,7 +72,7 @@ groups:
         annotations:
           summary: A node runs but could not unseal after a restart
           description: Repair the seal of {{ $labels.instance }} before anything restarts it.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/hsm.md#what-to-watch'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/hsm-failures.md#what-to-watch'
       - alert: StrongroomBreakGlass
         expr: strongroom_seal_break_glass_ratio == 1
         labels: { severity: page }
@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: A seal slot cannot decrypt the root key
           description: strongroom status says why.
-          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/hsm.md#when-a-call-fails'
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/hsm-failures.md#when-a-call-fails'
       - alert: StrongroomSealWrapClosed
         expr: strongroom_seal_wrap_closed == 1
         for: 2m

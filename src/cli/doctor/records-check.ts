@@ -6,7 +6,7 @@ const NAMED_MAX = 20;
 const LIST = 'strongroom operator damaged list';
 const OF_DAMAGED = `restore it from a backup, write it again, or delete it (docs/guides/problems/damaged-records.md). For its id: ${LIST}`;
 const OF_WRAPPED =
-  'repair its HSM. If that is lost for good, add a new one and disable the mount (docs/guides/operations/hsm.md)';
+  'repair its HSM. If that is lost for good, add a new one and disable the mount (docs/guides/operations/hsm-failures.md)';
 
 export const recordsCheck: Check = {
   id: 'records',

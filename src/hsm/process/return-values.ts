@@ -1,4 +1,4 @@
-/** How the caller has to handle a failed call (docs/guides/operations/hsm.md, "When a call fails"). */
+/** How the caller has to handle a failed call (docs/guides/operations/hsm-failures.md, "When a call fails"). */
 export type FailureClass =
   /** A stale session or handle. Open a new one, find the key again, and retry once. */
   | 'session'

@@ -9,6 +9,8 @@ import { sealStatusResponse } from '../../../src/vault/system/seal/seal-messages
 const speakers = ['src/hsm', 'src/seal', 'src/server/keys', 'src/seal/ceremony'];
 const pages = [
   'docs/guides/operations/hsm.md',
+  'docs/guides/operations/hsm-failures.md',
+  'docs/guides/operations/managed-keys.md',
   'docs/reference/errors.md',
   'docs/getting-started/first-cluster.md',
   'docs/guides/operations/second-site.md',
