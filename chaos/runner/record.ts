@@ -9,7 +9,7 @@ export const RECORD_VERSION = 1;
 /**
  * `run.json`: everything about a run except its operations, which are in `histories/LABEL.ndjson` in the same folder.
  * The report, replay and shrinking use this record. All times are milliseconds since the run began, on the cluster's
- * clock. `docs/guides/game-days/scenarios.md` explains each field.
+ * clock. `docs/guides/game-days/scenarios.md` explains how a run is judged.
  */
 export interface RunRecord {
   readonly version: typeof RECORD_VERSION;

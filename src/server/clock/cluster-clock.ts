@@ -43,7 +43,7 @@ interface Doubt {
 /**
  * The time that a node acts on. It is the machine's, unless that has jumped or the voters contradict it. Then it is
  * counted on with the monotonic clock, from the last time that held. Each reading checks this, so no code ever sees a
- * jump before the voters have confirmed it. `docs/guides/problems/clocks.md` has the rules and their reasons.
+ * jump before the voters have confirmed it. `docs/design/cluster-time.md` has the rules and their reasons.
  */
 export class ClusterClock implements Clock {
   /** The voters that can confirm a jump. Undefined while they are unknown, and in a worker, which follows its main process. */

@@ -24,7 +24,7 @@
  *   limit, `replica.stalenessMaxMs`.
  * - a wrong clock, because the gate depends on records and their revisions, never on a time. Staleness and timeouts use
  *   the monotonic clock. If that runs fast, a worker is killed early, which only closes connections. Tokens expire by
- *   the main process's time (docs/guides/problems/clocks.md), which a worker learns within a second.
+ *   the main process's time (docs/design/cluster-time.md), which a worker learns within a second.
  *
  * A worker that has had little to do gets no further clients, and is stopped after its last connection has closed.
  * Until then it follows the log and orders to seal like any other. So stopping it cuts no request.

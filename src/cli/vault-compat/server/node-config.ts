@@ -151,7 +151,7 @@ function refuseForeign(folder: string): void {
   const found = FOREIGN.find((name) => names.includes(name));
   if (found === undefined) return;
   throw refused(
-    `${folder} contains the data of another vault ("${found}"), which Strongroom cannot read: use an empty folder, and import the secrets as docs/guides/migration/import-over-api.md describes`,
+    `${folder} contains the data of another vault ("${found}"), which Strongroom cannot read: use an empty folder, and import the secrets as docs/getting-started/migrate.md describes`,
   );
 }
 
