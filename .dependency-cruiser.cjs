@@ -241,6 +241,8 @@ const exceptions = [
   // The policy that a command needs is that of the operations, as a node declares them.
   { from: '^src/cli/show-policy/show-policy\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/policy-tests/check-expectations\\.ts$', to: '^src/server/index\\.ts$' },
+  // Each kind of record declares whether it is exported.
+  { from: '^src/cli/migration/export/left-behind\\.ts$', to: '^src/server/index\\.ts$' },
   // A ceremony reaches the HSM as a node does, by the node's own configuration.
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.
@@ -278,7 +280,7 @@ for (const folder of folders) {
     to: { path: '^src/', pathNot: allowed },
   });
   for (const exception of exceptions) {
-    if (!exception.from.startsWith(inside(folder))) continue;
+    if (folders.find((one) => exception.from.startsWith(inside(one))) !== folder) continue;
     forbidden.push({
       name: `floor-of-${exception.from}`,
       severity: 'error',

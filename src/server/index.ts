@@ -1,3 +1,4 @@
+export { exportedKinds } from '../plugins/features/index.ts';
 export { RetainedRoot } from '../seal/index.ts';
 export { findBackup } from './backups/find-backup.ts';
 export { asOneFile } from './backups/pieces/read-backup.ts';
@@ -20,6 +21,7 @@ export { type LocalNode, localNode } from './lost-majority/local-node.ts';
 export { MemoryKeeper } from './memory/memory-keeper.ts';
 export { type RunningNode, startNode } from './node.ts';
 export { PlannedRestart, shouldRestart } from './participation/kind-change.ts';
+export { plugins } from './plugins.ts';
 export { needsSudoAt, policyRuleFor } from './policies/policy-rule-for.ts';
 export { policyWarnings } from './policies/policy-warnings.ts';
 export { surviveLostConnections } from './process/lost-connections.ts';

@@ -7,6 +7,7 @@ export { driftPlugin } from './drift/drift-plugin.ts';
 export { whyPlugin } from './explain-access/why-plugin.ts';
 export type { ExportControls } from './export/export-deps.ts';
 export { exportPlugin } from './export/export-plugin.ts';
+export { exportedKinds } from './export/kind-name.ts';
 export { type FeatureDeps, openFeatureParts } from './feature-deps.ts';
 export { issuerPlugin } from './identity-tokens/issuer-plugin.ts';
 export { type MountIdentity, mountIdentity, mountTokens } from './identity-tokens/mount-tokens.ts';

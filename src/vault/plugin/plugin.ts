@@ -49,6 +49,11 @@ export interface Leftover {
 export interface RecordKind {
   /** The kind's number. It is part of every record's key, so it must never be changed or reused. */
   readonly number: number;
+  /**
+   * Where `strongroom export` writes these records, or those from which they follow. It reports every other kind as left
+   * behind.
+   */
+  readonly exportedTo?: 'all' | 'archive' | undefined;
   /** For records that decide what a login gets: the policies in the record. */
   policiesOf?(value: Uint8Array): readonly string[];
   /**

@@ -1,7 +1,8 @@
 /**
  * Reports the stored records that an export into an archive or a vault doesn't contain. The server counts all kinds, so
- * a kind that nobody has listed here is reported by its name, and nothing is left out silently.
+ * a kind that is not declared as exported is reported by its name, and nothing is left out silently.
  */
+import type { Plugin } from '../../../vault/index.ts';
 import { isItemFailure } from '../item-failure.ts';
 import { kindOf, type Mount } from './exported-collections.ts';
 import type { ExportedNamespace } from './exported-namespace.ts';
@@ -9,29 +10,6 @@ import type { ExportedNamespace } from './exported-namespace.ts';
 export type Destination = 'archive' | 'vault';
 
 const OWN = 'namespace';
-/** The kinds that are exported, and indexes and bookkeeping that follow from them, by the type of the mount. */
-const COVERED: Readonly<Record<string, string>> = {
-  [OWN]: `namespace namespaceId deletion accessor child policy mount ownMount single tokenRole tokenAtPath tokenOfRole
-    ofToken leftTokens openedAnswer exportConsent arrival movedNamespace entity entityName alias aliasName group groupName
-    groupAlias groupAliasName member factorRules identityTokenRole scope applicationId client inventory ruleUses
-    managedKeyId agentName oauthIssuer waitingLogin loginCode dueWork foreignNamespace`,
-  kv: 'config metadata data loose origin linkRefresh rotationState rotationFollowers secret closing',
-  transit: 'key version setting',
-  totp: 'key',
-  pki: 'config key issuer role name latest revocation crl crlPart crlNews crlDue tidy',
-  ssh: 'role issuer config',
-  database: 'connection root role account accountOwner login statements order trial',
-  rabbitmq: 'broker root role times login',
-  ldap: 'config root role account owner made deletion order trial',
-  kubernetes: 'config role made',
-  aws: 'root rootKey times role user staticKey',
-  'auth/approle': 'role roleId accessor importedKey',
-  'auth/aws': 'client role identity account',
-  auth: 'config role user group team spent',
-  any: 'deliveries receipt guessedNames awayServer importNote',
-};
-const IN_ARCHIVE = 'staticRole set certificate application assignment provider';
-
 const ROTATED = 'static roles and shared accounts, because two vaults must not rotate one password';
 const WHAT: Readonly<Record<string, string>> = {
   token: 'tokens and their cubbyholes; clients log in again',
@@ -70,8 +48,7 @@ export async function reportLeft(
 ): Promise<void> {
   const at = mount?.at ?? '';
   const type = mount === undefined ? OWN : kindOf(mount);
-  const lists = [COVERED[type] ?? COVERED['auth'], COVERED['any'], to === 'archive' && IN_ARCHIVE];
-  const covered = lists.join(' ').split(/\s+/);
+  const covered = await coveredKinds(type, to);
   const change = to === 'vault' ? CHANGES[type] : undefined;
   if (change !== undefined) namespace.remark(at, change);
   try {
@@ -85,4 +62,16 @@ export async function reportLeft(
     if (!isItemFailure(error)) throw error;
     namespace.remark(at, `cannot list what else it contains: ${error.message}`);
   }
+}
+
+let declared: readonly Plugin[] | undefined;
+
+/** Reads the declarations of this build instead of asking the node, whose release may export more than this command does. */
+async function coveredKinds(type: string, to: Destination): Promise<readonly string[]> {
+  const { exportedKinds, plugins } = await import('../../../server/index.ts');
+  declared ??= plugins();
+  const isMounted = (one: Plugin) =>
+    `${one.kind === 'auth' ? 'auth/' : ''}${one.mountedAs ?? one.successor?.type ?? one.type}` ===
+    type;
+  return exportedKinds(type === OWN ? undefined : declared.filter(isMounted), to);
 }

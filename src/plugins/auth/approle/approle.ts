@@ -56,9 +56,9 @@ export function approle(): Plugin {
     importers: { secretId: secretIdImporter },
     errors: { 'approle.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
-      role: { number: kinds.role, policiesOf, droppedDamaged: dropSecretIds },
-      roleId: { number: kinds.roleId },
-      importedKey: { number: kinds.importedKey },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf, droppedDamaged: dropSecretIds },
+      roleId: { number: kinds.roleId, exportedTo: 'all' },
+      importedKey: { number: kinds.importedKey, exportedTo: 'all' },
       secretId: {
         number: kinds.secretId,
         endsWithMaker: true,
@@ -73,6 +73,7 @@ export function approle(): Plugin {
       },
       accessor: {
         number: kinds.accessor,
+        exportedTo: 'all',
         survives({ storage, mount }, [role = ''], value) {
           const { hash } = decodeRecord<{ readonly hash: string }>(value);
           const stored = readSecretId(storage, mount, role, hash);

@@ -49,10 +49,10 @@ export function aws(clock: Clock = systemClock): Plugin {
     },
     importers: { roleIds: roleIdsImporter },
     records: {
-      client: { number: kinds.client },
-      role: { number: kinds.role, policiesOf },
-      identity: { number: kinds.identity },
-      account: { number: kinds.account },
+      client: { number: kinds.client, exportedTo: 'all' },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      identity: { number: kinds.identity, exportedTo: 'all' },
+      account: { number: kinds.account, exportedTo: 'all' },
       key: ownKey.records(),
     },
   };

@@ -24,7 +24,10 @@ export function azure(): Plugin {
       'azure.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'azure.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
-    records: { config: { number: kinds.config }, role: { number: kinds.role, policiesOf } },
+    records: {
+      config: { number: kinds.config, exportedTo: 'all' },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+    },
   };
 }
 

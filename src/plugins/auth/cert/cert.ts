@@ -54,12 +54,12 @@ export function cert(
     errors: { 'cert.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { list: listImporter },
     records: {
-      role: { number: kinds.role, policiesOf },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
       crl: {
         number: kinds.crl,
         ended: (c, path, value) => revoked.fetchAgain(c, path, value),
       },
-      config: { number: kinds.config },
+      config: { number: kinds.config, exportedTo: 'all' },
     },
   };
 }

@@ -47,7 +47,7 @@ export function emergency(outlet: StepListener = nobodyListens): Plugin {
       'emergency.not-possible': status(400, 'FAILED_PRECONDITION'),
     },
     records: {
-      role: { number: kinds.role, policiesOf },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
       request: {
         number: kinds.request,
         survives: (_, __, value) => isOpen(decodeRecord<EmergencyRequest>(value)),

@@ -26,7 +26,10 @@ export function gcp(): Plugin {
       'gcp.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     importers: { roleIds: roleIdsImporter },
-    records: { config: { number: kinds.config }, role: { number: kinds.role, policiesOf } },
+    records: {
+      config: { number: kinds.config, exportedTo: 'all' },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+    },
   };
 }
 

@@ -33,9 +33,9 @@ export function github(allowAddresses = new Networks([])): Plugin {
       'github.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config, policiesOf },
-      team: { number: kinds.team, policiesOf },
-      user: { number: kinds.user, policiesOf },
+      config: { number: kinds.config, exportedTo: 'all', policiesOf },
+      team: { number: kinds.team, exportedTo: 'all', policiesOf },
+      user: { number: kinds.user, exportedTo: 'all', policiesOf },
     },
   };
 }

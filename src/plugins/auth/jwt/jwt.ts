@@ -45,10 +45,11 @@ export function jwt(
       [`${type}.unavailable`]: { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config },
-      role: { number: kinds.role, policiesOf },
+      config: { number: kinds.config, exportedTo: 'all' },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
       spent: {
         number: kinds.spent,
+        exportedTo: 'all',
         async ended({ transact, mount }, path) {
           await transact((storage) => storage.delete(mount.area(kinds.spent), path));
         },

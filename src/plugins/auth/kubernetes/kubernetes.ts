@@ -92,7 +92,10 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
       // Vault's clients expect this status.
       'kubernetes.bad-reviewer': { grpc: 'INVALID_ARGUMENT', http: 500, retry: 'never' },
     },
-    records: { config: { number: kinds.config }, role: { number: kinds.role, policiesOf } },
+    records: {
+      config: { number: kinds.config, exportedTo: 'all' },
+      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+    },
   };
 }
 

@@ -90,9 +90,9 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
       'ldap.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config },
-      user: { number: kinds.user, policiesOf },
-      group: { number: kinds.group, policiesOf },
+      config: { number: kinds.config, exportedTo: 'all' },
+      user: { number: kinds.user, exportedTo: 'all', policiesOf },
+      group: { number: kinds.group, exportedTo: 'all', policiesOf },
     },
   };
 }

@@ -72,7 +72,7 @@ export function scep(): Plugin {
       ...roles.others({ describe: (role, _, name) => ({ ...role, name }) }),
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    records: { role: { number: ROLE, policiesOf } },
+    records: { role: { number: ROLE, exportedTo: 'all', policiesOf } },
   };
 }
 

@@ -21,7 +21,7 @@ export function userpass(): Plugin {
     about: 'Logs users in with a username and a password.',
     operations: [login(passwords), ...userOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    records: { user: { number: USER, policiesOf } },
+    records: { user: { number: USER, exportedTo: 'all', policiesOf } },
   };
 }
 

@@ -31,10 +31,14 @@ export function awsEngine({
     type: 'awscredentials',
     mountedAs: 'aws',
     about: 'Short-lived credentials for AWS.',
-    records: recordKinds(kinds, {
-      rootKey: rootKeyRecords,
-      staticKey: staticKeyRecords(deps, rotator),
-    }),
+    records: recordKinds(
+      kinds,
+      {
+        rootKey: rootKeyRecords,
+        staticKey: staticKeyRecords(deps, rotator),
+      },
+      { all: ['root', 'rootKey', 'times', 'role', 'user', 'staticKey'], archive: ['staticRole'] },
+    ),
     errors: { 'awscredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: userImporter(deps) },
     leases: { user: userLease(deps), session: sessionLease },

@@ -54,7 +54,24 @@ export function databaseEngine({
     kind: 'secrets',
     type: 'database',
     about: 'Dynamic database credentials, and password rotation for static roles.',
-    records: recordKinds(kinds, { root: root.job, ...jobs }),
+    records: recordKinds(
+      kinds,
+      { root: root.job, ...jobs },
+      {
+        all: [
+          'connection',
+          'root',
+          'role',
+          'account',
+          'accountOwner',
+          'login',
+          'statements',
+          'order',
+          'trial',
+        ],
+        archive: ['staticRole'],
+      },
+    ),
     errors: {
       'database.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'database.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },

@@ -48,7 +48,14 @@ export function directoryEngine({
     type: 'directory',
     mountedAs: 'ldap',
     about: 'Temporary and shared accounts in a directory (LDAP), and password rotation.',
-    records: recordKinds(kinds, { root: root.job, ...jobs }),
+    records: recordKinds(
+      kinds,
+      { root: root.job, ...jobs },
+      {
+        all: ['config', 'root', 'role', 'account', 'owner', 'made', 'deletion', 'order', 'trial'],
+        archive: ['staticRole', 'set'],
+      },
+    ),
     errors: {
       'directory.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'directory.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },

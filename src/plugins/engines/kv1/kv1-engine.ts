@@ -51,7 +51,11 @@ export function kv1Engine(): Plugin {
       importPlain,
     ],
     importers: { secret: plainImporter },
-    records: { secret: { number: SECRET }, closing: { number: CLOSING }, origin: origins.record },
+    records: {
+      secret: { number: SECRET, exportedTo: 'all' },
+      closing: { number: CLOSING, exportedTo: 'all' },
+      origin: { ...origins.record, exportedTo: 'all' },
+    },
     successor: {
       type: 'kv',
       option: { name: 'version', value: '2' },

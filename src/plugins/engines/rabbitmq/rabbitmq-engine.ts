@@ -28,7 +28,11 @@ export function rabbitmqEngine({
     kind: 'secrets',
     type: 'rabbitmq',
     about: 'Dynamic credentials for RabbitMQ.',
-    records: recordKinds(kinds, { root: root.job }),
+    records: recordKinds(
+      kinds,
+      { root: root.job },
+      { all: ['broker', 'root', 'role', 'times', 'login'] },
+    ),
     errors: { 'rabbitmq.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: loginImporter(brokers) },
     leases: { login: loginLease(brokers) },

@@ -18,7 +18,7 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
     type: 'serviceaccount',
     mountedAs: 'kubernetes',
     about: 'Short-lived tokens for Kubernetes clusters.',
-    records: recordKinds(kinds),
+    records: recordKinds(kinds, {}, { all: ['config', 'role', 'made'] }),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: tokenImporter(outside) },
     leases: { token: tokenLease(outside) },

@@ -17,7 +17,11 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     kind: 'secrets',
     type: 'ssh',
     about: 'Certificates and one-time passwords for OpenSSH.',
-    records: recordKinds(kinds, { password: { survives: () => true } }),
+    records: recordKinds(
+      kinds,
+      { password: { survives: () => true } },
+      { all: ['role', 'issuer', 'config'] },
+    ),
     errors: { 'ssh.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { issuer: issuerImporter, ...passwordImporters },
     leases: { password: passwordLease },

@@ -9,7 +9,7 @@ export function totpEngine(): Plugin {
     kind: 'secrets',
     type: 'totp',
     about: 'Creates and checks time-based one-time passwords.',
-    records: { key: { number: KEY } },
+    records: { key: { number: KEY, exportedTo: 'all' } },
     errors: { 'totp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
       putKey(),

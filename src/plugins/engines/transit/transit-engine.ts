@@ -65,6 +65,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     records: {
       key: {
         number: KEY,
+        exportedTo: 'all',
         droppedDamaged: dropVersions,
         // Until the cut-over, the old vault creates the versions of an imported key. They would replace those from here.
         changesOutside: () => true,
@@ -77,8 +78,8 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
           });
         },
       },
-      version: { number: VERSION },
-      setting: { number: SETTING },
+      version: { number: VERSION, exportedTo: 'all' },
+      setting: { number: SETTING, exportedTo: 'all' },
     },
   };
 }

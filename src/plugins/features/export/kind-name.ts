@@ -1,5 +1,5 @@
 import { identityKind } from '../../../vault/identity/index.ts';
-import { systemKind, type VaultCore } from '../../../vault/index.ts';
+import { type Plugin, systemKind, type VaultCore } from '../../../vault/index.ts';
 import { USES } from '../../../vault/policy-store/index.ts';
 import { mountedKind } from '../../../vault/records/index.ts';
 import { DELIVERIES } from '../drift/stored-deliveries.ts';
@@ -17,6 +17,78 @@ const own = {
   ruleUses: USES,
   dueWork: DUE_WORK,
 };
+
+/** What `RecordKind.exportedTo` says of a plug-in's kinds. */
+const EXPORTED_EVERYWHERE: readonly (keyof typeof everywhere)[] = [
+  'deliveries',
+  'receipt',
+  'guessedNames',
+  'awayServer',
+  'importNote',
+];
+const EXPORTED_OWN: Readonly<Record<'all' | 'archive', readonly (keyof typeof own)[]>> = {
+  all: [
+    'namespace',
+    'namespaceId',
+    'deletion',
+    'accessor',
+    'child',
+    'policy',
+    'mount',
+    'ownMount',
+    'single',
+    'tokenRole',
+    'tokenAtPath',
+    'tokenOfRole',
+    'ofToken',
+    'leftTokens',
+    'openedAnswer',
+    'exportConsent',
+    'arrival',
+    'movedNamespace',
+    'entity',
+    'entityName',
+    'alias',
+    'aliasName',
+    'group',
+    'groupName',
+    'groupAlias',
+    'groupAliasName',
+    'member',
+    'factorRules',
+    'identityTokenRole',
+    'scope',
+    'applicationId',
+    'client',
+    'inventory',
+    'ruleUses',
+    'managedKeyId',
+    'agentName',
+    'oauthIssuer',
+    'waitingLogin',
+    'loginCode',
+    'dueWork',
+    'foreignNamespace',
+  ],
+  archive: ['application', 'assignment', 'provider'],
+};
+
+/** The names of the kinds that an export covers. @param plugins those of a mount; undefined for a namespace's own records. */
+export function exportedKinds(
+  plugins: readonly Plugin[] | undefined,
+  to: 'archive' | 'vault',
+): readonly string[] {
+  if (plugins === undefined)
+    return [
+      ...EXPORTED_EVERYWHERE,
+      ...EXPORTED_OWN.all,
+      ...(to === 'archive' ? EXPORTED_OWN.archive : []),
+    ];
+  const declared = plugins
+    .flatMap(({ records = {} }) => Object.entries(records))
+    .filter(([, { exportedTo }]) => exportedTo === 'all' || exportedTo === to);
+  return [...EXPORTED_EVERYWHERE, ...declared.map(([name]) => name)];
+}
 
 /** The name of a kind of records, for people. @param type of the mount; undefined for a namespace's own records. */
 export function kindName({ engines }: VaultCore, type: string | undefined, kind: number): string {
