@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
 import { diskRefused, failureOf } from './disk-failure.ts';
+import { LevelDb } from './level.ts';
 
 /** LevelDB options with small buffers, because nothing is ever stored in the lock's database. */
 const SMALL = { writeBufferSize: 64 * 1024, cacheSize: 8 * 1024, maxOpenFiles: 74 } as const;
@@ -17,7 +17,7 @@ const SMALL = { writeBufferSize: 64 * 1024, cacheSize: 8 * 1024, maxOpenFiles: 7
  */
 export async function lockDirectory(directory: string): Promise<AsyncDisposable | undefined> {
   for (let tries = 0; ; tries++) {
-    const db = new ClassicLevel(directory, SMALL);
+    const db = new LevelDb(directory, SMALL);
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 });
       await db.open();

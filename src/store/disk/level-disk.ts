@@ -1,5 +1,4 @@
 import { readdir } from 'node:fs/promises';
-import { ClassicLevel } from 'classic-level';
 import { ByteWriter, invariant, memoryBudget, StrongroomError } from '../../lib/index.ts';
 import {
   corrupt,
@@ -12,10 +11,11 @@ import {
 import { diskRefused, failureOf, isGone } from './disk-failure.ts';
 import { journalKey, keySpaces, metaKey, wholeKeySpace } from './key-spaces.ts';
 import type { Layer } from './layer.ts';
+import { LevelDb } from './level.ts';
 import { randomPart } from './random-part.ts';
 import { skippedWriteBytes } from './skipped-writes.ts';
 
-type Db = ClassicLevel<Buffer, Buffer>;
+type Db = LevelDb<Buffer, Buffer>;
 type Snapshot = ReturnType<Db['snapshot']>;
 export type DiskEntry = readonly [key: Buffer, value: Buffer];
 
@@ -140,7 +140,7 @@ export class LevelDisk {
     readonly skippedBytes: number;
   }> {
     const exists = await hasDatabase(location);
-    const db = new ClassicLevel<Buffer, Buffer>(location, {
+    const db = new LevelDb<Buffer, Buffer>(location, {
       createIfMissing: !exists,
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
