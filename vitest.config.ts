@@ -5,7 +5,7 @@ import { longTests, rankOf } from './test/harness/long-tests.ts';
 
 const MINUTE_MS = 60_000;
 const hasLongTests = process.argv.includes('--project=long');
-const longFiles = longTests(process.env['STRONGROOM_TEST_PART']);
+const longFiles = longTests(process.env['STRONGROOM_TEST_SUITE']);
 
 /** The longest tests begin first, or one worker would finish them alone at the end. */
 class LongestFirst extends BaseSequencer {

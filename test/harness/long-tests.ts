@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { globSync } from 'node:fs';
 
 /** Long tests that take longest, in that order. Those of chaos mostly wait, so others run beside them. */
@@ -51,73 +50,26 @@ export const ESSENTIAL = {
   promises: ['test/promises/'],
 } as const;
 
-const isEssential = (file: string) =>
-  Object.values(ESSENTIAL).some((starts) => starts.some((start) => file.startsWith(start)));
-
-/** CI runs these next, one by one, because each boots machines or builds a release. */
-const isOfRelease = (file: string) => file.startsWith('test/release/');
-
-/**
- * The files of the long tests, the longest first.
- * @param part "essential", "release", or undefined for all files.
- */
-export function longTests(part?: string): readonly string[] {
-  const files = globSync('{test,chaos/test}/**/*.{long,cases}.test.ts')
-    .sort()
-    .sort((a, b) => rankOf(a) - rankOf(b));
-  if (part === undefined) return files;
-  if (part === 'essential') return files.filter(isEssential);
-  if (part === 'release') return files.filter(isOfRelease);
-  throw new Error(
-    `Cannot run part "${part}" of the long tests: the parts are "essential" and "release"`,
-  );
-}
-
-/**
- * The long tests that are not essential, the most urgent first: those that changed themselves, then those whose paths
- * share the most words with the path of a changed file. The commit shuffles the rest, so that a slow machine does not
- * leave out the same ones every time.
- */
-export function otherLongTests(changed: readonly string[], commit: string): readonly string[] {
-  const changes = changed.map(wordsOf);
-  const ranked = longTests()
-    .filter((file) => !isEssential(file) && !isOfRelease(file))
-    .map((file) => {
-      const words = wordsOf(file);
-      const shared = changes.map((change) => [...change].filter((word) => words.has(word)).length);
-      const urgency = changed.includes(file) ? words.size + 1 : Math.max(0, ...shared);
-      return { file, urgency, lot: createHash('sha256').update(`${commit} ${file}`).digest('hex') };
-    });
-  return ranked
-    .sort((a, b) => b.urgency - a.urgency || a.lot.localeCompare(b.lot))
-    .map(({ file }) => file);
-}
-
-/** Words that say nothing about the area of a file. */
-const COMMON = new Set([
-  'src',
-  'test',
-  'plugins',
-  'formats',
-  'outbound',
-  'long',
-  'slow',
-  'cases',
-  'index',
-  'ts',
-  'and',
-  'of',
-]);
-/** Areas whose tests have another name. */
-const TESTED_AS: Readonly<Record<string, string>> = {
-  server: 'system',
-  README: 'docs',
-  proto: 'api',
+/** The suites of `.ci/run`. A long test belongs to the first one that has the beginning of its path. */
+export const SUITES: Readonly<Record<string, readonly string[]>> = {
+  essential: Object.values(ESSENTIAL).flat(),
+  system: ['test/system/'],
+  chaos: ['chaos/'],
+  console: ['test/console/'],
+  release: ['test/release/'],
+  features: ['test/'],
 };
 
-function wordsOf(path: string): ReadonlySet<string> {
-  const words = path.split(/[/.-]/).filter((word) => !COMMON.has(word));
-  return new Set([...words, ...words.flatMap((word) => TESTED_AS[word] ?? [])]);
+/** The files of the long tests: all, or those of one suite. */
+export function longTests(suite?: string): readonly string[] {
+  const files = globSync('{test,chaos/test}/**/*.{long,cases}.test.ts').sort();
+  if (suite === undefined) return files;
+  const names = Object.keys(SUITES);
+  if (!names.includes(suite))
+    throw new Error(`There is no suite "${suite}", only ${names.join(', ')}`);
+  return files.filter(
+    (file) => names.find((name) => SUITES[name]?.some((start) => file.startsWith(start))) === suite,
+  );
 }
 
 /** The position of a test file among the longest ones. All others share the last. */

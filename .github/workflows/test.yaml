@@ -1,0 +1,42 @@
+# Runs the suites of `.ci/run`: the essential one for each change, and all of them every night.
+name: test
+on:
+  pull_request:
+  push:
+    branches: [main]
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency:
+  group: test-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+jobs:
+  suite:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: >-
+          ${{ fromJSON((github.event_name == 'pull_request' || github.event_name == 'push')
+          && '["essential"]'
+          || '["essential", "system", "chaos", "console", "features", "release"]') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # Set-up uses Debian's packages. The tests create namespaces and cgroups, and need a process that reaps orphans.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size=2g
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git openssh-client patch procps python3-pip wget
+      # Tests build the earlier releases from their commits.
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: actions/setup-node@v4
+        with: { node-version: 24 }
+      - uses: actions/setup-go@v5
+        with: { go-version: "1.26", cache: false }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - run: git config --system safe.directory "*"
+      - run: .ci/run ${{ matrix.suite }}
