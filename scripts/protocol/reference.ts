@@ -1,5 +1,5 @@
 import type { FieldSpec, MessageSpec, Operation } from '../../src/vault/index.ts';
-import { neededRule } from '../../src/vault/index.ts';
+import { httpNames, neededRule } from '../../src/vault/index.ts';
 import type { Group, Message, Messages } from './collect.ts';
 import { innerMessage, snakeCase, upperFirst } from './collect.ts';
 
@@ -58,13 +58,19 @@ function rightText(operation: Operation): string {
 
 function fieldsTable(fields: MessageSpec, messages: Messages): string {
   const rows = Object.entries(fields).map(([name, field]) => [
-    `\`${snakeCase(name)}\``,
+    namesText(name, field),
     typeText(field, messages),
     field.about.replaceAll('|', '\\|'),
   ]);
   return [['field', 'type', 'description'], ['-', '-', '-'], ...rows]
     .map((cells) => `| ${cells.join(' | ')} |\n`)
     .join('');
+}
+
+function namesText(name: string, field: FieldSpec): string {
+  const grpc = snakeCase(name);
+  const [http = grpc] = httpNames(name, field);
+  return http === grpc ? `\`${grpc}\`` : `\`${grpc}\` (HTTP: \`${http}\`)`;
 }
 
 function typeText({ type, optional }: FieldSpec, messages: Messages): string {

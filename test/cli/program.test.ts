@@ -54,10 +54,10 @@ describe('the command line', () => {
     expect(undescribed.map(({ path }) => path)).toEqual([]);
   });
 
-  it('describes every flag in its help, in words or by its choices', () => {
+  it('describes every flag in its help', () => {
     const undescribed = commandsAndGroups.flatMap(({ path, command }) =>
       command.options
-        .filter(({ description, argChoices }) => description === '' && argChoices === undefined)
+        .filter(({ description }) => description === '')
         .map(({ flags }) => `${path} ${flags}`),
     );
     expect(undescribed).toEqual([]);

@@ -34,7 +34,7 @@ const list = {
 };
 
 const settings = {
-  '--policy <name>': flag.list('a policy for its members; can be repeated'),
+  '--policy <name>': flag.list('a policy that it grants; can be repeated'),
   '--metadata <key=value>': flag.pairs('notes, also for templates in policies; can be repeated'),
 };
 

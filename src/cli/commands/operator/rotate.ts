@@ -100,7 +100,7 @@ export const slotCommands: CommandTable = {
     about: "add a seal slot; add it to each node's configuration first (SIGHUP)",
     args: { '<name>': '' },
     flags: {
-      '--kind <kind>': flag.text('', {
+      '--kind <kind>': flag.text('what protects the root key', {
         choices: ['pkcs11', 'awskms', 'gcpckms', 'azurekeyvault', 'shamir', 'dev'],
         isRequired: true,
       }),

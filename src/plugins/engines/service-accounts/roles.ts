@@ -43,7 +43,7 @@ export type Role = MessageOf<typeof fields>;
 export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
   request: { mount: mountField, name: roleField },
   names: recordNames,
-  readableFields: { ...fields, name: text('The username') },
+  readableFields: { ...fields, name: text('The name') },
 });
 
 /** The operations for Kubernetes roles. A write keeps the values of settings that it leaves out. */

@@ -83,7 +83,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
       revision,
       ...leaseResponse,
       serviceAccountNamespace: { type: 'string', about: "The account's Kubernetes namespace" },
-      serviceAccountName: { type: 'string', about: 'The username' },
+      serviceAccountName: { type: 'string', about: 'The name' },
       serviceAccountToken: { type: 'string', sensitive: true, about: 'The token' },
       warnings: warningsField,
     },

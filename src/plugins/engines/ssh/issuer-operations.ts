@@ -54,7 +54,7 @@ const keyFields = {
 
 const issuerResponse = {
   issuerId: { type: 'string', about: 'Its id' },
-  issuerName: { type: 'string', about: 'The username' },
+  issuerName: { type: 'string', about: 'The name' },
   publicKey: { type: 'string', about: 'The public key of the CA in OpenSSH format' },
 } as const satisfies MessageSpec;
 

@@ -55,7 +55,10 @@ const ofCertificates = {
   allowedCriticalOptions: texts(
     'Critical options that a request may set, separated by commas; empty: all',
   ),
-  defaultCriticalOptions: { type: 'map', about: 'Critical options if a request sets none' },
+  defaultCriticalOptions: {
+    type: 'map',
+    about: 'Critical options that are merged with those of a request',
+  },
   allowedExtensions: texts('Extensions that a request may set, separated by commas; "*": all'),
   defaultExtensions: { type: 'map', about: 'Extensions if a request sets none' },
   defaultExtensionsTemplate: flag('Allow templates in defaultExtensions'),
@@ -93,7 +96,7 @@ export const readableRole: MessageSpec = {
 
 /** The fields of each role in a list. */
 export const listedRole = message('SshListedRole', {
-  name: { type: 'string', httpName: [], about: 'The username' },
+  name: { type: 'string', httpName: [], about: 'The name' },
   keyType: shared.keyType,
   issuerRef: onlyFor('ca', ofCertificates.issuerRef),
 });

@@ -41,7 +41,7 @@ const holder = message('BreadthHolder', {
     type: 'string',
     about: 'The id of an entity or group, the accessor of a token, or the auth method of a role',
   },
-  name: { type: 'string', about: 'The username' },
+  name: { type: 'string', about: 'The name' },
   policies: { type: { list: 'string' }, about: 'All policies that apply to it' },
   isRoot: { type: 'bool', about: 'Whether it may do everything' },
   grants: { type: { list: { message: grant } }, about: 'The grants, path by path' },

@@ -57,7 +57,7 @@ const holder = message('AffectedHolder', {
     type: 'string',
     about: 'The id of an entity or group, the accessor of a token, or the auth method of a role',
   },
-  name: { type: 'string', about: 'The username' },
+  name: { type: 'string', about: 'The name' },
 });
 
 const effect = message('PolicyEffect', {

@@ -31,7 +31,7 @@ const holder = message('WhoCanHolder', {
     type: 'string',
     about: 'The id of an entity or group, the accessor of a token, or the auth method of a role',
   },
-  name: { type: 'string', about: 'The username' },
+  name: { type: 'string', about: 'The name' },
   policies: { type: { list: 'string' }, about: 'All policies that apply to it' },
   needsApproval: { type: 'bool', about: 'Whether others have to approve its requests' },
   readableFields: {

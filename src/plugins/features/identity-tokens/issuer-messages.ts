@@ -1,7 +1,7 @@
 import { changeOf, type MessageSpec, message, revision } from '../../../vault/index.ts';
 import { warnings } from '../../../vault/plugin/index.ts';
 
-export const named = { name: { type: 'string', max: 128, about: 'The username' } } as const;
+export const named = { name: { type: 'string', max: 128, about: 'The name' } } as const;
 
 const clientId = { type: 'string', max: 256, about: 'The audience of its tokens' } as const;
 const token = {
