@@ -4,7 +4,7 @@ import { median } from './measure.ts';
 import { type Cell, medianSample, type Sample } from './report.ts';
 import { KEYS, runLoad } from './run-load.ts';
 
-const VALUE_BYTES = 256;
+export const VALUE_BYTES = 256;
 
 /** A kind of HTTP call, and the servers that receive it. */
 export interface Load {

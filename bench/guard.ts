@@ -1,12 +1,17 @@
-// Compares the processor time of requests, a node's memory and the time of a command with the last release, in four
-// minutes. Before a change is finished, this shows whether it made them more expensive, and in which folder. Both builds
-// are loaded in turn, so other programs affect both.
+// Compares the processor time of requests, a node's memory and the time of a command with the last release. Before a
+// change is finished, this shows whether it made them more expensive, and in which folder.
+//
+// Two things make such times differ by more than most changes do. A machine's speed varies within seconds, so the builds
+// take turns many times a second, with the same requests. And V8 optimises each process a little differently, so each
+// round has new nodes.
 //
 //   npm run bench -- guard
 //   npm run bench -- guard --only login --rounds 9
+//   npm run bench -- guard --other dist              tests the guard: this must pass
+//   npm run bench -- guard --other dist --plant 15   and this must fail, because one side wastes 15 % more time
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -18,7 +23,8 @@ import {
 import { type Load, load } from './beside.ts';
 import { type Command, commandTimes } from './command-time.ts';
 import { type CpuProfile, PartsOfTime } from './leader-parts.ts';
-import { median, privateMegabytes, threadMicroseconds } from './measure.ts';
+import { timesInTurn } from './load/in-turn.ts';
+import { median, PeakMemory, privateMegabytes, threadMicroseconds } from './measure.ts';
 import { releasedBuild } from './released-build.ts';
 import { renderTable } from './report.ts';
 
@@ -26,88 +32,107 @@ const { values: flags } = parseArgs({
   allowPositionals: true,
   options: {
     only: { type: 'string', default: '' },
-    rounds: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '2' },
-    warm: { type: 'string', default: '6' },
+    rounds: { type: 'string', default: '7' },
+    seconds: { type: 'string', default: '3' },
+    warm: { type: 'string', default: '3' },
+    other: { type: 'string' },
+    plant: { type: 'string' },
   },
 });
 /** A request may cost this much more before it counts as slower. */
 const RATIO_MAX = 1.05;
 /** The same for memory, which also depends on when the collector has run. */
 const MEMORY_RATIO_MAX = 1.2;
-const COMMAND_RUNS = 21;
+const COMMAND_RUNS = 15;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
 const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 const hook = fileURLToPath(new URL('load/profile-hook.mjs', import.meta.url));
 
-const released = releasedBuild();
+const other =
+  flags.other === undefined
+    ? releasedBuild()
+    : { commit: flags.other, program: resolve(flags.other, 'cli/main.js') };
 const folder = await mkdtemp(join(tmpdir(), 'strongroom-guard-'));
-const environment = {
-  NODE_OPTIONS: `--enable-source-maps --import ${hook}`,
-  STRONGROOM_PROFILES: folder,
-};
-const start = (main: string) => startDevelopmentNode([main], folder, environment);
+const waste =
+  flags.plant === undefined
+    ? ''
+    : `--import ${import.meta.resolve(`./load/waste-hook.mjs?${flags.plant}`)}`;
+const start = (main: string, options = '') =>
+  startDevelopmentNode([main], folder, {
+    NODE_OPTIONS: `--import ${hook} ${options}`,
+    STRONGROOM_PROFILES: folder,
+  });
+
+interface Cost {
+  readonly ratioMax: number;
+  /** The figures of this build and of the other one. */
+  readonly rounds: (readonly number[])[];
+  grown?: string;
+}
+const costs = new Map<string, Cost>();
+const ratiosOf = ({ rounds }: Cost) => rounds.map(([own = 0, old = 0]) => own / old);
+const isWorse = (cost: Cost) => !(median(ratiosOf(cost)) <= cost.ratioMax);
+
 try {
-  await using before = await start(released.program);
-  await using after = await start(program);
-  const [old, own] = [await loadsOf(before), await loadsOf(after)];
-  const rows: string[][] = [];
-  const costs = [['cost', 'ratio', 'this build', released.commit]];
-  const addCost = (name: string, [ours = 0, theirs = 0]: readonly number[], max: number) => {
-    if (ours / theirs > max) process.exitCode = 1;
-    costs.push([name, (ours / theirs).toFixed(2), ours.toFixed(0), theirs.toFixed(0)]);
-  };
-  const megabytes = () => [after, before].map(({ pid }) => privateMegabytes(pid));
-  const commands = [kvGet(program, after), kvGet(released.program, before)];
-  addCost('ms of "kv get"', await commandTimes(commands, COMMAND_RUNS), RATIO_MAX);
-  addCost('MB before the load', megabytes(), MEMORY_RATIO_MAX);
-  /** The most that each build has had right after a load, because an idle node gives memory back. */
-  const peaks = new Map<number, number>();
-  const measured = async (one: Load) => {
-    const sample = await load(one, how);
-    for (const pid of one.pids)
-      peaks.set(pid, Math.max(peaks.get(pid) ?? 0, privateMegabytes(pid)));
-    return sample;
-  };
-  for (const [name, ours] of Object.entries(own)) {
-    const theirs = old[name];
-    const isChosen = name.includes(flags.only);
-    // Puts always run, and first, because the reads need what they write.
-    if (theirs === undefined || !(isChosen || name === 'put')) continue;
-    for (const one of [theirs, ours]) await load(one, how, Number(flags.warm));
-    if (!isChosen) continue;
-    const ratios: number[] = [];
-    for (let round = 0; round < Number(flags.rounds); round++) {
-      // The builds take turns at going first, so that neither gains from the order.
-      const isOursFirst = round % 2 === 1;
-      const first = await measured(isOursFirst ? ours : theirs);
-      const second = await measured(isOursFirst ? theirs : ours);
-      const [ofOurs, beside] = isOursFirst ? [first, second] : [second, first];
-      ratios.push(ofOurs.serverCpuUs / beside.serverCpuUs);
-    }
-    const ratio = median(ratios);
-    if (ratio > RATIO_MAX) process.exitCode = 1;
-    const grown = await grownPart([before, theirs], [after, ours]);
-    const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-    rows.push([name, ratio.toFixed(2), range, `${grown.place}, by ${grown.us.toFixed(0)} us`]);
-  }
-  process.stdout.write(
-    renderTable([
-      [
-        'request',
-        `processor time beside ${released.commit}`,
-        'range of the rounds',
-        'what grew most',
-      ],
-      ...rows,
-    ]),
-  );
-  const underLoad = [after, before].map(({ pid }) => peaks.get(pid) ?? 0);
-  if (peaks.size > 0) addCost('MB under load', underLoad, MEMORY_RATIO_MAX);
-  process.stdout.write(`\n${renderTable(costs)}`);
+  for (let left = Number(flags.rounds); left > 0; left--) await playRound(left === 1);
 } finally {
   await rm(folder, { recursive: true, force: true });
+}
+const rows = [...costs].map(([name, cost]) => {
+  const ratios = ratiosOf(cost);
+  return [
+    name,
+    ...[0, 1].map((side) => median(cost.rounds.map((round) => round[side] ?? 0)).toFixed(0)),
+    median(ratios).toFixed(2),
+    `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
+    isWorse(cost) ? `WORSE${cost.grown ?? ''}` : 'ok',
+  ];
+});
+process.stdout.write(
+  renderTable([['cost', 'this build', other.commit, 'ratio', 'range of the rounds', ''], ...rows]),
+);
+if ([...costs.values()].some(isWorse)) process.exitCode = 1;
+
+async function playRound(isLast: boolean): Promise<void> {
+  await using before = await start(other.program);
+  await using after = await start(program, waste);
+  const oldLoads = await loadsOf(before);
+  const ownLoads = await loadsOf(after);
+  const commands = [kvGet(program, after), kvGet(other.program, before)];
+  record('ms of "kv get"', await commandTimes(commands, COMMAND_RUNS), RATIO_MAX);
+  const pids = [after.pid, before.pid];
+  record('MB before the load', pids.map(privateMegabytes), MEMORY_RATIO_MAX);
+  using peak = new PeakMemory(pids);
+  const profiles: (() => Promise<void>)[] = [];
+  for (const [name, own] of Object.entries(ownLoads)) {
+    const old = oldLoads[name];
+    const isChosen = name.includes(flags.only);
+    // Puts always run, and first, because the reads need what they write.
+    if (old === undefined || !(isChosen || name === 'put')) continue;
+    await timesInTurn([own, old], Number(flags.warm));
+    if (!isChosen) continue;
+    const cost = record(
+      `processor us of ${name}`,
+      await timesInTurn([own, old], how.seconds),
+      RATIO_MAX,
+    );
+    if (isLast && isWorse(cost))
+      profiles.push(async () => {
+        const { place, us } = await grownPart([before, old], [after, own]);
+        cost.grown = `, most in ${place}, by ${us.toFixed(0)} us`;
+      });
+  }
+  record('MB under load', peak.megabytes, MEMORY_RATIO_MAX);
+  // They come last, because a profile changes the memory and the compiled code of a node.
+  for (const profile of profiles) await profile();
+}
+
+function record(name: string, figures: readonly number[], ratioMax: number): Cost {
+  const cost = costs.get(name) ?? { ratioMax, rounds: [] };
+  cost.rounds.push(figures);
+  costs.set(name, cost);
+  return cost;
 }
 
 function kvGet(main: string, { address }: DevelopmentNode): Command {

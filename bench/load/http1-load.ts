@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
-import { HEAD_END, type HttpCall, type HttpPlan, requestsOf } from './http1-requests.ts';
+import { type HttpCall, type HttpPlan, requestsOf, statusOfWhole } from './http1-requests.ts';
 import { runProgram, type Tally } from './measured-load.ts';
 
 /** Sends the next request as soon as the last one is answered. */
@@ -39,14 +39,6 @@ function keepAsking(plan: HttpPlan, tally: Tally, socket: Socket): Promise<void>
     socket.on('close', () => resolve());
     ask();
   });
-}
-
-/** The status of a complete answer. */
-function statusOfWhole(heard: string): string | undefined {
-  const end = heard.indexOf(HEAD_END);
-  if (end < 0) return undefined;
-  const [, length = '0'] = /\r\ncontent-length: (\d+)/i.exec(heard.slice(0, end)) ?? [];
-  return heard.length < end + HEAD_END.length + Number(length) ? undefined : heard.slice(9, 12);
 }
 
 await runProgram<HttpCall, Socket>({

@@ -11,7 +11,9 @@ export interface HttpPlan extends LoadPlan<HttpCall> {
 export const HEAD_END = '\r\n\r\n';
 
 /** Creates the request for a key. The parts that all requests share are joined only once. */
-export function requestsOf(plan: HttpPlan): (key: number) => string {
+export function requestsOf(
+  plan: Pick<HttpPlan, 'call' | 'headers' | 'post' | 'valueBytes'>,
+): (key: number) => string {
   const path = (key: number) => `/v1/secret/data/bench/${key % 997}/k${key}`;
   const head = headOf(plan);
   if (plan.call === 'http.get') return (key) => `GET ${path(key)}${head}${HEAD_END}`;
@@ -25,7 +27,7 @@ export function requestsOf(plan: HttpPlan): (key: number) => string {
   return (key) => `POST ${path(key)}${rest}`;
 }
 
-function headOf({ headers }: HttpPlan): string {
+function headOf({ headers }: Pick<HttpPlan, 'headers'>): string {
   const lines = Object.entries(headers).map(([name, value]) => `\r\n${name}: ${value}`);
   return ` HTTP/1.1\r\nhost: bench${lines.join('')}`;
 }
@@ -34,4 +36,12 @@ function headOf({ headers }: HttpPlan): string {
 function withBody(head: string, body: string): string {
   const type = 'content-type: application/json';
   return `${head}\r\n${type}\r\ncontent-length: ${body.length}${HEAD_END}${body}`;
+}
+
+/** The status of a complete answer. */
+export function statusOfWhole(heard: string): string | undefined {
+  const end = heard.indexOf(HEAD_END);
+  if (end < 0) return undefined;
+  const [, length = '0'] = /\r\ncontent-length: (\d+)/i.exec(heard.slice(0, end)) ?? [];
+  return heard.length < end + HEAD_END.length + Number(length) ? undefined : heard.slice(9, 12);
 }
