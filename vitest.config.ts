@@ -5,6 +5,10 @@ import { longTests, rankOf } from './test/harness/long-tests.ts';
 
 const MINUTE_MS = 60_000;
 const hasLongTests = process.argv.includes('--project=long');
+/** A plain `vitest` runs what `npm test` does. The other tests run if their project or file is named. */
+const isAllOffered = process.argv
+  .slice(2)
+  .some((word) => /^--project|\.(?:slow|long|cases)\b/.test(word));
 const longFiles = longTests(process.env['STRONGROOM_TEST_SUITE']);
 
 /** The longest tests begin first, or one worker would finish them alone at the end. */
@@ -52,7 +56,7 @@ export default defineConfig({
       AWS_EC2_METADATA_DISABLED: 'true',
       METADATA_SERVER_DETECTION: 'none',
     },
-    globalSetup: 'test/harness/test-run.ts',
+    globalSetup: ['test/harness/current-build.ts', 'test/harness/test-run.ts'],
     setupFiles: [
       'test/harness/only-here.ts',
       'test/harness/named-processes.ts',
@@ -81,7 +85,7 @@ export default defineConfig({
         test: {
           ...sharingProcess,
           name: 'slow',
-          include: [...filesOf('.slow'), ...SLOW_CASES],
+          include: isAllOffered ? [...filesOf('.slow'), ...SLOW_CASES] : [],
           exclude: excluded,
         },
       },
@@ -91,8 +95,6 @@ export default defineConfig({
           name: 'alone',
           include: filesOf('.alone'),
           testTimeout: 3 * MINUTE_MS,
-          // The generated code is JavaScript, so Node loads its megabytes directly.
-          server: { deps: { external: [/\/src\/wire\/generated\//] } },
         },
       },
       {
@@ -100,7 +102,7 @@ export default defineConfig({
         test: {
           ...ordinary,
           name: 'long',
-          include: [...longFiles],
+          include: isAllOffered ? [...longFiles] : [],
           env: { STRONGROOM_TEST_CASES: 'all' },
           testTimeout: 15 * MINUTE_MS,
           hookTimeout: 10 * MINUTE_MS,

@@ -1,5 +1,5 @@
 // Checks whether a build is newer than the files that it was made from.
-import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LIBRARIES } from './native-code.mjs';
 
@@ -19,8 +19,9 @@ const inputs = { dist: [...common, 'proto'], 'dist-chaos': [...common, 'chaos'] 
 /** This file exists once a build is complete. */
 const stampOf = (build) => join(build, '.built');
 
-export function markCurrent(build) {
+export function markCurrent(build, startedAt) {
   writeFileSync(stampOf(build), '');
+  utimesSync(stampOf(build), startedAt, startedAt);
 }
 
 export function isCurrent(build) {
@@ -28,7 +29,7 @@ export function isCurrent(build) {
   if (!existsSync(stamp)) return false;
   const times = [...inputs[build], ...Object.values(LIBRARIES).filter(existsSync)]
     .flatMap((path) => (statSync(path).isDirectory() ? filesBelow(path) : path))
-    .filter((file) => !file.includes('src/lib/wire/generated'))
+    .filter((file) => !/^(?:src\/lib\/wire\/generated|chaos\/test)\/|README\.md$/.test(file))
     .map((file) => statSync(file).mtimeMs);
   return statSync(stamp).mtimeMs >= Math.max(...times);
 }

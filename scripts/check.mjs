@@ -48,7 +48,9 @@ async function check([name, command, args]) {
 
 const [setup, ...others] = checks;
 await check(setup);
-const waiting = others.filter(([name]) => only.length === 0 || only.includes(name));
+const waiting = others.filter(
+  ([name]) => only.length === 0 || only.some((one) => name.startsWith(one)),
+);
 // Several checks use one core only. Two at a time are enough for a laptop's memory.
 const lanes = Array.from({ length: Math.min(2, availableParallelism()) }, async () => {
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await check(next);

@@ -3,6 +3,7 @@
 // installed yet, and runs on every release of Node from 20.15.
 //
 //   --test          also the npm packages of tests and checks
+//   --add           keeps the npm packages that npm has just installed
 //   --system        SoftHSM and a compiler; with --test, also the programs that short tests need
 //   --long          with --system, also the programs and servers that slow and long tests need
 //   --chaos         with --system, also those that chaos scenarios need
@@ -45,17 +46,19 @@ if (isLong) {
 if (isSystem) unpackMissing(purposes, say);
 if (isLong) installMoto();
 if (isLong) run('scripts/provider-models.mjs');
+// A file that is saved during the build may not be in it.
+const startedAt = new Date();
 if (!isCurrent('dist')) {
   say('building');
   run('scripts/generate-wire.mjs');
   run('scripts/build.mjs');
-  markCurrent('dist');
+  markCurrent('dist', startedAt);
 }
 // Packages and images are built without this folder.
 if (existsSync('chaos') && !isCurrent('dist-chaos')) {
   say('building the chaos suite');
   run('scripts/build.mjs', '--chaos');
-  markCurrent('dist-chaos');
+  markCurrent('dist-chaos', startedAt);
 }
 
 function installPackages() {
@@ -79,8 +82,10 @@ function installPackages() {
   ];
   // `npm ci` fails if a registry lacks the optional packages of other platforms. `npm install` then installs
   // the same versions, because they are in the lock file.
-  const exact = spawnSync('npm', ['ci', ...flags], { stdio: 'ignore' });
-  if (exact.status !== 0) runCommand('npm', ['install', '--no-save', ...flags]);
+  const isInstalled =
+    !purposes.includes('add') &&
+    spawnSync('npm', ['ci', ...flags], { stdio: 'ignore' }).status === 0;
+  if (!isInstalled) runCommand('npm', ['install', '--no-save', ...flags]);
   if (!prepareModules(say)) {
     say('failed: npm rebuild, which prepares the packages with machine code');
     process.exit(1);
