@@ -10,6 +10,10 @@ type Written = Promise<{ readonly revision: number }>;
 export interface RecordKind {
   readonly name: string;
   readonly isRevocable?: boolean;
+  /** Whether its handler computes for long, with its transaction open. */
+  readonly isSlow?: boolean;
+  /** Whether the leader removes one that a restore or a crash has left unfinished, at a time of its choice. */
+  readonly isSwept?: boolean;
   readonly needsHsm?: boolean;
   /** Whether the vault chooses the id, which `create` then returns as `issued`. */
   readonly isIssued?: boolean;
@@ -69,6 +73,7 @@ export const recordKinds: readonly RecordKind[] = [
   },
   {
     name: 'user',
+    isSlow: true,
     prepare: (call) => call('namespace.enableAuth', { path: 'userpass', type: 'userpass' }),
     create: putUser,
     update: putUser,
@@ -78,6 +83,7 @@ export const recordKinds: readonly RecordKind[] = [
   },
   {
     name: 'transit-key',
+    isSlow: true,
     prepare: (call) => call('namespace.mount', { path: 'transit', type: 'transit' }),
     create: (call, name) => call('transit.createKey', { mount: 'transit', name, type: 'rsa-2048' }),
     read: async (call, name) =>
@@ -136,6 +142,7 @@ export const recordKinds: readonly RecordKind[] = [
   },
   {
     name: 'lease',
+    isSwept: true,
     isIssued: true,
     async prepare(call) {
       const ofMount = { mount: 'pki', keyType: 'ec' };

@@ -18,12 +18,12 @@ const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
 const RARE_WAIT_MS = 3_000;
 const LOOK_MS = 25;
 /** Slow disks stretch the time between two entries of one job, in which another job can come between. */
-const SYNC_DELAYS_MS = [0, 120, 250];
+const SYNC_DELAYS_MS = [0, 0, 30, 120];
 /** A node that was killed during a backup blocks further ones for this long. */
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
-/** How many records of each kind a burst creates. */
-const BURST = 12;
+/** How many records of each kind a burst creates. The slow ones then take seconds. */
+const BURST = { slow: 24, quick: 3 };
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
 const QUICK_WRITES = 40;
@@ -122,7 +122,9 @@ export class Round {
 
   #burst(): Promise<unknown> {
     const { data, kinds } = this.#deps;
-    const wanted = kinds.flatMap((kind) => Array<RecordKind>(BURST).fill(kind));
+    const wanted = kinds.flatMap((kind) =>
+      Array<RecordKind>(kind.isSlow ? BURST.slow : BURST.quick).fill(kind),
+    );
     return withClient(this.#deps, (call) =>
       Promise.all(
         wanted.map((kind) =>

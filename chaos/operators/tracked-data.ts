@@ -65,7 +65,8 @@ export class TrackedData {
             { cause: this.ledger.describe(item.name) },
           );
         }
-        if (possible.size > 1) this.ledger.write(item.name, found, revision)(revision);
+        const isFinal = found === ABSENT || item.kind.isSwept !== true;
+        if (possible.size > 1 && isFinal) this.ledger.write(item.name, found, revision)(revision);
         if (found === ABSENT) this.#free.delete(item);
         else this.#free.add(item);
       }
