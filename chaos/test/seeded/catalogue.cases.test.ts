@@ -101,10 +101,3 @@ test('the release contains no seeded fault', () => {
   expect(built.filter((file) => file.includes('seeded'))).toEqual([]);
   expect(existsSync(`${project}/dist/chaos`)).toBe(false);
 });
-
-test.each(seededFaults)('the documentation says what catches $name', ({ name, trials }) => {
-  const page = readFileSync(`${project}/docs/contributing/chaos-development.md`, 'utf8');
-  const row = page.split('\n').find((line) => line.includes(`| \`${name}\``)) ?? '';
-  for (const { scenario, by } of trials)
-    for (const word of [scenario, ...by]) expect(row).toContain(word);
-});

@@ -22,8 +22,8 @@
  *   includes all that it can have helped to commit. If no voter's log is ahead of its own, it may need no leader.
  *
  * The price is availability: with three voters, a lost disk and a second missing voter stop the cluster. No timeout
- * ends a recovery, so a wrong clock can't shorten it. "A disk that was set back" in docs/design/raft-edge-cases.md has the
- * exact rules, the argument for each, and the cases that no protocol can notice.
+ * ends a recovery, so a wrong clock can't shorten it. "A disk that was set back" in docs/design/raft-edge-cases.md has
+ * further rules, and the cases that no protocol can notice.
  */
 
 import type { Logger } from '../../lib/telemetry/index.ts';
