@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
@@ -261,8 +261,12 @@ test.runIf(canFillDisk)(
     });
     const node = cluster.node(1);
     await cluster.untilWorkersServe();
+    // The node is writing its reserve at this moment, which must not take the last bytes.
+    await expect.poll(() => existsSync(join(node.dataDir, 'reserve'))).toBe(true);
     await space.limit('others', [node.name], 4 * 1024 * 1024);
     await expect.poll(() => copiedFiles(node)).toEqual([]);
+    const { bavail, bsize } = statfsSync(node.dataDir);
+    expect(bavail * bsize).toBeGreaterThan(1024 * 1024);
     // This is enough for writes, but not for a copy.
     await space.limit('others', [node.name], 64 * 1024 * 1024);
     await expect

@@ -147,7 +147,8 @@ export class SpaceWatch implements AsyncDisposable {
     if (isNew && (await spaceAt(dataDir)).freeBytes >= SORT_BYTES) await onFull();
     if (this.#low.size > 0 || clock.monotonicMs() < this.#reserveAtMs) return;
     this.#reserveAtMs = Number.POSITIVE_INFINITY;
-    await writeReserve(dataDir, clock);
+    if (!(await writeReserve(dataDir, clock)))
+      this.#reserveAtMs = clock.monotonicMs() + RESERVE_AFTER_MS;
   }
 
   #judge(folder: string, space: Space): void {
