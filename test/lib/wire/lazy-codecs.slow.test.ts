@@ -41,6 +41,14 @@ test.each([
   }
 });
 
+test('a decoded message shows which member of a oneof was sent', () => {
+  const { ForwardedDetail } = internal.internal.v1;
+  const { text, number, truth } = ForwardedDetail.decode(
+    ForwardedDetail.encode({ number: 500 }).finish(),
+  );
+  expect([text, number, truth]).toEqual([null, 500, null]);
+});
+
 test('a process creates only the codecs that it uses, even if it may not evaluate strings', () => {
   const program = `import { api, decodeMessage, encodeMessage, methods } from './src/lib/wire/index.ts';
     const { request } = methods['policy.delete'];
