@@ -28,6 +28,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import { decodeLayout, type KeyringEpochs, LAYOUT_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
+import { RESTORED_RECORD } from '../backups/snapshots/retained-records.ts';
 import { opens } from '../cluster/ca-key.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
@@ -339,6 +340,9 @@ export class KeyringKeeper implements Disposable {
       this.#log.info({ epoch: keyring.epoch }, 'The keyring is open');
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
+      // A restore may bring an older keyring, which `renew` opens next.
+      const isRestored = this.#records.get(RESTORED_RECORD)?.revision === record.revision;
+      if (isRestored && error.code === 'barrier.keyring-stale') return;
       if (this.#isOfNextRoot(this.#root)) {
         this.#log.info(
           {},
