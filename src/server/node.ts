@@ -26,6 +26,7 @@ import type { LiveConfig, NodeConfig } from './config/index.ts';
 import { holdDataDirectory } from './data-directory/hold.ts';
 import { type AskPin, tokenAddresses } from './keys/slots.ts';
 import { bestOf } from './leader-fitness/fitness.ts';
+import { withdrawOutdatedRecovery } from './lost-majority/sole-voter.ts';
 import { reportMemory } from './memory/memory-metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
 import { Tracing } from './monitoring/tracing.ts';
@@ -162,6 +163,7 @@ async function start(
   }
   await clearForRejoin(config, log);
   refuseRetired(config.dataDir);
+  await withdrawOutdatedRecovery(config.dataDir);
   const { identity, tls } = await openIdentity(config, addresses, { ...platform, signal });
   if (tracing !== undefined) tracing.node = identity.node;
   const named = { ...platform, log: log.child({ node: identity.node }) };

@@ -2,6 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Consistency } from '../../src/lib/index.ts';
+import { type Identity, readIdentity } from '../../src/server/cluster/identity.ts';
+import { wantSoleVoter } from '../../src/server/lost-majority/sole-voter.ts';
+import { changeKindTo } from '../../src/server/participation/kind-change.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { recover, writeOff } from '../harness/recover.ts';
 
@@ -112,4 +115,16 @@ test('a write that only a replica still has survives, and the last voter follows
   await expect.poll(async () => (await recover(cluster, 3)).text).toContain('has more data');
   expect(await writeOff(cluster, 4)).toMatchObject({ voters: [3, 4] });
   expect(await insist(() => readAt(cluster, 3), 'n3 serves')).toEqual({ value: 'kept' });
+});
+
+test('a replica that died before its recovery began stays a replica of the voters that are back', async () => {
+  await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'] });
+  const replica = cluster.node(2);
+  await expectSpread(cluster, 'before', 1, 2);
+  await replica.stop('SIGKILL');
+  await wantSoleVoter(replica.dataDir, { gone: [1], earlier: [], wasReplica: true });
+  await changeKindTo('voter', replica.dataDir, (await readIdentity(replica.dataDir)) as Identity);
+  await replica.start();
+  await expectSpread(cluster, 'after', 1, 2);
+  expect(await readIdentity(replica.dataDir)).toMatchObject({ kind: 'replica' });
 });

@@ -8,7 +8,7 @@ import { type Disk, type LogIndex, makeSoleVoter, type NodeId } from '../../raft
 import { encodeTransaction, type Store } from '../../store/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
-import type { Identity } from '../cluster/identity.ts';
+import { type Identity, readIdentity, writeIdentity } from '../cluster/identity.ts';
 import { encodeMember, type Members, memberRecord } from '../cluster/members.ts';
 import { encodeJson } from '../cluster/peer-request.ts';
 import { NEXT_NODE_RECORD } from '../cluster/removal.ts';
@@ -27,6 +27,8 @@ const noteSchema = z.object({
   earlier: recoveriesSchema.default([]),
   /** The process that the operator asked. Absent once the recovery has begun to change the disk. */
   process: z.string().optional(),
+  /** Whether the node was a read replica before the request. */
+  wasReplica: z.boolean().optional(),
   /** The revision of the state at that beginning. */
   begunAt: z.number().optional(),
 });
@@ -55,6 +57,18 @@ async function writeNote(dataDir: string, note: Note): Promise<void> {
   await writeAtomically(noteFile(dataDir), `${JSON.stringify(note)}\n`, 0o600);
 }
 
+/**
+ * Withdraws a request whose process ended before the recovery changed the disk. The other voters may have come back
+ * since, so the operator has to decide again. Call it before the node reads its identity.
+ */
+export async function withdrawOutdatedRecovery(dataDir: string): Promise<void> {
+  const note = await readNote(dataDir);
+  if (note?.process === undefined || note.process === THIS_PROCESS) return;
+  const identity = note.wasReplica === true ? await readIdentity(dataDir) : undefined;
+  if (identity !== undefined) await writeIdentity(dataDir, { ...identity, kind: 'replica' });
+  await forgetSoleVoter(dataDir);
+}
+
 /** Withdraws the request to become the only voter, if there is one. */
 export async function forgetSoleVoter(dataDir: string): Promise<void> {
   await rm(noteFile(dataDir), { force: true });
@@ -65,13 +79,7 @@ export async function becomeSoleVoter(options: SoleVoterOptions): Promise<boolea
   const { dataDir, store, records } = options;
   const note = await readNote(dataDir);
   if (note === undefined) return false;
-  const { voters, removed } = store.applied().membership;
-  // The other voters may have come back while this one was down, so the operator has to decide again.
-  const isOutdated = note.process !== undefined && note.process !== THIS_PROCESS;
-  if (isOutdated && voters.includes(options.identity.node as NodeId)) {
-    await forgetSoleVoter(dataDir);
-    return false;
-  }
+  const { removed } = store.applied().membership;
   const isOut = (node: number) =>
     removed.includes(node as NodeId) && records.get(noticeRecord(node)) !== undefined;
   // After a crash, the note may be there although the state has the recovery.

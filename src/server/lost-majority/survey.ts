@@ -99,7 +99,11 @@ function whyNot(
   others: readonly Surveyed[],
   reports: ReadonlyMap<number, NodeReport | undefined>,
 ): string | undefined {
-  if (left.length > voters / 2) {
+  // A voter that lost its disk votes again only after all others have responded.
+  const voting = left.filter(
+    ({ node }) => left.length === voters || reports.get(node)?.role !== 'recovering',
+  );
+  if (voting.length > voters / 2) {
     return `${left.length} of ${voters} voters are reachable, which is a majority: they elect a leader by themselves`;
   }
   const survivors = [...left, ...others];

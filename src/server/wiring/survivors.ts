@@ -20,7 +20,11 @@ export function openSurvivors(
       firstRevision: recoveries.firstRevision,
     }),
     async becomeSoleVoter(gone) {
-      await wantSoleVoter(config.dataDir, { gone, earlier: recoveries.all });
+      await wantSoleVoter(config.dataDir, {
+        gone,
+        earlier: recoveries.all,
+        wasReplica: identity.kind === 'replica',
+      });
       if (identity.kind !== 'voter') await changeKindTo('voter', config.dataDir, identity);
       // The caller gets the response before the API closes.
       clock.after(ANSWERED_MS, () => end(new PlannedRestart('it continues as the only voter')));

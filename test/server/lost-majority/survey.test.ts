@@ -90,6 +90,7 @@ describe('the other voters may be written off by', () => {
   test('no node whose own disk was lost, nor one beside a node that can agree to nothing', () => {
     const lost = { index: 2, role: 'recovering' };
     expect(look(3, three, { 3: lost }).refusal).toContain('its own disk');
+    expect(look(2, three, { 2: { index: 9 }, 3: lost }).refusal).toContain('stop it');
     expect(look(4, five, { 4: { index: 9 }, 5: lost }).refusal).toContain('stop it');
   });
 });

@@ -212,7 +212,7 @@ function whatIsAtStake(
   const stored =
     complete === 0
       ? 'The remaining nodes have been restarted since, so it is unknown which writes may be lost.'
-      : `All writes acknowledged before ${timeText(complete)} are safe. Later writes are lost if only the lost nodes had them.`;
+      : `All writes acknowledged before ${timeText(complete)} are safe, if the clocks of the remaining nodes are right. Later writes are lost if only the lost nodes had them.`;
   return [
     `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost)}.`,
     stored,
