@@ -85,7 +85,7 @@ export const recordKinds: readonly RecordKind[] = [
     name: 'transit-key',
     isSlow: true,
     prepare: (call) => call('namespace.mount', { path: 'transit', type: 'transit' }),
-    create: (call, name) => call('transit.createKey', { mount: 'transit', name, type: 'rsa-2048' }),
+    create: (call, name) => call('transit.createKey', { mount: 'transit', name, type: 'rsa-3072' }),
     read: async (call, name) =>
       (await call('transit.getKey', { mount: 'transit', name })).latestVersion,
   },

@@ -23,7 +23,7 @@ const SYNC_DELAYS_MS = [0, 0, 30, 120];
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
 /** How many records of each kind a burst creates. The slow ones then take seconds. */
-const BURST = { slow: 24, quick: 3 };
+const BURST = { slow: 16, quick: 3 };
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
 const QUICK_WRITES = 40;
@@ -125,15 +125,15 @@ export class Round {
     const wanted = kinds.flatMap((kind) =>
       Array<RecordKind>(kind.isSlow ? BURST.slow : BURST.quick).fill(kind),
     );
-    return withClient(this.#deps, (call) =>
-      Promise.all(
-        wanted.map((kind) =>
-          data
-            .create(call, kind)
-            .catch((error: unknown) => this.#judge(`a write of a ${kind.name}`, error)),
-        ),
-      ),
-    );
+    return withClient(this.#deps, (_, client) => {
+      // Like those of Vault's clients, these requests have no id, so no receipt is encrypted for them.
+      const call = callOf(this.#deps, client, { requestId: new Uint8Array() });
+      const create = (kind: RecordKind) =>
+        data
+          .create(call, kind)
+          .catch((error: unknown) => this.#judge(`a write of a ${kind.name}`, error));
+      return Promise.all(wanted.map(create));
+    });
   }
 
   async #restore(snapshot: Snapshot): Promise<void> {

@@ -24,13 +24,17 @@ async function save() {
 test('slow writes under a new epoch leave nothing unreadable in the restored state', async () => {
   const mount = 'transit';
   await client.call('namespace.mount', { path: mount, type: mount });
+  // These make the restore last longer than a write.
+  for (let at = 0; at < 40; at++) await client.kv.put(`large-${at}`, { text: 'x'.repeat(500_000) });
   const restore = await save();
   await client.call('seal.rotateKeyring', {});
+  // Like the requests of Vault's clients. With an id, a write would already fail when it encrypts its receipt.
+  const withoutId = { requestId: new Uint8Array() };
   let isRestored = false;
   const writers = ['a', 'b', 'c', 'd'].map(async (writer) => {
     for (let count = 0; !isRestored; count++) {
       await client
-        .call('transit.createKey', { mount, name: writer + count, type: 'rsa-2048' })
+        .call('transit.createKey', { mount, name: writer + count, type: 'rsa-2048' }, withoutId)
         .catch((error: unknown) => {
           if (
             !hasCode(
@@ -49,6 +53,8 @@ test('slow writes under a new epoch leave nothing unreadable in the restored sta
   await client.call('transit.createKey', { mount, name: 'afterwards' });
   for (const name of (await client.call('transit.listKeys', { mount })).keys)
     expect(await client.call('transit.getKey', { mount, name })).toMatchObject({ name });
+  for (let at = 0; at < 40; at++)
+    await client.call('kv.deleteMetadata', { mount: 'secret', path: `large-${at}` });
 });
 
 test('tokens of all namespaces keep renewals that were stored under an epoch which the snapshot lacks', async () => {
