@@ -73,7 +73,9 @@ export const moves: readonly Move[] = [
   request('change-slot', 2, changeSlot),
   {
     name: 'hours-pass',
-    weight: 2,
+    // It makes every scheduled job due at once.
+    weight: 8,
+    claims: ['time'],
     play: async ({ cluster }) => await control(cluster, 'clock').pass?.(2 * HOUR_MS),
   },
   { ...fault('transfer-leadership', 2), fits: hasQuorumOfTwo },

@@ -15,7 +15,7 @@ import { isDamage, type TrackedData } from './tracked-data.ts';
 const SPANS_MS = [300, 1_500, 3_000];
 /** Log messages that begin a short and rare state. One move in three waits for the next, instead of a random time. */
 const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
-const RARE_WAIT_MS = 3_000;
+const RARE_WAIT_MS = 5_000;
 const LOOK_MS = 25;
 /** Slow disks stretch the time between two entries of one job, in which another job can come between. */
 const SYNC_DELAYS_MS = [0, 0, 30, 120];
