@@ -48,12 +48,17 @@ function rightText(operation: Operation): string {
     return `Needs no policy, only a token. Path: \`${operation.pathTemplate}\`.`;
   const { pathTemplate, namedBy = {} } = operation;
   const [name] = Object.keys(namedBy);
-  const { capabilities = [] } = neededRule(operation, name ? { [name]: name } : {}) ?? {};
+  const parts = [...pathTemplate.matchAll(/\{(\w+)\}/g)].map(([whole, field]) => [field, whole]);
+  const { capabilities = [], path = pathTemplate } =
+    neededRule(operation, name ? { [name]: name } : Object.fromEntries(parts)) ?? {};
   const isEither = operation.capability === 'create-or-update';
   const words = capabilities.map((one) => `\`${one}\``).join(isEither ? ' or ' : ' and ');
   const where = operation.rootNamespaceOnly ? ', in the root namespace' : '';
-  const paths = new Set([pathTemplate, ...Object.values(namedBy)]);
-  return `Needs ${words} on ${[...paths].map((path) => `\`${path}\``).join(' or ')}${where}.`;
+  const paths = new Set([
+    name === undefined && parts.length > 0 ? path : pathTemplate,
+    ...Object.values(namedBy),
+  ]);
+  return `Needs ${words} on ${[...paths].map((one) => `\`${one}\``).join(' or ')}${where}.`;
 }
 
 function fieldsTable(fields: MessageSpec, messages: Messages): string {
