@@ -74,7 +74,7 @@ export const moves: readonly Move[] = [
   {
     name: 'hours-pass',
     // It makes every scheduled job due at once.
-    weight: 8,
+    weight: 3,
     claims: ['time'],
     play: async ({ cluster }) => await control(cluster, 'clock').pass?.(2 * HOUR_MS),
   },

@@ -219,6 +219,7 @@ export class Round {
       await cluster.heal();
       return await this.#requireServing();
     });
+    await requireWholeBackups(this.#deps);
     const after = this.#lostAfter;
     await snapshots.settle(
       revision,
@@ -254,6 +255,15 @@ async function untilRareState({ cluster, signal }: SearchRun): Promise<void> {
   while (!signal.aborted && cluster.clock.monotonicMs() < deadlineMs) {
     await sleep(cluster.clock, LOOK_MS, signal);
     if ((await logs(marks)).some((log) => RARE.test(log?.text ?? ''))) return;
+  }
+}
+
+/** Such a backup is not called verified, so no later check would restore it. */
+async function requireWholeBackups({ cluster }: SearchRun): Promise<void> {
+  for (const { name } of cluster.nodes) {
+    const log = await cluster.logSince?.(name, 0);
+    if (log?.text.includes('records that no key decrypts'))
+      throw new Violation(`${name} took a backup with records that cannot be decrypted`);
   }
 }
 
