@@ -4,6 +4,7 @@
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { withoutGrpcServer } from './without-grpc-server.mjs';
 
 /** Modules that `everydayCommand` keeps out of reach. */
 const UNREACHABLE = /\/(?:server\/index|run-brokered|run-vault|procedures)\.ts$/;
@@ -29,8 +30,7 @@ export async function buildEveryday(root, outdir) {
       banner: { js: '(function(module,require,$url){var exports=module.exports;(function(){' },
       footer: { js: '}).call(exports)})' },
       legalComments: 'none',
-      minifyWhitespace: true,
-      minifySyntax: true,
+      minify: true,
       sourcemap: true,
       sourcesContent: false,
       metafile: true,
@@ -40,7 +40,7 @@ export async function buildEveryday(root, outdir) {
     inputs.push(...Object.keys(metafile.inputs));
   };
   await bundle('src/cli/run.ts', 'main.js', [onlyWhatRuns(root, apart)]);
-  for (const path of apart) await bundle(path, fileOf(path), []);
+  for (const path of apart) await bundle(path, fileOf(path), [withoutGrpcServer]);
   return inputs;
 }
 

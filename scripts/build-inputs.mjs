@@ -13,6 +13,7 @@ const common = [
   'scripts/generate-wire.mjs',
   'scripts/licences.mjs',
   'scripts/method-table.mjs',
+  'scripts/without-grpc-server.mjs',
 ];
 const inputs = { dist: [...common, 'proto'], 'dist-chaos': [...common, 'chaos'] };
 

@@ -90,6 +90,11 @@ function sourceOf({ nestedArray }) {
     if (lines.has(message.name)) throw new Error(`Two messages are called ${message.name}`);
     lines.set(message.name, `${message.name} ${JSON.stringify(json)}\n`);
   }
-  const schema = brotliCompressSync(`\n${[...lines.values()].join('')}`);
-  return `/* @__PURE__ */ lazyCodecs('${schema.toString('base64')}')`;
+  const groups = {};
+  for (const [name, line] of lines)
+    groups[name.slice(0, 2)] = (groups[name.slice(0, 2)] ?? '\n') + line;
+  const packed = Object.entries(groups).map(
+    ([start, text]) => `${start}: '${brotliCompressSync(text).toString('base64')}'`,
+  );
+  return `/* @__PURE__ */ lazyCodecs({ ${packed.join(', ')} })`;
 }

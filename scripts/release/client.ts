@@ -8,6 +8,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { licences } from '../licences.mjs';
+import { withoutGrpcServer } from '../without-grpc-server.mjs';
 import { clientTypes } from './client-types.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -112,7 +113,7 @@ async function bundle() {
     preserveSymlinks: true,
     // LICENSES.txt has the whole texts.
     legalComments: 'none',
-    plugins: [withoutServer, requiredBuiltins],
+    plugins: [withoutServer, withoutGrpcServer, requiredBuiltins],
     metafile: true,
     logLevel: 'warning',
   });
@@ -131,12 +132,6 @@ const withoutServer: Plugin = {
       ({ path, resolveDir, kind }) =>
         kind === 'entry-point' ? undefined : { path: join(resolveDir, path), sideEffects: false },
     );
-    // Only servers of gRPC use these.
-    const ofServers = /^(?:@grpc\/proto-loader|\.\/server(?:-call|-credentials|-interceptors)?)$/;
-    build.onResolve({ filter: ofServers }, ({ importer }) =>
-      importer.includes('/@grpc/grpc-js/') ? { path: 'empty', namespace: 'empty' } : undefined,
-    );
-    build.onLoad({ filter: /./, namespace: 'empty' }, () => ({ contents: 'module.exports = {};' }));
   },
 };
 

@@ -6,15 +6,18 @@ import protobuf from 'protobufjs/light.js';
  * Returns the codecs of a protobuf package by the names of their messages. protobufjs generates each at its first use,
  * because the code for the whole API has 5 MB, and a process needs little of it.
  *
- * @param schema from `scripts/generate-wire.mjs`: a line `NAME JSON` for each message, in Brotli and base64. It is a
- * string instead of a file, so that a running node never reads that of a newer release.
+ * @param schemas from `scripts/generate-wire.mjs`, by the first two letters of the names: a line `NAME JSON` for each
+ * message, in Brotli and base64. They are not files, so that a running node never reads those of a newer release.
  */
-export function lazyCodecs(schema: string): Readonly<Record<string, protobuf.Type | undefined>> {
-  let lines: Buffer | undefined;
+export function lazyCodecs(
+  schemas: Readonly<Record<string, string>>,
+): Readonly<Record<string, protobuf.Type | undefined>> {
   let root: protobuf.Root | undefined;
   const create = (_: unknown, name: string | symbol): protobuf.Type | undefined => {
     if (typeof name === 'symbol') return undefined;
-    lines ??= brotliDecompressSync(Buffer.from(schema, 'base64'));
+    const schema = schemas[name.slice(0, 2)];
+    if (schema === undefined) return undefined;
+    const lines = brotliDecompressSync(Buffer.from(schema, 'base64'));
     const head = `\n${name} `;
     const at = lines.indexOf(head);
     if (at < 0) return undefined;
