@@ -113,8 +113,9 @@ test('a cluster of the last release goes up, down and up again under load, and l
   await load.during(async () => {
     await operator('rotate', 'keyring');
     await moveTo(running, program);
-    await operator('backup');
   });
+  // Without the load, because that release verifies a backup only with processor time that is left over.
+  await operator('backup');
   await expectAllWrites(running);
 
   await load.during(async () => {

@@ -1,5 +1,5 @@
 /**
- * The process that proves one backup. It restores it into a folder of its own, at the lowest priority, apart from the
+ * The process that proves one backup. It restores it into a folder of its own, at a low priority, apart from the
  * node that serves. It reads nothing but its parent's message, which contains the root key, and ends with its parent.
  */
 import { setPriority } from 'node:os';
@@ -7,10 +7,11 @@ import { CancelSource } from '../../lib/index.ts';
 import type { ProofOrder, ProofResponse } from './proof.ts';
 import { prove } from './prove.ts';
 
-const LOWEST_PRIORITY = 19;
+/** A tenth of a busy core. The lowest priority would get a seventieth, and leave backups unverified for long. */
+const NICENESS = 10;
 
 try {
-  setPriority(LOWEST_PRIORITY);
+  setPriority(NICENESS);
 } catch {
   // If the system does not allow a lower priority, the proof runs with the usual one.
 }

@@ -87,11 +87,8 @@ it('the route test covers every engine and auth method of a node', () => {
   expect(bare.filter((type) => !tried(type))).toEqual([]);
 });
 
-/** Each test sends hundreds of requests, which takes this long on a busy machine. */
-const MINUTES = { timeout: 180_000 };
-
 describe('any value in any field of any route', () => {
-  it('is accepted or refused without an internal error', MINUTES, async () => {
+  it('is accepted or refused without an internal error', async () => {
     const faults: string[] = [];
     const apart = cases(ODD.length, 4);
     let turn = 0;
@@ -118,7 +115,7 @@ describe('any value in any field of any route', () => {
 });
 
 describe('an unknown field', () => {
-  it('is named in the answer whenever it was ignored', MINUTES, async () => {
+  it('is named in the answer whenever it was ignored', async () => {
     const silent: string[] = [];
     let done = 0;
     const writing = routes.filter(({ method }) => ['POST', 'PATCH'].includes(method));
@@ -142,7 +139,7 @@ describe('an unknown field', () => {
 });
 
 describe('a secret setting', () => {
-  it('is not returned by any route, and does not appear in the audit log', MINUTES, async () => {
+  it('is not returned by any route, and does not appear in the audit log', async () => {
     const secret = (place: number) => `canary-${place}-${'k'.repeat(20)}`;
     const before = http.vault.audit.length;
     const shown: string[] = [];
