@@ -12,6 +12,8 @@ import { writeMethodTable } from './method-table.mjs';
 
 const out = 'src/lib/wire/generated';
 const descriptors = 'proto/descriptors.binpb';
+/** These are packed apart, so that a command which reads a secret unpacks no others. */
+const USUAL_MESSAGES = /^(?:Behalf|Consistency|Error|Kv|Pipeline)/;
 const protosIn = (folder) =>
   readdirSync(folder)
     .filter((name) => name.endsWith('.proto'))
@@ -90,11 +92,8 @@ function sourceOf({ nestedArray }) {
     if (lines.has(message.name)) throw new Error(`Two messages are called ${message.name}`);
     lines.set(message.name, `${message.name} ${JSON.stringify(json)}\n`);
   }
-  const groups = {};
-  for (const [name, line] of lines)
-    groups[name.slice(0, 2)] = (groups[name.slice(0, 2)] ?? '\n') + line;
-  const packed = Object.entries(groups).map(
-    ([start, text]) => `${start}: '${brotliCompressSync(text).toString('base64')}'`,
-  );
-  return `/* @__PURE__ */ lazyCodecs({ ${packed.join(', ')} })`;
+  const groups = ['\n', '\n'];
+  for (const [name, line] of lines) groups[USUAL_MESSAGES.test(name) ? 0 : 1] += line;
+  const packed = groups.map((text) => brotliCompressSync(text).toString('base64'));
+  return `/* @__PURE__ */ lazyCodecs(${JSON.stringify(packed)})`;
 }

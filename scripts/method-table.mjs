@@ -3,6 +3,7 @@
 // client and forwarding share one list that always matches proto/.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brotliCompressSync } from 'node:zlib';
 import descriptor from 'protobufjs/ext/descriptor/index.js';
 
 const PACKAGE = '.strongroom.v1.';
@@ -47,7 +48,6 @@ function methodEntry(service, method, repeats) {
     operation,
     // Streams aren't operations. Their clients decide when to open them again.
     repeat: repeats[operation] ?? 'always',
-    path: `/${PACKAGE.slice(1, -1)}.${service}/${method.name}`,
     kind,
     request: method.inputType.slice(PACKAGE.length),
     response: method.outputType.slice(PACKAGE.length),
@@ -56,26 +56,44 @@ function methodEntry(service, method, repeats) {
 
 /** The rows are data and share their getters, because every command and node would load two functions for each. */
 function tableSource(methods) {
-  const rows = methods.map((one) =>
-    ['operation', 'path', 'kind', 'repeat', 'request', 'response'].map((name) => one[name]),
-  );
-  return `import { strongroom } from './api.js';
+  // A message that is named after its operation is left out, like the usual kind.
+  const rows = methods.map(({ operation, repeat, request, response, kind }) => {
+    const stem = operation.replace(/(?:^|\.)(.)/g, (_, letter) => letter.toUpperCase());
+    const unless = (usual, value) => (value === usual ? 0 : value);
+    return [
+      operation,
+      repeat,
+      unless(`${stem}Request`, request),
+      unless(`${stem}Response`, response),
+      unless('unary', kind),
+    ];
+  });
+  const packed = brotliCompressSync(JSON.stringify(rows)).toString('base64');
+  return `import { brotliDecompressSync } from 'node:zlib';
+import { strongroom } from './api.js';
 class Method {
   #row;
+  #request;
+  #response;
   constructor(row) {
     this.operation = row[0];
-    this.path = row[1];
-    this.kind = row[2];
-    this.repeat = row[3];
+    this.repeat = row[1];
+    this.kind = row[4] || 'unary';
+    this.path = '/${PACKAGE.slice(1)}' + this.#name('Service/');
     this.#row = row;
   }
-  get request() { return strongroom.v1[this.#row[4]]; }
-  get response() { return strongroom.v1[this.#row[5]]; }
+  #name(between) {
+    const name = this.operation;
+    const dot = name.indexOf('.');
+    return name[0].toUpperCase() + name.slice(1, dot) + between + name[dot + 1].toUpperCase() + name.slice(dot + 2);
+  }
+  get request() { return (this.#request ??= strongroom.v1[this.#row[2] || this.#name('') + 'Request']); }
+  get response() { return (this.#response ??= strongroom.v1[this.#row[3] || this.#name('') + 'Response']); }
 }
 export const methods = /* @__PURE__ */ (() => {
   // Without a prototype, V8 makes it a hash table. Otherwise each method would cost a new hidden class.
   const table = Object.create(null);
-  for (const row of JSON.parse('${JSON.stringify(rows)}')) table[row[0]] = new Method(row);
+  for (const row of JSON.parse(brotliDecompressSync(Buffer.from('${packed}', 'base64')))) table[row[0]] = new Method(row);
   return table;
 })();
 `;

@@ -6,22 +6,28 @@ import protobuf from 'protobufjs/light.js';
  * Returns the codecs of a protobuf package by the names of their messages. protobufjs generates each at its first use,
  * because the code for the whole API has 5 MB, and a process needs little of it.
  *
- * @param schemas from `scripts/generate-wire.mjs`, by the first two letters of the names: a line `NAME JSON` for each
- * message, in Brotli and base64. They are not files, so that a running node never reads those of a newer release.
+ * @param schemas from `scripts/generate-wire.mjs`, the most used first: a line `NAME JSON` for each message, in Brotli
+ * and base64. They are not files, so that a running node never reads those of a newer release.
  */
 export function lazyCodecs(
-  schemas: Readonly<Record<string, string>>,
+  schemas: readonly string[],
 ): Readonly<Record<string, protobuf.Type | undefined>> {
+  const unpacked: Buffer[] = [];
+  const find = (name: string): string | undefined => {
+    const head = `\n${name} `;
+    for (const [index, schema] of schemas.entries()) {
+      unpacked[index] ??= brotliDecompressSync(Buffer.from(schema, 'base64'));
+      const lines = unpacked[index];
+      const at = lines.indexOf(head);
+      if (at >= 0) return lines.toString('utf8', at + head.length, lines.indexOf('\n', at + 1));
+    }
+    return undefined;
+  };
   let root: protobuf.Root | undefined;
   const create = (_: unknown, name: string | symbol): protobuf.Type | undefined => {
     if (typeof name === 'symbol') return undefined;
-    const schema = schemas[name.slice(0, 2)];
-    if (schema === undefined) return undefined;
-    const lines = brotliDecompressSync(Buffer.from(schema, 'base64'));
-    const head = `\n${name} `;
-    const at = lines.indexOf(head);
-    if (at < 0) return undefined;
-    const json = lines.toString('utf8', at + head.length, lines.indexOf('\n', at + 1));
+    const json = find(name);
+    if (json === undefined) return undefined;
     const type = protobuf.Type.fromJSON(name, JSON.parse(json) as protobuf.IType);
     root ??= new protobuf.Root();
     root.add(type);
