@@ -36,6 +36,10 @@ export interface Move {
   readonly claims?: readonly string[];
   /** Whether it may rightly undo acknowledged writes. */
   readonly undoesWrites?: boolean;
+  /** The log message with which it enters a short and rare state. */
+  readonly announces?: string;
+  /** Whether it always waits for such a state of another move. The others do so one time in three. */
+  readonly waitsForRare?: boolean;
   readonly fits?: (shape: ClusterShape) => boolean;
   readonly play: (turn: Turn) => Promise<unknown>;
 }
@@ -61,12 +65,16 @@ export const moves: readonly Move[] = [
     weight: 14,
     undoesWrites: true,
     claims: ['restore'],
+    announces: 'Restoring a snapshot',
     play: (turn) => turn.restore(),
   },
   { name: 'snapshot', weight: 2, play: (turn) => turn.save() },
   { name: 'write-burst', weight: 10, claims: ['burst'], play: (turn) => turn.burst() },
   request('backup', 4, (call) => call('cluster.makeBackup', {})),
-  request('rotate-keyring', 12, (call) => call('seal.rotateKeyring', {})),
+  {
+    ...request('rotate-keyring', 12, (call) => call('seal.rotateKeyring', {})),
+    announces: 'The keyring is open',
+  },
   request('rotate-root', 3, (call) => call('seal.rotateRoot', {})),
   { ...request('rotate-kek', 1, (call) => call('seal.rotateKek', { slot: 'hsm' })), fits: hasHsm },
   { ...request('rotate-ca', 3, rotateCa), claims: ['ca'] },
@@ -74,27 +82,29 @@ export const moves: readonly Move[] = [
   {
     name: 'hours-pass',
     // It makes every scheduled job due at once.
-    weight: 3,
+    weight: 12,
     claims: ['time'],
+    waitsForRare: true,
     play: async ({ cluster }) => await control(cluster, 'clock').pass?.(2 * HOUR_MS),
   },
-  { ...fault('transfer-leadership', 2), fits: hasQuorumOfTwo },
+  { ...fault('transfer-leadership', 2), fits: hasQuorumOfTwo, announces: 'Leading' },
   { ...fault('demote', 1, [{ kind: 'follower' }]), fits: hasQuorumOfTwo, claims: MEMBERS },
   {
     ...fault('membership-churn', 1, [], [{ kind: 'voter' }, { kind: 'replica' }]),
-    claims: MEMBERS,
+    // Passing hours would rightly expire the join token of a new node.
+    claims: [...MEMBERS, 'time'],
   },
-  { ...fault('switch-region', 2, [], [{ region: 'west' }]), fits: hasReplicas, claims: MEMBERS },
+  { ...fault('switch-region', 5, [], [{ region: 'west' }]), fits: hasReplicas, claims: MEMBERS },
   {
     name: 'recover',
     weight: 3,
     undoesWrites: true,
     fits: hasPeers,
     // An operator writes off the nodes that don't respond, and promises that they never come back.
-    claims: [...MEMBERS, 'kill', 'pause', 'partition'],
+    claims: [...MEMBERS, 'time', 'kill', 'pause', 'partition'],
     play: recover,
   },
-  { ...fault('kill', 4, ANY), claims: ['kill'] },
+  { ...fault('kill', 4, ANY), claims: ['kill'], announces: 'Leading' },
   { ...fault('pause', 2, ONE), claims: ['pause'] },
   {
     ...fault('partition', 2, ONE, [{}, { refuse: true }, { direction: 'inbound' }]),

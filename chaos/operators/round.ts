@@ -13,12 +13,10 @@ import { isDamage, type TrackedData } from './tracked-data.ts';
 
 /** The moves of a round begin within one of these times. */
 const SPANS_MS = [300, 1_500, 3_000];
-/** Log messages that begin a short and rare state. One move in three waits for the next, instead of a random time. */
-const RARE = /"(?:Restoring a snapshot|Leading|The keyring is open)"/;
-const RARE_WAIT_MS = 5_000;
+const RARE_WAIT_MS = 10_000;
 const LOOK_MS = 25;
 /** Slow disks stretch the time between two entries of one job, in which another job can come between. */
-const SYNC_DELAYS_MS = [0, 0, 30, 120];
+const SYNC_DELAYS_MS = [0, 40, 120];
 /** A node that was killed during a backup blocks further ones for this long. */
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
@@ -72,9 +70,13 @@ export class Round {
     const over = new AbortController();
     const until = AbortSignal.any([signal, over.signal]);
     const spanMs = pick(this.#random, SPANS_MS);
-    const played = moves.map((move, at) =>
-      this.#playMove(move, `${this.#name}.${at + 1}`, spanMs, seen),
-    );
+    // The rarest state is that of a move which undoes writes.
+    const announcing = moves.filter(({ announces }) => announces !== undefined);
+    const awaited = announcing.find(({ undoesWrites }) => undoesWrites) ?? announcing[0];
+    const played = moves.map((move, at) => {
+      const rare = move === awaited ? undefined : awaited?.announces;
+      return this.#playMove(move, `${this.#name}.${at + 1}`, { spanMs, rare }, seen);
+    });
     const background = [
       ...Array.from({ length: CLIENTS }, () => this.#runClient(until)),
       this.#watchRestores(until),
@@ -89,7 +91,12 @@ export class Round {
       await control(cluster, 'clock').pass?.(BACKUP_TURN_MS);
   }
 
-  async #playMove(move: Move, id: string, spanMs: number, seen: Turn['seen']): Promise<void> {
+  async #playMove(
+    move: Move,
+    id: string,
+    { spanMs, rare }: { readonly spanMs: number; readonly rare: string | undefined },
+    seen: Turn['seen'],
+  ): Promise<void> {
     const { cluster, snapshots, preparedAt, signal } = this.#deps;
     const random = this.#ownRandom();
     const note = (text: string) => this.#deps.note(`${id} ${move.name}: ${text}`);
@@ -97,7 +104,8 @@ export class Round {
     // A move that undoes writes often comes last, so that it meets the work which the others have started.
     if (move.undoesWrites === true && random.below(2) === 0)
       await sleep(cluster.clock, spanMs, signal);
-    else if (random.below(3) === 0) await untilRareState(this.#deps);
+    else if (rare !== undefined && (move.waitsForRare === true || random.below(3) === 0))
+      await untilLogged(this.#deps, rare);
     else await sleep(cluster.clock, random.below(spanMs), signal);
     note('begins');
     try {
@@ -245,7 +253,7 @@ export class Round {
   }
 }
 
-async function untilRareState({ cluster, signal }: SearchRun): Promise<void> {
+async function untilLogged({ cluster, signal }: SearchRun, message: string): Promise<void> {
   const logs = (marks: readonly number[]) =>
     Promise.all(
       cluster.nodes.map(async ({ name }, at) => await cluster.logSince?.(name, marks[at] ?? 0)),
@@ -254,7 +262,7 @@ async function untilRareState({ cluster, signal }: SearchRun): Promise<void> {
   const deadlineMs = cluster.clock.monotonicMs() + RARE_WAIT_MS;
   while (!signal.aborted && cluster.clock.monotonicMs() < deadlineMs) {
     await sleep(cluster.clock, LOOK_MS, signal);
-    if ((await logs(marks)).some((log) => RARE.test(log?.text ?? ''))) return;
+    if ((await logs(marks)).some((log) => log?.text.includes(`"${message}"`))) return;
   }
 }
 

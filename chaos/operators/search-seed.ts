@@ -67,7 +67,7 @@ export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
   if (shape.seal === 'pkcs11') needs.add('hsm.link');
   const backups = {
     ...backupsOfNodes,
-    everyMs: shape.nodes.length === 1 ? 4_000 : 10_000,
+    everyMs: 3_600_000,
     incremental: random.below(2) === 0,
   };
   const environment = environmentOf(options.program, { backups });
