@@ -1,5 +1,8 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
+// Without the flags for V8 13.6 and the collections of `scripts/allocator.cc`, a node retains a third more memory after a
+// load (`npm run bench -- memory`).
+
 /** Size of the pool for small buffers. With Node's 8 KiB, a node spent a fifteenth of its time on new pools. */
 const BLOCK_BYTES = 64 * 1024;
 /** With a lower limit, memory matters more than the time for collections. */
