@@ -38,7 +38,7 @@ export interface Move {
   readonly undoesWrites?: boolean;
   /** The log message with which it enters a short and rare state. */
   readonly announces?: string;
-  /** Whether it always waits for such a state of another move. The others do so one time in three. */
+  /** Whether it waits for such a state of another move. The default is one time in three. */
   readonly waitsForRare?: boolean;
   readonly fits?: (shape: ClusterShape) => boolean;
   readonly play: (turn: Turn) => Promise<unknown>;
@@ -69,7 +69,14 @@ export const moves: readonly Move[] = [
     play: (turn) => turn.restore(),
   },
   { name: 'snapshot', weight: 2, play: (turn) => turn.save() },
-  { name: 'write-burst', weight: 10, claims: ['burst'], play: (turn) => turn.burst() },
+  // Passing hours would time its requests out, and in a rare state they would be refused.
+  {
+    name: 'write-burst',
+    weight: 14,
+    claims: ['burst'],
+    waitsForRare: false,
+    play: (turn) => turn.burst(),
+  },
   request('backup', 4, (call) => call('cluster.makeBackup', {})),
   {
     ...request('rotate-keyring', 12, (call) => call('seal.rotateKeyring', {})),
@@ -83,7 +90,7 @@ export const moves: readonly Move[] = [
     name: 'hours-pass',
     // It makes every scheduled job due at once.
     weight: 12,
-    claims: ['time'],
+    claims: ['time', 'burst'],
     waitsForRare: true,
     play: async ({ cluster }) => await control(cluster, 'clock').pass?.(2 * HOUR_MS),
   },

@@ -104,7 +104,7 @@ export class Round {
     // A move that undoes writes often comes last, so that it meets the work which the others have started.
     if (move.undoesWrites === true && random.below(2) === 0)
       await sleep(cluster.clock, spanMs, signal);
-    else if (rare !== undefined && (move.waitsForRare === true || random.below(3) === 0))
+    else if (rare !== undefined && (move.waitsForRare ?? random.below(3) === 0))
       await untilLogged(this.#deps, rare);
     else await sleep(cluster.clock, random.below(spanMs), signal);
     note('begins');

@@ -124,7 +124,8 @@ test('a cluster of the last release goes up, down and up again under load, and l
   });
   await expectAllWrites(running);
   await expect(client.kv.get('undone')).rejects.toMatchObject({ code: 'kv.not-found' });
-});
+  // It has three updates, where the others have one.
+}, 1_800_000);
 
 test.each(releases)(
   'programs that still have the client of release %s work with this node',
