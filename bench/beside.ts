@@ -14,6 +14,8 @@ export interface Load {
   readonly caFile?: string;
   /** Path and body of a POST, for calls without a path of their own. */
   readonly post?: { readonly path: string; readonly body: string };
+  /** How many secrets it writes or reads. */
+  readonly keys?: number;
   /** Processes of the servers. */
   readonly pids: readonly number[];
 }
@@ -65,6 +67,6 @@ export function load(
   forSeconds = seconds,
 ): Promise<Sample> {
   const counts = { inFlight, connections: inFlight, keys: KEYS, valueBytes: VALUE_BYTES };
-  const whole = { headers: {}, ...plan, ...counts, seconds: forSeconds, warmupSeconds: 1 };
+  const whole = { headers: {}, ...counts, ...plan, seconds: forSeconds, warmupSeconds: 1 };
   return withWrk === true ? runWrk(whole, pids) : runLoad('http1', whole, pids);
 }

@@ -191,7 +191,7 @@ async function loadsOf(node: DevelopmentNode): Promise<Readonly<Record<string, L
   await ask('POST', 'auth/approle/role/guard', { token_type: 'batch', token_ttl: '1h' });
   const { role_id } = await ask('GET', 'auth/approle/role/guard/role-id');
   const { secret_id } = await ask('POST', 'auth/approle/role/guard/secret-id', {});
-  const shared = { urls: [url], headers, pids: [node.pid] };
+  const shared = { urls: [url], headers, keys: 2_000, pids: [node.pid] };
   const post = (path: string, body: object): Load => ({
     ...shared,
     call: 'http.post',

@@ -23,12 +23,13 @@ export async function timesInTurn(loads: readonly Load[], seconds: number): Prom
       sockets: Array.from({ length: CONNECTIONS }, open),
     };
   });
+  const keys = loads[0]?.keys ?? KEYS;
   const endMs = performance.now() + seconds * 1000;
   let sent = 0;
   try {
-    for (; sent < KEYS || performance.now() < endMs; sent += CONNECTIONS)
+    for (; sent < keys || performance.now() < endMs; sent += CONNECTIONS)
       for (const { sockets, requestOf } of sides)
-        await Promise.all(sockets.map((socket, at) => send(socket, requestOf((sent + at) % KEYS))));
+        await Promise.all(sockets.map((socket, at) => send(socket, requestOf((sent + at) % keys))));
     return sides.map(({ pids, startUs }) => (cpuMicrosecondsOfTree(pids) - startUs) / sent);
   } finally {
     for (const socket of sides.flatMap(({ sockets }) => sockets)) socket.destroy();
