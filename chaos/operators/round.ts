@@ -20,8 +20,8 @@ const SYNC_DELAYS_MS = [0, 40, 120];
 /** A node that was killed during a backup blocks further ones for this long. */
 const BACKUP_TURN_MS = 60_000;
 const CLIENTS = 4;
-/** How many records of each kind a burst creates. The slow ones then take seconds. */
-const BURST = { slow: 16, quick: 3 };
+/** The writes of each kind that a burst sends at once. It repeats the slow ones for `ms`, so that some always wait. */
+const BURST = { slow: 8, quick: 3, ms: 7_000 };
 const CLIENT_PAUSE_MS = 150;
 /** Clients slow down after this many writes each, so that a long round does not make all later checks long. */
 const QUICK_WRITES = 40;
@@ -129,17 +129,22 @@ export class Round {
   }
 
   #burst(): Promise<unknown> {
-    const { data, kinds } = this.#deps;
+    const { cluster, data, kinds, signal } = this.#deps;
+    const endMs = cluster.clock.monotonicMs() + BURST.ms;
     const wanted = kinds.flatMap((kind) =>
       Array<RecordKind>(kind.isSlow ? BURST.slow : BURST.quick).fill(kind),
     );
     return withClient(this.#deps, (_, client) => {
       // Like those of Vault's clients, these requests have no id, so no receipt is encrypted for them.
       const call = callOf(this.#deps, client, { requestId: new Uint8Array() });
-      const create = (kind: RecordKind) =>
-        data
-          .create(call, kind)
-          .catch((error: unknown) => this.#judge(`a write of a ${kind.name}`, error));
+      const create = async (kind: RecordKind) => {
+        try {
+          do await data.create(call, kind);
+          while (kind.isSlow === true && !signal.aborted && cluster.clock.monotonicMs() < endMs);
+        } catch (error) {
+          this.#judge(`a write of a ${kind.name}`, error);
+        }
+      };
       return Promise.all(wanted.map(create));
     });
   }

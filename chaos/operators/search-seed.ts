@@ -147,7 +147,7 @@ async function prepare(
   const kinds = recordKinds.filter(
     (kind) =>
       (kind.needsHsm !== true || seal === 'pkcs11') &&
-      (kind === plainSecrets || random.below(4) > 0),
+      (kind === plainSecrets || random.below(4) > 0 || kind.isSlow === true),
   );
   await withClient(run, async (call) => {
     for (const kind of kinds) await kind.prepare?.(call);
