@@ -110,7 +110,8 @@ async function playRound(isLast: boolean): Promise<void> {
     const isChosen = name.includes(flags.only);
     // Puts always run, and first, because the reads need what they write.
     if (old === undefined || !(isChosen || name === 'put')) continue;
-    await timesInTurn([own, old], Number(flags.warm));
+    // The first read of each secret is recorded by a write, some seconds later.
+    await timesInTurn([own, old], Number(flags.warm) * (name === 'get' ? 3 : 1));
     if (!isChosen) continue;
     const cost = record(
       `processor us of ${name}`,
