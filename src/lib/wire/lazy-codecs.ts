@@ -55,7 +55,7 @@ function withCodec(type: protobuf.Type): protobuf.Type {
   };
   type.resolveAll();
   type.ctor = compile(protobuf.Type.generateConstructor(type), {}) as typeof type.ctor;
-  // What a decoded message has in absent fields. protobufjs would make an unset member of a oneof look set.
+  // Absent fields get their values from the prototype. The defaults of protobufjs would make an unset oneof look set.
   for (const { name, partOf, bytes, repeated, map } of type.fieldsArray) {
     if (partOf !== null) Reflect.set(type.ctor.prototype, name, null);
     else if (bytes && !repeated && !map) Reflect.set(type.ctor.prototype, name, NO_BYTES);
