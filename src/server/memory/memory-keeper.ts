@@ -10,6 +10,8 @@ import { ownBytes } from './memory-metrics.ts';
 const LOOK_MS = 2_000;
 /** Above this share of its limit, a process gives memory back although it is busy. */
 const TIGHT_SHARE = 0.75;
+/** An idle process collects once more after this time, because what dies during a collection survives it. */
+const SECOND_COLLECTION_MS = 30_000;
 const YOUNG_BYTES_MAX = 16 * 1024 * 1024;
 
 /** The calls of `scripts/allocator.cc`. */
@@ -51,6 +53,7 @@ export class MemoryKeeper implements Disposable {
   #isTrimDue = false;
   /** Whether a full collection has begun, and has not ended yet. */
   #isMarking = false;
+  #secondCollectionAtMs = Number.POSITIVE_INFINITY;
 
   /**
    * Create it before the node opens its files, because buffers take their size from the limit, and after the code is
@@ -95,7 +98,17 @@ export class MemoryKeeper implements Disposable {
     const bytes = ownBytes();
     this.#noteLeast(bytes);
     if (isIdle) this.#giveBack('idle', bytes);
-    else if (this.#garbage.isDue(performance.now(), bytes)) this.#allocator?.collect();
+    else if (this.#garbage.isDue(performance.now(), bytes)) this.#collect();
+    if (isIdle && performance.now() >= this.#secondCollectionAtMs) {
+      this.#secondCollectionAtMs = Number.POSITIVE_INFINITY;
+      this.#collect();
+    }
+  }
+
+  #collect(): void {
+    // V8 reports the beginning later, and the report of an earlier, small collection may arrive in between.
+    this.#isMarking ||= this.#allocator !== undefined;
+    this.#allocator?.collect();
   }
 
   #noteLeast(bytes: number): void {
@@ -112,7 +125,8 @@ export class MemoryKeeper implements Disposable {
     // The executable may only have been able to unpack it since the node has its data directory.
     this.#allocator ??= loadAllocator();
     // Until this turn ends, V8 holds every cache that the budget has looked at, also the abandoned ones.
-    setImmediate(() => this.#allocator?.collect());
+    setImmediate(() => this.#collect());
+    this.#secondCollectionAtMs = performance.now() + SECOND_COLLECTION_MS;
   }
 }
 

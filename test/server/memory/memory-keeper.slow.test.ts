@@ -37,7 +37,7 @@ it('a busy process frees the caches that it has abandoned', async () => {
   expect(isFreed).toBe('true');
 }, 180_000);
 
-it.runIf(process.platform === 'linux')(
+it.concurrent.runIf(process.platform === 'linux')(
   'an idle process frees them too, and returns what it needed near its limit',
   async () => {
     const outcome = await printed(`
@@ -53,6 +53,18 @@ it.runIf(process.platform === 'linux')(
       for (let look = 0; look < 120 && !(isFreed && isSmall()); look++) await setTimeout(1_000);
       console.log(isFreed, isSmall());`);
     expect(outcome).toBe('true true');
+  },
+  240_000,
+);
+
+it.concurrent.runIf(process.platform === 'linux')(
+  'a cache that is abandoned during the collection of an idle process is freed as well',
+  async () => {
+    const isFreed = await printed(`
+      memoryBudget.release = () => setImmediate().then(setImmediate).then(abandonCache);
+      for (let look = 0; look < 120 && !isFreed; look++) await setTimeout(1_000);
+      console.log(isFreed);`);
+    expect(isFreed).toBe('true');
   },
   240_000,
 );
