@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
 import { MutatedCopy } from '../seeded/mutated-copy.ts';
-import { moves } from './moves.ts';
+import { type Move, moves } from './moves.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import { searchSeed } from './search-seed.ts';
 
@@ -14,6 +14,7 @@ const usage = `Overlaps random actions of operators with faults, on real nodes u
   --seed N         the first seed (1)
   --seeds N        how many seeds (10)
   --rounds N       the rounds of each seed (8)
+  --focus MOVES    put one of these moves into each round, such as recover,switch-region
   --keep-going     continue after a seed has failed
   --plant NAME     search a copy with this bug: ${[...plantedBugs.keys()].join(', ')}
   --program FILE   search another build, such as DIR/dist/cli/main.js
@@ -31,6 +32,7 @@ async function main(words: readonly string[]): Promise<number> {
     seeds: { type: 'string', default: '10' },
     rounds: { type: 'string', default: '8' },
     'keep-going': { type: 'boolean', default: false },
+    focus: { type: 'string' },
     plant: { type: 'string' },
     program: { type: 'string' },
     out: { type: 'string', default: 'chaos-runs' },
@@ -39,6 +41,7 @@ async function main(words: readonly string[]): Promise<number> {
   const first = countOf('seed', flags.seed);
   const end = first + countOf('seeds', flags.seeds);
   const rounds = countOf('rounds', flags.rounds);
+  const focus = flags.focus?.split(',').map(moveNamed) ?? [];
   const interrupted = new AbortController();
   const { signal } = interrupted;
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupted.abort());
@@ -54,11 +57,11 @@ async function main(words: readonly string[]): Promise<number> {
       kind,
       about,
       completed = [],
-    } = await searchSeed({ seed, rounds, program, folder, signal, onStory });
+    } = await searchSeed({ seed, rounds, focus, program, folder, signal, onStory });
     if (signal.aborted) break;
     for (const name of completed) counts.set(name, (counts.get(name) ?? 0) + 1);
     print(`${Math.round((Date.now() - startedAtMs) / 1000)} s, seed ${seed}, ${kind}: ${about}`);
-    if (kind === 'passed') continue;
+    if (kind === 'passed' || kind === 'skipped') continue;
     print(`  See ${folder}`);
     status = 3;
   }
@@ -71,6 +74,13 @@ async function main(words: readonly string[]): Promise<number> {
 function countOf(flag: string, text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw wrongFlag(`--${flag} must be a whole number above 0`);
   return Number(text);
+}
+
+function moveNamed(name: string): Move {
+  const move = moves.find((one) => one.name === name);
+  if (move === undefined)
+    throw wrongFlag(`--focus takes some of ${moves.map((one) => one.name).join(', ')}`);
+  return move;
 }
 
 function planted(name: string): MutatedCopy {

@@ -34,6 +34,8 @@ const DRAWS = { min: 3, spread: 5 };
 export interface SeedOptions {
   readonly seed: number;
   readonly rounds: number;
+  /** Each round has one of these moves. */
+  readonly focus?: readonly Move[];
   /** The main module that the nodes run. The default is that of this build. */
   readonly program?: string | undefined;
   /** Gets the story and the nodes' logs if the run fails. */
@@ -43,7 +45,7 @@ export interface SeedOptions {
 }
 
 export interface SeedResult {
-  readonly kind: 'passed' | 'violation' | 'undecided';
+  readonly kind: 'passed' | 'violation' | 'undecided' | 'skipped';
   readonly about: string;
   /** If it passed: the name of each move that ended without an error. */
   readonly completed?: readonly string[];
@@ -51,9 +53,12 @@ export interface SeedResult {
 
 /** Starts the cluster of a seed, plays its rounds, and checks what must hold at the end. */
 export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
-  const { seed, folder } = options;
+  const { seed, folder, focus = [] } = options;
   const random = new SeededRandom(seed);
   const shape = shapeOf(seed, random);
+  const fits = (move: Move) => move.fits?.(shape) ?? true;
+  if (focus.length > 0 && !focus.some(fits))
+    return { kind: 'skipped', about: 'no move of the focus fits its cluster' };
   const workers = pick(random, [0, 0, 1]);
   const failed = new AbortController();
   const signal = AbortSignal.any([options.signal, failed.signal]);
@@ -87,10 +92,12 @@ export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
     );
     // Each seed prefers other moves (swarm testing).
     const urn = moves
-      .filter((move) => move.fits?.(shape) ?? true)
+      .filter(fits)
       .flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
     for (let round = 1; round <= options.rounds; round++)
-      await new Round(deps, String(round), random.below(2 ** 32)).play(drawMoves(urn, random));
+      await new Round(deps, String(round), random.below(2 ** 32)).play(
+        drawMoves(urn, focus.filter(fits), random),
+      );
     await checkEnd(deps);
     return {
       kind: 'passed',
@@ -126,8 +133,8 @@ function shapeOf(seed: number, random: Random): ClusterShape {
   };
 }
 
-function drawMoves(urn: readonly Move[], random: Random): readonly Move[] {
-  const drawn: Move[] = [];
+function drawMoves(urn: readonly Move[], focus: readonly Move[], random: Random): readonly Move[] {
+  const drawn = focus.length === 0 ? [] : [pick(random, focus)];
   for (let left = DRAWS.min + random.below(DRAWS.spread); left > 0; left--) {
     const move = pick(random, urn);
     const claimed = drawn.flatMap(({ claims = [] }) => claims);
