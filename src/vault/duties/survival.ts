@@ -1,10 +1,11 @@
-import { sealedRange, type Uuid } from '../../barrier/index.ts';
-import { type Cancellation, fromHex, hasCode, hex } from '../../lib/index.ts';
+import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
+import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { provesDamage } from '../storage/damaged.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
@@ -51,14 +52,19 @@ export class Survival {
     return this.#tokens.keyOf(token, nowMs);
   }
 
-  /** Returns all ranges except tokens, which are found by their keys. @throws StrongroomError `seal.sealed` */
+  /**
+   * Returns all ranges except tokens, which are found by their keys.
+   * @throws StrongroomError `seal.sealed`; `cluster.change-refused` if one of them needs an HSM that is away.
+   */
   async spendable(): Promise<readonly SpendableRange[]> {
     using view = this.#storage.view();
     const found: SpendableRange[] = [];
     for await (const { namespace, mount, plugin } of this.#mounts(view))
-      for (const kind of Object.values(plugin.records ?? {}))
-        if (kind.survives !== undefined)
-          found.push({ type: plugin.type, ...sealedRange(namespace, mount, kind.number) });
+      for (const { survives, number: kind } of Object.values(plugin.records ?? {})) {
+        if (survives === undefined) continue;
+        if (isSealWrapped(mount)) await requireUnwrapped(view, { namespace, mount, kind });
+        found.push({ type: plugin.type, ...sealedRange(namespace, mount, kind) });
+      }
     return found;
   }
 
@@ -146,13 +152,14 @@ export class Survival {
   }
 
   /**
-   * Whether an older record may replace the one under this store key.
+   * Whether an older record may replace the one under this store key. A restore calls this when it can no longer be
+   * abandoned, so a lasting defect of the state must not throw: every repeat would fail, too.
    * @param type the type of the plug-in that stores it; undefined for a token.
    * @throws StrongroomError `seal.sealed`
    */
-  survives(key: Uint8Array, type: string | undefined, nowMs: number): boolean {
-    if (type === undefined) return this.#tokens.survives(key, nowMs);
+  survives(key: Uint8Array, type: string | undefined, nowMs: number): boolean | 'unreadable' {
     try {
+      if (type === undefined) return this.#tokens.survives(key, nowMs);
       const { path, ...area } = this.#storage.locationOf(key);
       using view = this.#storage.view();
       const value = view.get(area, path);
@@ -164,7 +171,8 @@ export class Survival {
       );
     } catch (error) {
       // The key of the namespace was destroyed, so none of its records may come back.
-      if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return false;
+      if (hasCode(error, 'barrier.no-namespace-key')) return false;
+      if (provesDamage(error) || hasCode(error, 'seal.wrap-unavailable')) return 'unreadable';
       throw error;
     }
   }
@@ -174,6 +182,21 @@ export class Survival {
       .filter((plugin) => plugin.type === type)
       .flatMap(({ records = {} }) => Object.values(records))
       .find((kind) => kind.number === number);
+  }
+}
+
+/** Refuses a restore that would end a mount's credentials only because the HSM is away. */
+async function requireUnwrapped(view: StorageView, area: RecordArea): Promise<void> {
+  try {
+    for await (const _ of recordsIn(view, area)) return;
+  } catch (cause) {
+    if (provesDamage(cause)) return;
+    if (!hasCode(cause, 'seal.wrap-unavailable')) throw cause;
+    throw new StrongroomError(
+      'cluster.change-refused',
+      'Cannot restore, and nothing was changed: without its HSM, it is unknown which credentials of a seal-wrapped mount were revoked. Repair the HSM, or disable that mount if the HSM is lost for good',
+      { cause },
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-import { equalBytes, hasCode } from '../../lib/index.ts';
+import { equalBytes } from '../../lib/index.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { systemKind } from '../records/record-areas.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
@@ -33,28 +33,18 @@ export class TokenSurvival {
   /**
    * Whether the token under this store key is valid and has unlimited uses. An older record of a token with limited
    * uses would restore those that were already taken.
-   * @throws StrongroomError `seal.sealed`
+   * @throws StrongroomError if a record cannot be decrypted
    */
   survives(key: Uint8Array, nowMs: number): boolean {
-    const location = this.#locationOf(key);
-    const [hash] = location?.path ?? [];
+    const location = this.#records.barrier().openLocation(key);
+    const [hash] = location.path;
     const isToken =
-      location?.kind === systemKind.token &&
+      location.kind === systemKind.token &&
       equalBytes(location.mount, SYSTEM_MOUNT) &&
       hash !== undefined;
     if (!isToken) return false;
     const namespace = this.#namespaces.byUuid(location.namespace);
     if (namespace === undefined) return false;
     return this.#authenticator.findByHash(hash, namespace, nowMs)?.record.usesLeft === 0;
-  }
-
-  #locationOf(key: Uint8Array) {
-    try {
-      return this.#records.barrier().openLocation(key);
-    } catch (error) {
-      // The key of the namespace was destroyed, so none of its records may come back.
-      if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return undefined;
-      throw error;
-    }
   }
 }

@@ -4,6 +4,7 @@ import { CancelSource, invariant, StrongroomError, utf8Bytes } from '../../../sr
 import { KEY } from '../../../src/plugins/engines/transit/keys/key-record.ts';
 import { secretsRestorer } from '../../../src/server/backups/secret-restore/restore-secrets.ts';
 import { plugins } from '../../../src/server/plugins.ts';
+import { damageLast } from '../../harness/damage-last.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const TAMPERED = 'barrier.tampered';
@@ -21,19 +22,6 @@ async function start(): Promise<VaultFixture> {
   for (const type of secrets) await v.call('namespace.mount', { path: type, type });
   for (const type of auth) await v.call('namespace.enableAuth', { path: type, type });
   return v;
-}
-
-/** Puts the records of the last transaction under epoch 2, which the keyring lacks. @param kind only those of it. */
-async function damageLast(v: VaultFixture, kind?: number): Promise<void> {
-  const writes = (v.proposals.at(-1)?.writes ?? []).flatMap((write) => {
-    if (write.kind !== 'put' || write.key[0] !== SEALED_SPACE) return [];
-    if (kind !== undefined && write.key[33] !== kind) return [];
-    const value = Buffer.from(write.value);
-    value.writeUInt32BE(2, 1);
-    // Another nonce, because decoded values are cached by it.
-    return [{ ...write, value: value.fill(0, 5, 13) }];
-  });
-  await v.backend.commit({ reads: [], writes }, new CancelSource());
 }
 
 const found = async (v: VaultFixture, token = v.rootToken) =>

@@ -144,6 +144,11 @@ export class SnapshotKeeper {
       const counters = await survival.counters().catch(() => new Map<string, Uint8Array>());
       const revision = await replacement.finish();
       log.warn({ revision }, 'Restored the snapshot');
+      if (replacement.unreadable > 0) {
+        options.onWarning?.(
+          `Tokens and other credentials that were not restored, because their present records could not be decrypted: ${replacement.unreadable}. Issue new ones, or restore again with --revive-tokens`,
+        );
+      }
       for (const warning of [...undone, ...(await this.#continue(counters))])
         options.onWarning?.(warning);
       return revision;
@@ -230,7 +235,7 @@ export class SnapshotKeeper {
     using view = staged.view();
     if (
       key !== undefined &&
-      survival.survives(key, undefined, clock.wallMs()) &&
+      survival.survives(key, undefined, clock.wallMs()) === true &&
       view.get(key) !== undefined
     ) {
       return;

@@ -63,6 +63,8 @@ export async function storedSpendable(store: Store): Promise<readonly SpendableR
 
 /** Writes the entries of one attempt to restore a snapshot. */
 export class StateReplacement {
+  /** The number of credentials that this attempt has ended, because it could not read whether they were valid. */
+  unreadable = 0;
   readonly #deps: ReplacementDeps;
   readonly #plan: RestorePlan;
 
@@ -124,11 +126,12 @@ export class StateReplacement {
     const typeOf = typeFinder(spendable);
     for await (const keys of keysWithin(store, ranges)) {
       const nowMs = clock.wallMs();
-      const gone = keys.filter(
-        (key) =>
-          stored.get(key) === undefined ||
-          (!wereSpared && !survival.survives(key, typeOf(key), nowMs)),
-      );
+      const gone = keys.filter((key) => {
+        if (stored.get(key) === undefined) return true;
+        const survives = wereSpared || survival.survives(key, typeOf(key), nowMs);
+        if (survives === 'unreadable') this.unreadable++;
+        return survives !== true;
+      });
       if (gone.length > 0) await this.#write(gone.map((key) => ({ kind: 'delete', key })));
     }
     await this.#write([{ kind: 'put', key: systemKey(SPARED_RECORD), value: marker }]);

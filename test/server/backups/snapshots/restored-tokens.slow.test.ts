@@ -17,6 +17,7 @@ import {
   type TransactionResult,
 } from '../../../../src/store/index.ts';
 import type { SpendableRange } from '../../../../src/vault/index.ts';
+import { damageLast } from '../../../harness/damage-last.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { openssl } from '../../../plugins/engines/pki/pki-fixture.ts';
@@ -412,4 +413,46 @@ it('a namespace whose deletion has destroyed only its key does not prevent a res
   await restore(file, { onWarning });
   expect(create).toHaveBeenCalled();
   expect(onWarning).not.toHaveBeenCalled();
+});
+
+describe('a restore over records that cannot be decrypted', () => {
+  const warningsOf = async (file: Uint8Array) => {
+    const warnings: string[] = [];
+    await restore(file, { onWarning: (warning) => warnings.push(warning) });
+    return warnings;
+  };
+  const ONE_ENDED = [expect.stringContaining('could not be decrypted: 1.')];
+
+  it.each(['token', 'policy'])('ends a token whose %s is damaged, and says so', async (damaged) => {
+    const policy = { name: 'own', policy: 'path "a" { capabilities = ["read"] }' };
+    const intact = await made();
+    const token = await made({ policies: ['own'] });
+    if (damaged === 'policy') await fixture.call('policy.put', policy);
+    const file = await saved();
+    await damageLast(fixture);
+    expect(await warningsOf(file)).toEqual(ONE_ENDED);
+    expect(await alive(intact, token)).toEqual([true, false]);
+    await restore(file, { reviveTokens: true });
+    expect(await isAlive(token)).toBe(true);
+  });
+
+  it('does not begin without the HSM of a mount, and finishes if the HSM is lost later', async () => {
+    const role = { mount: 'bank', role: 'web' };
+    await fixture.call('namespace.enableAuth', { path: 'bank', type: 'approle', sealWrap: true });
+    await fixture.call('approle.putRole', role);
+    await fixture.call('approle.createSecretId', role);
+    const file = await saved();
+    const { revision } = fixture.store;
+    fixture.set.hsmAway = true;
+    await expect(restore(file)).rejects.toThrow('nothing was changed');
+    expect(fixture.store.revision).toBe(revision);
+
+    fixture.set.hsmAway = false;
+    writesLeft = 1;
+    await expect(restore(file)).rejects.toThrow('Lost the lead');
+    fixture.set.hsmAway = true;
+    writesLeft = Number.POSITIVE_INFINITY;
+    expect(await warningsOf(file)).toEqual([expect.stringContaining('could not be decrypted')]);
+    expect(await isAlive(fixture.rootToken)).toBe(true);
+  });
 });
