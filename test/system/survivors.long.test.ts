@@ -127,4 +127,14 @@ test('a replica that died before its recovery began stays a replica of the voter
   await replica.start();
   await expectSpread(cluster, 'after', 1, 2);
   expect(await readIdentity(replica.dataDir)).toMatchObject({ kind: 'replica' });
+
+  // Once it has begun to change the disk, the next start completes it.
+  await Promise.all(cluster.nodes.map((node) => node.stop('SIGKILL')));
+  await writeFile(
+    join(replica.dataDir, 'sole-voter.json'),
+    JSON.stringify({ gone: [1], begunAt: 1 }),
+  );
+  await changeKindTo('voter', replica.dataDir, (await readIdentity(replica.dataDir)) as Identity);
+  await replica.start();
+  expect(await insist(() => readAt(cluster, 2), 'n2 serves alone')).toEqual({ value: 'after' });
 });

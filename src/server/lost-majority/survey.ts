@@ -2,7 +2,9 @@ import type { Member } from '../cluster/member.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 
 /** A node whose state may be older than this does not count as following. */
-const FOLLOWING_MS = 3_000;
+export const FOLLOWING_MS = 3_000;
+export const LEADER_IS_ALIVE =
+  'a leader still confirms the state of a reachable node, so the voters are only cut off from here: repair the network';
 
 /** The cluster as this node knows it. */
 export interface KnownCluster {
@@ -124,7 +126,8 @@ function whyNot(
     return `${named(rebuilding)} is rebuilding its state, and its log may have more data: wait for it, or stop it, and it counts as lost`;
   }
   const ahead = survivors.find((candidate) => knowsMore(candidate, own));
-  return ahead && `${named(ahead)} has more data: run this there`;
+  if (ahead !== undefined) return `${named(ahead)} has more data: run this there`;
+  return survivors.some(({ follows }) => follows) ? LEADER_IS_ALIVE : undefined;
 }
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;

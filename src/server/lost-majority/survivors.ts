@@ -1,9 +1,13 @@
-import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, type Clock, StrongroomError, sleep } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Members } from '../cluster/members.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { ControlKey } from './control-key.ts';
-import { type KnownCluster, type Survey, survey } from './survey.ts';
+import { FOLLOWING_MS, type KnownCluster, LEADER_IS_ALIVE, type Survey, survey } from './survey.ts';
+
+/** Longer than for other reports, because the data of a survivor that is overlooked gets replaced. */
+const REPORT_MS = 3_000;
+const MARGIN_MS = 100;
 
 export interface SurvivorsOptions {
   readonly node: number;
@@ -12,7 +16,11 @@ export interface SurvivorsOptions {
   /** Restarts this node as the only voter, soon after the response. */
   readonly becomeSoleVoter: (gone: number[]) => Promise<void>;
   readonly members: Members;
-  readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
+  readonly reports: (
+    signal: Cancellation,
+    timeoutMs: number,
+  ) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
+  readonly clock: Clock;
   readonly log: Logger;
 }
 
@@ -28,9 +36,22 @@ export class Survivors {
 
   /** @throws StrongroomError `auth.permission-denied` */
   async survey(controlKey: string, signal: Cancellation): Promise<Survey> {
-    const { key, cluster, members, reports } = this.#options;
+    const { key, clock } = this.#options;
     key.require(controlKey);
-    return survey(this.node, cluster(), members.all(), await reports(signal));
+    const outdatedAtMs = clock.monotonicMs() + FOLLOWING_MS + MARGIN_MS;
+    const found = await this.#look(signal);
+    if (found.refusal !== LEADER_IS_ALIVE) return found;
+    // The confirmation may be the last one of a leader that was lost just now.
+    await sleep(clock, outdatedAtMs - clock.monotonicMs(), signal);
+    return await this.#look(signal);
+  }
+
+  async #look(signal: Cancellation): Promise<Survey> {
+    const { cluster, members } = this.#options;
+    const reports = await this.#options.reports(signal, REPORT_MS);
+    // Otherwise all nodes would look unreachable.
+    signal.throwIfAborted();
+    return survey(this.node, cluster(), members.all(), reports);
   }
 
   /**

@@ -79,8 +79,9 @@ export async function collectReports(
   own: () => NodeReport,
   query: (node: number, signal: Cancellation) => Promise<NodeReport>,
   signal: Cancellation,
+  timeoutMs = REPORT_MS,
 ): Promise<ReadonlyMap<number, NodeReport | undefined>> {
-  using limit = withTimeout(signal, REPORT_MS);
+  using limit = withTimeout(signal, timeoutMs);
   const self = foundation.identity.node;
   const queries = foundation.members.all().map(async ({ node }) => {
     if (node === self) return [node, own()] as const;

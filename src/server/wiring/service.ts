@@ -171,8 +171,14 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   // The check is started early, so that the other nodes can answer while the rest of the start runs.
   const removal = retireIfRemoved(foundation, exchange, new CancelSource());
   removal.catch(() => undefined);
-  const reports = (signal: Cancellation) =>
-    collectReports(foundation, report, (node, limit) => exchange.calls.report(node, limit), signal);
+  const reports = (signal: Cancellation, timeoutMs?: number) =>
+    collectReports(
+      foundation,
+      report,
+      (node, limit) => exchange.calls.report(node, limit),
+      signal,
+      timeoutMs,
+    );
   const allowFormat = (feature: Feature, signal: Cancellation): Promise<void> =>
     prepareFormat({ records, reports }, feature, signal);
   const controlKey = await ControlKey.make(config.dataDir, random);

@@ -30,6 +30,7 @@ export function openSurvivors(
       clock.after(ANSWERED_MS, () => end(new PlannedRestart('it continues as the only voter')));
     },
     members,
+    clock,
     log,
   });
 }

@@ -2,12 +2,13 @@ import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../../src/raft/index.ts';
 import type { Member } from '../../../src/server/cluster/member.ts';
 import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
-import { survey } from '../../../src/server/lost-majority/survey.ts';
+import { LEADER_IS_ALIVE, survey } from '../../../src/server/lost-majority/survey.ts';
 
 interface Answer {
   readonly role?: string;
   readonly term?: number;
   readonly index: number;
+  readonly lagMs?: number;
 }
 
 /** The result of node `self`'s survey. `answers` are by node, and all others are silent. */
@@ -22,16 +23,19 @@ function look(
     return { node: Number(node), kind, ...names, ...more };
   });
   const reports = new Map(
-    Object.entries(answers).map(([node, { role = 'follower', term = 3, index }]) => [
-      Number(node),
-      {
-        role,
-        node: Number(node),
-        applied: index,
-        seal: {},
-        details: { logTerm: term, logIndex: index },
-      },
-    ]),
+    Object.entries(answers).map(
+      ([node, { role = 'follower', term = 3, index, lagMs = 60_000 }]) => [
+        Number(node),
+        {
+          role,
+          node: Number(node),
+          applied: index,
+          lagMs,
+          seal: {},
+          details: { logTerm: term, logIndex: index },
+        },
+      ],
+    ),
   ) as unknown as ReadonlyMap<number, NodeReport>;
   const voters = members.filter(({ kind }) => kind === 'voter').map(({ node }) => node as NodeId);
   return survey(self, { voters, firstRevision: 0 }, members, reports);
@@ -49,6 +53,11 @@ describe('the other voters may be written off by', () => {
       [2, false],
       [3, true],
     ]);
+  });
+
+  test('nobody while a leader that is out of reach still confirms a survivor', () => {
+    const found = look(3, three, { 3: { index: 9 }, 4: { index: 9, lagMs: 200 } });
+    expect(found.refusal).toBe(LEADER_IS_ALIVE);
   });
 
   test('nobody while there is a leader, or a majority that will have one', () => {

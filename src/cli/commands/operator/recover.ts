@@ -111,7 +111,7 @@ async function surveyWithLeader(cli: Cli, before: Survey): Promise<Survey> {
   }
   throw new StrongroomError(
     'raft.no-leader',
-    'The recovery was recorded, but the node has not come back as the leader: see its log. If it has no leader after its next start, run this again',
+    'The recovery was recorded, but the node has not come back as the leader: see its log. Its next start may complete the recovery; if not, run this again. If the lost voters return first, empty its data directory instead of starting it',
     { cause },
   );
 }
