@@ -16,7 +16,7 @@ type Config = Pick<NodeConfig, 'dataDir' | 'join'>;
 
 /** What belongs to one member. The audit log is not among it, so it is still forwarded and rotated. */
 const OF_MEMBER =
-  /^(?:tls|log|sidecar|founded|state(?:\.damaged.*|\.superseded)?|(?:identity|contacts|rebuild|sole-voter)\.json)$/;
+  /^(?:tls|log|sidecar|founded|state(?:\.damaged.*|\.superseded)?|(?:identity|contacts|rebuild|recovery-notice|sole-voter)\.json)$/;
 
 export const removedFolder = (dataDir: string): string => join(dataDir, 'removed');
 const instanceFile = (dataDir: string) => join(dataDir, 'instance');

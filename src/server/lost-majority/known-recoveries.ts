@@ -7,6 +7,7 @@ import { memberSchema } from '../cluster/member.ts';
 import type { Members } from '../cluster/members.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import { isSignedByCa, signAsCa } from './ca-signature.ts';
+import type { NoticeFile } from './notice-file.ts';
 import {
   firstRevisionOf,
   RECOVERIES_RECORD,
@@ -30,12 +31,13 @@ export interface SignedNotice {
 }
 
 interface KnownRecoveriesDeps {
-  readonly identity: Pick<Identity, 'clusterId' | 'node'>;
+  readonly identity: Pick<Identity, 'clusterId' | 'node' | 'kind'>;
   readonly store: Pick<Store, 'revision'>;
   readonly records: Pick<SystemRecords, 'get' | 'onChange'>;
   readonly members: Pick<Members, 'all' | 'override'>;
   /** The CAs that this node trusts, in PEM. */
   readonly trusted: () => string;
+  readonly file: Pick<NoticeFile, 'read' | 'write'>;
   readonly log: Logger;
 }
 
@@ -60,8 +62,18 @@ export class KnownRecoveries {
       this.#stored = read();
       if (!this.isPending || deps.store.revision < this.firstRevision) return;
       this.#notice = undefined;
+      deps.file.write(undefined);
       deps.members.override(undefined);
     });
+  }
+
+  /** Takes up the notice that a replica had before its restart. */
+  async resume(): Promise<void> {
+    const { file, identity } = this.#deps;
+    const signed = await file.read();
+    if (signed === undefined) return;
+    if (identity.kind === 'replica') this.receive(signed);
+    if (!this.isPending) file.write(undefined);
   }
 
   get all(): Recoveries {
@@ -110,6 +122,7 @@ export class KnownRecoveries {
       log.warn({ on }, 'The cluster was recovered on another node; this node fetches its state');
     }
     this.#notice = notice;
+    this.#deps.file.write({ notice: text, signature });
     members.override(notice.members);
     for (const listener of this.#listeners) listener();
   }

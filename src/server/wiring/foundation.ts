@@ -29,6 +29,7 @@ import { openRebuildResponder } from '../integrity/rebuild-responder.ts';
 import type { AskPin } from '../keys/slots.ts';
 import { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 import { NoticeExchange } from '../lost-majority/notice-exchange.ts';
+import { NoticeFile } from '../lost-majority/notice-file.ts';
 import { restartPastFork } from '../lost-majority/restart-past-fork.ts';
 import type { Tracing } from '../monitoring/tracing.ts';
 import type { Participation } from '../participation/participation.ts';
@@ -155,7 +156,9 @@ export async function openFoundation(
   const probes = closers.own('probes', new ReachabilityProbes({ clock, lookup: sharedLookup }));
   const keys = closers.own('proof of the keys', new KeyProof());
   const trusted = () => peers.tls().caPem;
-  const recoveries = new KnownRecoveries({ identity, store, records, members, trusted, log });
+  const file = closers.own('recovery notice', new NoticeFile(dataDir, log));
+  const recoveries = new KnownRecoveries({ identity, store, records, members, trusted, file, log });
+  await recoveries.resume();
   const parts = {
     ...platform,
     store,

@@ -5,12 +5,14 @@ import { createClusterCa } from '../../../src/server/certificates/index.ts';
 import type { Member } from '../../../src/server/cluster/member.ts';
 import { encodeJson } from '../../../src/server/cluster/peer-request.ts';
 import { KnownRecoveries } from '../../../src/server/lost-majority/known-recoveries.ts';
+import { NoticeFile } from '../../../src/server/lost-majority/notice-file.ts';
 import {
   forkBefore,
   jumpFrom,
   type Recoveries,
 } from '../../../src/server/lost-majority/recoveries.ts';
 import type { Revision } from '../../../src/store/index.ts';
+import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const clusterId = '0f'.repeat(16);
 const newCa = (seed: number) =>
@@ -28,11 +30,18 @@ const member: Member = {
   ...addresses,
 };
 
+const noFile = { read: async () => undefined, write() {} };
+
 /** A node whose state has these recoveries. */
-function nodeWith(stored: Recoveries, node = member.node): KnownRecoveries {
+function nodeWith(
+  stored: Recoveries,
+  node = member.node,
+  file: Pick<NoticeFile, 'read' | 'write'> = noFile,
+): KnownRecoveries {
   const revision = (stored.at(-1)?.firstRevision ?? 75) as Revision;
   return new KnownRecoveries({
-    identity: { clusterId, node },
+    identity: { clusterId, node, kind: 'replica' },
+    file,
     store: { revision },
     records: { get: () => ({ value: encodeJson(stored), revision }), onChange: () => () => {} },
     members: { all: () => [member], override() {} },
@@ -74,4 +83,19 @@ test('exactly the revisions between a fork and its jump are lost', () => {
   expect(lost).toEqual([71, 1e9 - 1, 1e9 + 6]);
   expect([70, 1e9 - 1, 1e9].map((revision) => jumpFrom(revision, 1))).toEqual([1e9, 2e9, 2e9]);
   expect(jumpFrom(70, 3)).toBe(3e9);
+});
+
+test('a replica retains a notice over restarts, until its state has the recovery', async () => {
+  const folder = temporaryFolder();
+  const start = async (stored: Recoveries, notice?: ReturnType<typeof noticeOf>) => {
+    await using file = new NoticeFile(folder, quietLogger);
+    const replica = nodeWith(stored, member.node, file);
+    await replica.resume();
+    if (notice !== undefined) replica.receive(notice);
+    return replica;
+  };
+  await start([], noticeOf(first));
+  expect((await start([])).firstRevision).toBe(first.firstRevision);
+  expect((await start([first])).isPending).toBe(false);
+  expect(await new NoticeFile(folder, quietLogger).read()).toBeUndefined();
 });
