@@ -81,7 +81,8 @@ const quickToLoad = {
       sideEffects: false,
     }));
     onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
-      contents: `module.exports = $require(${JSON.stringify(path)});`,
+      // esbuild would copy a module's own members for each file that imports it.
+      contents: `module.exports = Object.create($require(${JSON.stringify(path)}));`,
     }));
   },
 };

@@ -73,13 +73,13 @@ function tableSource(methods) {
 import { strongroom } from './api.js';
 class Method {
   #row;
+  #path;
   #request;
   #response;
   constructor(row) {
     this.operation = row[0];
     this.repeat = row[1];
     this.kind = row[4] || 'unary';
-    this.path = '/${PACKAGE.slice(1)}' + this.#name('Service/');
     this.#row = row;
   }
   #name(between) {
@@ -87,6 +87,7 @@ class Method {
     const dot = name.indexOf('.');
     return name[0].toUpperCase() + name.slice(1, dot) + between + name[dot + 1].toUpperCase() + name.slice(dot + 2);
   }
+  get path() { return (this.#path ??= '/${PACKAGE.slice(1)}' + this.#name('Service/')); }
   get request() { return (this.#request ??= strongroom.v1[this.#row[2] || this.#name('') + 'Request']); }
   get response() { return (this.#response ??= strongroom.v1[this.#row[3] || this.#name('') + 'Response']); }
 }

@@ -15,6 +15,7 @@ const common: ChannelOptions = {
   'grpc.max_reconnect_backoff_ms': 1_000,
   // gRPC's own retries are off, because a safe retry needs the request id and the other nodes.
   'grpc.enable_retries': 0,
+  'grpc.enable_channelz': 0,
 };
 
 /** Opens a channel to one node, with TLS 1.3 or, if the user chose it explicitly, in plain text. */
