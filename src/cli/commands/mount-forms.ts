@@ -5,7 +5,7 @@ import { trimSlashes } from '../input/secret-path.ts';
 import { required } from '../vault-compat/failures.ts';
 import { printed, type VaultFlags } from '../vault-compat/flags.ts';
 import { type VaultCall, vaultForm } from '../vault-compat/form.ts';
-import { goDuration } from '../vault-compat/printer.ts';
+import { formatSeconds } from '../vault-compat/printer.ts';
 
 const settingFlags = {
   description: flag.text('a human-readable description'),
@@ -66,7 +66,7 @@ export function mountForms(group: 'secrets' | 'auth') {
         const entries = Object.entries(required(data)).sort(([a], [b]) => (a < b ? -1 : 1));
         const isDetailed = c.options.flag('detailed');
         const rows = entries.map(([path, { type, accessor, description, uuid, config }]) => {
-          const more = isDetailed ? [uuid, goDuration(config?.default_lease_ttl ?? 0)] : [];
+          const more = isDetailed ? [uuid, formatSeconds(config?.default_lease_ttl ?? 0)] : [];
           return [path, type, accessor, description || 'n/a', ...more];
         });
         const more = isDetailed ? ['UUID', 'Default TTL'] : [];

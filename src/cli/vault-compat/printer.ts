@@ -54,9 +54,9 @@ export class Printer {
     // In JSON and YAML, the warnings are part of the document.
     if (this.isTable) this.warn(response.warnings);
     const { auth, wrap_info, lease_duration: seconds = 0 } = response;
-    const refresh = seconds > 0 ? { refresh_interval: goDuration(seconds) } : {};
+    const refresh = seconds > 0 ? { refresh_interval: formatSeconds(seconds) } : {};
     const rows = {
-      ...(leaseFields(response, goDuration) ?? refresh),
+      ...(leaseFields(response, formatSeconds) ?? refresh),
       ...(auth ? quoted(fields) : wrap_info ? fields : sorted(fields)),
     };
     await this.print(withoutEmpty(response), () =>
@@ -128,14 +128,14 @@ export function keyValues(entries: Payload): string {
     const value = plainNumber(input);
     return [
       name,
-      DURATION.test(name) && typeof value === 'number' ? goDuration(value) : goText(input),
+      DURATION.test(name) && typeof value === 'number' ? formatSeconds(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
 }
 
 /** Fields in which `vault` prints a number of seconds as a duration. */
-const DURATION = /^(?:.+_)?(?:ttl|period|goDuration)$|^(?:lease|ttl)_max$/;
+const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
 function goText(input: unknown): string {
@@ -154,14 +154,14 @@ function inner(value: unknown): string {
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */
 export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payload {
-  if (wrap) return wrappingFields(wrap, goDuration);
+  if (wrap) return wrappingFields(wrap, formatSeconds);
   if (!auth) return data ?? {};
   if (auth.mfa_requirement) return factorsOf(auth.mfa_requirement);
   const meta = Object.entries(auth.metadata ?? {});
   return {
     token: auth.client_token,
     token_accessor: auth.accessor,
-    token_duration: auth.lease_duration === 0 ? '∞' : goDuration(auth.lease_duration ?? 0),
+    token_duration: auth.lease_duration === 0 ? '∞' : formatSeconds(auth.lease_duration ?? 0),
     token_renewable: auth.renewable,
     token_policies: auth.token_policies ?? auth.policies,
     identity_policies: auth.identity_policies ?? [],
@@ -199,7 +199,7 @@ function withoutEmpty(response: http.Envelope): Payload {
 }
 
 /** Formats seconds like `vault`: "768h", "1h30m", "45s". */
-export function goDuration(seconds: number): string {
+export function formatSeconds(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 3600), 'h'],
     [Math.floor((seconds % 3600) / 60), 'm'],
