@@ -71,8 +71,8 @@ async function untilDone<T>(step: () => Promise<T>, signal: AbortSignal | undefi
     try {
       return await step();
     } catch (error) {
-      const mayPass = error instanceof StrongroomError && error.traits.retry !== 'never';
-      if (!mayPass && !hasCode(error, 'cluster.change-refused')) throw error;
+      const isRetryable = error instanceof StrongroomError && error.traits.retry !== 'never';
+      if (!isRetryable && !hasCode(error, 'cluster.change-refused')) throw error;
       if (signal?.aborted === true || systemClock.monotonicMs() >= deadlineMs) throw error;
       await sleep(systemClock, RETRY_MS, signal);
     }

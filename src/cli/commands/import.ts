@@ -77,7 +77,7 @@ async function importFromVault(cli: Cli): Promise<number> {
   if (isPlan && isProof) throw usageError('Choose one of --plan and --verify');
   const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('at-once')];
   if (perSecondMax === 0 || atOnceMax === 0)
-    throw usageError('Cannot use 0: --rate and --at-once must be at least 1');
+    throw usageError('--rate and --at-once must be at least 1');
   const { namespace, ...target } = resolveTarget(io, options);
   const [{ importVault }, { VaultHttp }] = await Promise.all([
     import('../migration/index.ts'),

@@ -15,7 +15,7 @@ export interface PledgeSharingOptions {
 }
 
 /**
- * Voters acknowledge entries only to their leader. So the leader sends every voter the promises of the others, and its
+ * Voters acknowledge entries only to their leader. So the leader sends every voter the pledges of the others, and its
  * own. If the leader is lost, the remaining voters can remind one whose disk was rolled back.
  */
 export class PledgeSharing {

@@ -127,7 +127,7 @@ export class StoreClient implements Disposable {
         return await attempt();
       } catch (error) {
         signal.throwIfAborted();
-        if (tries < TRIES_MAX && mayPass(error)) {
+        if (tries < TRIES_MAX && isRetryable(error)) {
           await sleep(waitingClock, backoffMs(PAUSE, tries), signal);
           continue;
         }
@@ -206,8 +206,8 @@ export function escapedXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;');
 }
 
-function mayPass(error: unknown): boolean {
-  if (error instanceof Refused) return error.mayPass;
+function isRetryable(error: unknown): boolean {
+  if (error instanceof Refused) return error.isRetryable;
   return !(error instanceof StrongroomError) || error.code === 'account.server-unreachable';
 }
 

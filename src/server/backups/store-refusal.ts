@@ -52,7 +52,7 @@ export class Refused extends Error {
   }
 
   /** Whether the same request may succeed in a moment. */
-  get mayPass(): boolean {
+  get isRetryable(): boolean {
     return PASSING.has(this.status) || PASSING_CODES.has(this.code);
   }
 }

@@ -61,7 +61,9 @@ function login(outside: Reach): Operation {
       async renew(c, { meta, subject, policies }) {
         const { policies: tokenPolicies, alias, groups } = await grantFor(c, subject, outside);
         if (alias.name !== meta['username'])
-          throw wrongCredentials('The user has another name now');
+          throw wrongCredentials(
+            'Cannot renew the token, because the GitHub user was renamed: log in again',
+          );
         requireSamePolicies({ tokenPolicies }, policies);
         return { alias, groups };
       },
