@@ -55,12 +55,8 @@ test.runIf(softHsmInstalled)(
   },
 );
 
-// npm builds it, which takes too long for every run of CI.
-test.runIf(softHsmInstalled && process.env['STRONGROOM_TEST_RELEASE'])(
-  'the package from a git URL runs a node with an HSM',
-  async () => {
-    using hsm = new SoftHsm();
-    const { options } = await install(`git+file://${resolve('.')}`, hsm);
-    expect(await expectServing(options)).not.toContain('LevelDB');
-  },
-);
+test.runIf(softHsmInstalled)('the package from a git URL runs a node with an HSM', async () => {
+  using hsm = new SoftHsm();
+  const { options } = await install(`git+file://${resolve('.')}`, hsm);
+  expect(await expectServing(options)).not.toContain('LevelDB');
+});
