@@ -180,8 +180,8 @@ function namespaceItem(
     data && { custom_metadata: data.custom_metadata };
   return {
     path,
-    there: async () => shaped(await source.read(path)),
-    here: async () => shaped(await settings.read(path)),
+    readSource: async () => shaped(await source.read(path)),
+    readTarget: async () => shaped(await settings.read(path)),
     write: async (metadata) => void (await settings.write(path, metadata)),
   };
 }
@@ -217,7 +217,7 @@ async function verifyItems(move: Move, set: ItemSet, digests: Digests): Promise<
 }
 
 async function differenceOf(item: SettingsItem, proof: Comparison): Promise<string | undefined> {
-  const [there, here] = [await item.there(), await item.here()];
+  const [there, here] = [await item.readSource(), await item.readTarget()];
   if (there === undefined) return undefined;
   const inTarget = here && textOfSettings(sameFields(there, here));
   if (proof.add(item.path, textOfSettings(there), inTarget)) return undefined;

@@ -23,8 +23,8 @@ export function transitKey(run: VaultExport, at: string, name: string): ExportIt
   });
   return {
     path,
-    there: async () => shaped(await namespace.listed(path)),
-    here: () => settings.read(path).then((key) => key && shaped(key)),
+    readSource: async () => shaped(await namespace.listed(path)),
+    readTarget: () => settings.read(path).then((key) => key && shaped(key)),
     async write(key, isNew) {
       const backup = required(await namespace.transitKey(at, name, key));
       await settings.write(`${at}/restore/${name}`, { ...backup, force: !isNew });
@@ -32,11 +32,11 @@ export function transitKey(run: VaultExport, at: string, name: string): ExportIt
     async hasSameKey() {
       const input = Buffer.from('strongroom export');
       try {
-        const ours = await namespace.calls.call('transit.hmac', { mount: at, name, input });
-        const theirs = await settings.write(`${at}/hmac/${name}`, {
+        const inSource = await namespace.calls.call('transit.hmac', { mount: at, name, input });
+        const inTarget = await settings.write(`${at}/hmac/${name}`, {
           input: input.toString('base64'),
         });
-        return ours.hmac === theirs['hmac'];
+        return inSource.hmac === inTarget['hmac'];
       } catch (error) {
         if (!isItemFailure(error)) throw error;
         namespace.remark(path, `only its settings and versions were compared: ${error.message}`);
@@ -53,16 +53,16 @@ export function totpKey(run: VaultExport, at: string, name: string): ExportItem 
     (await vault.read(`${at}/code/${name}`))?.['code'];
   return {
     path,
-    there: async () => picked(await namespace.listed(path), TOTP),
-    here: () => settings.read(path),
+    readSource: async () => picked(await namespace.listed(path), TOTP),
+    readTarget: () => settings.read(path),
     async write(key) {
       const seed = required(await namespace.protectedPart(at, `keys/${name}`));
       await settings.write(path, { ...key, ...seed });
     },
     async hasSameKey() {
       // Ours is read twice, because the period may end in between.
-      const [before, theirs] = [await codeIn(run.source), await codeIn(settings)];
-      return theirs === before || theirs === (await codeIn(run.source));
+      const [before, inTarget] = [await codeIn(run.source), await codeIn(settings)];
+      return inTarget === before || inTarget === (await codeIn(run.source));
     },
   };
 }
@@ -72,7 +72,7 @@ export class Issuers {
   readonly #run: VaultExport;
   readonly #at: string;
   readonly #isSsh: boolean;
-  /** The ids in the other vault, by ours. */
+  /** The ids in the other vault, by those in the source. */
   readonly ids = new Map<string, string>();
 
   constructor(run: VaultExport, at: string, type: string) {
@@ -86,8 +86,8 @@ export class Issuers {
     const read = () => this.#run.namespace.listed(path);
     return {
       path,
-      there: async () => this.#shaped(await read()),
-      here: async () => {
+      readSource: async () => this.#shaped(await read()),
+      readTarget: async () => {
         const found = await this.#find(await read());
         if (found !== undefined) this.ids.set(id, String(found['issuer_id']));
         return found && this.#shaped(found);
@@ -104,11 +104,11 @@ export class Issuers {
     return {
       path,
       partOf: `sys/mounts/${this.#at}`,
-      there: async () => {
+      readSource: async () => {
         const id = this.ids.get(String((await source.read(path))?.['default']));
         return id === undefined ? undefined : { default: id };
       },
-      async here() {
+      async readTarget() {
         const found = await settings.read(path);
         return text(found?.['default']) === '' ? undefined : found;
       },
@@ -122,8 +122,8 @@ export class Issuers {
     const path = `${this.#at}/cert/${serial}`;
     return {
       path,
-      there: () => Promise.resolve({ revoked: true }),
-      here: async () =>
+      readSource: () => Promise.resolve({ revoked: true }),
+      readTarget: async () =>
         Number((await settings.read(path))?.['revocation_time']) > 0
           ? { revoked: true }
           : undefined,
@@ -146,11 +146,11 @@ export class Issuers {
     return { ...picked(issuer, ISSUER), usage, has_key: text(issuer['key_id']) !== '' };
   }
 
-  async #find(ours: Payload): Promise<Payload | undefined> {
+  async #find(inSource: Payload): Promise<Payload | undefined> {
     const { settings } = this.#run;
-    for (const id of await this.#run.namesThere(`${this.#at}/issuers`)) {
+    for (const id of await this.#run.listTarget(`${this.#at}/issuers`)) {
       const issuer = await settings.read(`${this.#at}/issuer/${id}`);
-      if (issuer && this.#publicPart(issuer) === this.#publicPart(ours)) return issuer;
+      if (issuer && this.#publicPart(issuer) === this.#publicPart(inSource)) return issuer;
     }
     return undefined;
   }

@@ -4,8 +4,8 @@ import type { ItemSet, SettingsItem, Sides } from '../settings/settings-item.ts'
 import type { Became, ExportedNamespace } from './exported-namespace.ts';
 
 /**
- * An export of one namespace into another vault. It reuses the items of the import, so `source` and `there()` are this
- * cluster, and `settings` and `here()` are the other vault.
+ * An export of one namespace into another vault. It reuses the items of the import. The source is this cluster,
+ * and the target (`settings`) is the other vault.
  */
 export interface VaultExport extends Sides {
   readonly namespace: ExportedNamespace;
@@ -16,9 +16,9 @@ export interface VaultExport extends Sides {
   /** Deletes a path of the other vault. */
   remove(path: string): Promise<void>;
   /** Reads a version of a secret in the other vault. */
-  versionThere(path: string, version: number): Promise<unknown>;
+  readTargetVersion(path: string, version: number): Promise<unknown>;
   /** Lists a path of the other vault. */
-  namesThere(path: string): Promise<readonly string[]>;
+  listTarget(path: string): Promise<readonly string[]>;
 }
 
 export interface ExportItem extends SettingsItem {
@@ -41,25 +41,29 @@ export function putSet(run: VaultExport, set: ItemSet): Promise<void> {
 async function putItem(run: VaultExport, item: ExportItem): Promise<Became | undefined> {
   const { namespace, created } = run;
   const { path, partOf = '' } = item;
-  const ours = await item.there();
-  if (ours === undefined) return undefined;
-  if (item.isUnreadable === true) return await putUnreadable(run, item, ours);
-  const theirs = await item.here();
-  const difference = await differenceOf(item, ours, theirs);
+  const inSource = await item.readSource();
+  if (inSource === undefined) return undefined;
+  if (item.isUnreadable === true) return await putUnreadable(run, item, inSource);
+  const inTarget = await item.readTarget();
+  const difference = await differenceOf(item, inSource, inTarget);
   const isForced = item.isWriteOnly === true && run.overwrites && !run.isVerifying;
   if (difference === undefined && !isForced) return 'same';
   if (run.isVerifying) return namespace.fault(path, difference ?? '');
-  if (theirs !== undefined && !run.overwrites && !created.has(partOf))
+  if (inTarget !== undefined && !run.overwrites && !created.has(partOf))
     return namespace.fault(path, difference ?? '', CONFLICT);
-  await item.write(ours, theirs === undefined);
-  if (theirs === undefined) created.add(path);
-  const left = await differenceOf(item, ours, await item.here());
+  await item.write(inSource, inTarget === undefined);
+  if (inTarget === undefined) created.add(path);
+  const left = await differenceOf(item, inSource, await item.readTarget());
   return left === undefined ? 'brought' : namespace.fault(path, `it was written, but ${left}`);
 }
 
-async function putUnreadable(run: VaultExport, item: ExportItem, ours: Payload): Promise<Became> {
+async function putUnreadable(
+  run: VaultExport,
+  item: ExportItem,
+  inSource: Payload,
+): Promise<Became> {
   if (run.overwrites || run.created.has(item.partOf ?? '')) {
-    await item.write(ours, true);
+    await item.write(inSource, true);
     return 'brought';
   }
   run.namespace.remark(
@@ -69,9 +73,9 @@ async function putUnreadable(run: VaultExport, item: ExportItem, ours: Payload):
   return 'left';
 }
 
-async function differenceOf(item: ExportItem, ours: Payload, theirs: Payload | undefined) {
-  if (theirs === undefined) return 'it is missing there';
-  const fields = differingFields(ours, theirs);
+async function differenceOf(item: ExportItem, inSource: Payload, inTarget: Payload | undefined) {
+  if (inTarget === undefined) return 'it is missing there';
+  const fields = differingFields(inSource, inTarget);
   if (fields.length > 0) return `it is different there (${fields.join(', ')})`;
   return (await item.hasSameKey?.()) === false ? 'it has another key there' : undefined;
 }

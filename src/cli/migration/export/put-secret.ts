@@ -9,12 +9,13 @@ import { CONFLICT, type VaultExport } from './put-item.ts';
 /** Copies or verifies a secret without versions. */
 export async function putPlain(run: VaultExport, path: string): Promise<Became> {
   const { namespace, settings } = run;
-  const [ours, theirs] = [await namespace.listed(path), await settings.read(path)];
-  if (canonical(ours) === canonical(theirs)) return 'same';
+  const inSource = await namespace.listed(path);
+  const inTarget = await settings.read(path);
+  if (canonical(inSource) === canonical(inTarget)) return 'same';
   if (run.isVerifying)
-    return namespace.fault(path, theirs === undefined ? 'it is missing there' : DIFFERENT);
-  if (theirs !== undefined && !run.overwrites) return namespace.fault(path, DIFFERENT, CONFLICT);
-  await settings.write(path, ours);
+    return namespace.fault(path, inTarget === undefined ? 'it is missing there' : DIFFERENT);
+  if (inTarget !== undefined && !run.overwrites) return namespace.fault(path, DIFFERENT, CONFLICT);
+  await settings.write(path, inSource);
   return 'brought';
 }
 
@@ -22,29 +23,32 @@ const DIFFERENT = 'its value is different there';
 
 /**
  * Copies or verifies a secret with its versions, which keep their numbers. Vault's API can only append, so a version
- * that can't be read here is written empty and destroyed. A history that is a beginning of ours is continued.
+ * that can't be read here is written empty and destroyed. A history that is a beginning of the source's is continued.
  */
 export async function putVersioned(run: VaultExport, mount: string, name: string): Promise<Became> {
   const { namespace, settings } = run;
   const at = (part: string) => `${mount}/${part}/${name}`;
   const metadata = await namespace.listed<http.KvMetadata>(at('metadata'));
-  const ours = historyOf(metadata);
-  let theirs = await settings.read<http.KvMetadata>(at('metadata'));
-  const wanted = new Set(readableIn(ours));
-  const found = await compare(run, mount, name, ours, historyOf(theirs ?? {}));
+  const inSource = historyOf(metadata);
+  let inTarget = await settings.read<http.KvMetadata>(at('metadata'));
+  const wanted = new Set(readableIn(inSource));
+  const found = await compare(run, mount, name, inSource, historyOf(inTarget ?? {}));
   if (found.conflict !== undefined) {
     if (run.isVerifying || !run.overwrites)
       return namespace.fault(`${mount}/${name}`, found.conflict, CONFLICT);
     await run.remove(at('metadata'));
-    [theirs, found.surplus, found.empty] = [undefined, [], []];
+    inTarget = undefined;
+    found.surplus = [];
+    found.empty = [];
   }
-  const [last, next] = [lastOf(ours), lastOf(historyOf(theirs ?? {})) + 1];
-  const isSameSettings = theirs && differingFields(settingsOf(metadata), theirs).length === 0;
+  const last = lastOf(inSource);
+  const next = lastOf(historyOf(inTarget ?? {})) + 1;
+  const isSameSettings = inTarget && differingFields(settingsOf(metadata), inTarget).length === 0;
   const obsolete = found.surplus.length + found.empty.length;
   if (isSameSettings && next > last && obsolete === 0) return 'same';
   if (run.isVerifying) {
     const why = next <= last ? `its version ${last} is missing there` : 'its metadata differ';
-    return namespace.fault(`${mount}/${name}`, theirs ? why : 'it is missing there');
+    return namespace.fault(`${mount}/${name}`, inTarget ? why : 'it is missing there');
   }
   const values = [...wanted].filter((version) => version >= next);
   // The newest value is read first, so that a secret that may not be read leaves no trace there.
@@ -57,14 +61,14 @@ export async function putVersioned(run: VaultExport, mount: string, name: string
   }
   if (found.empty.length > 0) await settings.write(at('destroy'), { versions: found.empty });
   if (found.surplus.length > 0) await settings.write(at('delete'), { versions: found.surplus });
-  for (const { version, destroyed } of ours.versions)
+  for (const { version, destroyed } of inSource.versions)
     if (version >= next && !destroyed && !wanted.has(version))
       namespace.remark(`${mount}/${name}`, `not exported: the deleted version ${version}`);
   return 'brought';
 }
 
 interface Comparison {
-  /** Why the other vault's history is not a beginning of ours. */
+  /** Why the other vault's history is not a beginning of the source's. */
   conflict?: string;
   /** Versions that are readable only there: real ones, and empty ones of an interrupted export. */
   surplus: number[];
@@ -75,17 +79,18 @@ async function compare(
   run: VaultExport,
   mount: string,
   name: string,
-  ours: History,
-  theirs: History,
+  inSource: History,
+  inTarget: History,
 ): Promise<Comparison> {
   const found: Comparison = { surplus: [], empty: [] };
   const conflict = (why: string) => ({ ...found, conflict: why });
-  if (lastOf(theirs) > lastOf(ours)) return conflict('it has newer versions there');
-  const [wanted, present] = [readableIn(ours), readableIn(theirs)];
-  const lost = wanted.find((version) => version <= lastOf(theirs) && !present.includes(version));
+  if (lastOf(inTarget) > lastOf(inSource)) return conflict('it has newer versions there');
+  const wanted = readableIn(inSource);
+  const present = readableIn(inTarget);
+  const lost = wanted.find((version) => version <= lastOf(inTarget) && !present.includes(version));
   if (lost !== undefined) return conflict(`its version ${lost} is deleted there`);
   for (const version of present) {
-    const value = await run.versionThere(`${mount}/data/${name}`, version);
+    const value = await run.readTargetVersion(`${mount}/data/${name}`, version);
     if (!wanted.includes(version))
       found[canonical(value) === '{}' ? 'empty' : 'surplus'].push(version);
     else if (canonical(value) !== canonical(await run.namespace.version(mount, name, version)))
@@ -94,7 +99,7 @@ async function compare(
   const isRelated = found.surplus.length + found.empty.length < present.length;
   if (found.surplus.length > 0 && !isRelated) return conflict('it has other versions there');
   // Versions that this vault no longer keeps are left to the limit of the other one.
-  const oldest = ours.versions[0]?.version ?? 0;
+  const oldest = inSource.versions[0]?.version ?? 0;
   return { ...found, surplus: found.surplus.filter((version) => version >= oldest) };
 }
 

@@ -10,7 +10,7 @@ import { type ExportItem, putSet, type VaultExport } from './put-item.ts';
 /** The lifetime of tokens in a vault in which nobody has changed it. */
 const LIFETIME_S = 768 * 3600;
 
-/** Copies roles and configurations. @param issuers the ids of issuers in the other vault, by ours. */
+/** Copies roles and configurations. @param issuers the ids of issuers in the other vault, by those in the source. */
 export function putCollection(
   run: VaultExport,
   mount: Mount,
@@ -27,15 +27,15 @@ export function putCollection(
       ...(partOf === undefined ? {} : { partOf }),
       isWriteOnly: hasPart && namespace.options.consent !== undefined,
       isUnreadable: mount.type === 'rabbitmq' && hasPart,
-      async there() {
+      async readSource() {
         // This quota is built in, and protects only this product.
         if (path === 'sys/quotas/lease-count/default') return undefined;
-        const data = await item.there();
+        const data = await item.readSource();
         if (data === undefined && name !== '') await namespace.listed(path);
         const issuer = issuers.get(String(data?.['issuer_ref']));
         return data && withoutImplied({ ...data, ...(issuer && { issuer_ref: issuer }) });
       },
-      here: () => item.here(),
+      readTarget: () => item.readTarget(),
       async write(wanted, isNew) {
         const part = hasPart ? await secretOf(run, mount, collection, item, name) : {};
         const first = isNew && !('password_hash' in part) ? collection.first?.() : undefined;
@@ -66,11 +66,11 @@ export function defaultPolicy({ source, settings }: VaultExport, accessors: Acce
   const changed = (data: Payload | undefined) => (data?.['version'] === 1 ? undefined : data);
   return {
     path,
-    async there() {
+    async readSource() {
       const data = changed(await source.read(path));
       return data && { policy: accessors.translated(String(data['policy'])) };
     },
-    here: async () => changed(await settings.read(path)),
+    readTarget: async () => changed(await settings.read(path)),
     write: async (policy) => void (await settings.write(path, policy)),
   };
 }
@@ -84,8 +84,8 @@ export function tokenLifetimes({ source, settings }: VaultExport): ExportItem {
       : { default_lease_ttl, max_lease_ttl };
   return {
     path,
-    there: async () => changed(await source.read(path)),
-    here: async () => changed(await settings.read(path)),
+    readSource: async () => changed(await source.read(path)),
+    readTarget: async () => changed(await settings.read(path)),
     write: async (lifetimes) => void (await settings.write(path, lifetimes)),
   };
 }

@@ -60,9 +60,9 @@ function runIn(options: VaultOptions, namespace: ExportedNamespace): VaultExport
     overwrites,
     created: new Set(),
     remove: async (path) => void (await send({ method: 'DELETE', path })),
-    versionThere: async (path, version) =>
+    readTargetVersion: async (path, version) =>
       (await send({ method: 'GET', path, query: { version: `${version}` } }))?.['data'],
-    namesThere: async (path) =>
+    listTarget: async (path) =>
       ((await send({ method: 'GET', path, query: { list: 'true' } })) as http.List | undefined)
         ?.keys ?? [],
   };
@@ -82,8 +82,10 @@ async function putNamespace(options: VaultOptions, run: VaultExport): Promise<vo
     const path = `sys/namespaces/${name}`;
     const item: ExportItem = {
       path,
-      there: async () => ({ custom_metadata: (await namespace.listed(path))['custom_metadata'] }),
-      here: () => settings.read(path),
+      readSource: async () => ({
+        custom_metadata: (await namespace.listed(path))['custom_metadata'],
+      }),
+      readTarget: () => settings.read(path),
       write: async (metadata) => void (await settings.write(path, metadata)),
     };
     await putSet(run, { name: path, items: () => [item] });

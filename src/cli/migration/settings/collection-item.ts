@@ -24,7 +24,7 @@ export class CollectionItem implements SettingsItem {
       this.partOf = at.startsWith('auth/') ? `sys/${at}` : `sys/mounts/${at}`;
   }
 
-  async there(): Promise<Payload | undefined> {
+  async readSource(): Promise<Payload | undefined> {
     const data = await this.#sides.source.read(this.path);
     if (data === undefined) return undefined;
     const { byHand } = this.#collection;
@@ -33,7 +33,7 @@ export class CollectionItem implements SettingsItem {
     return this.#written(data);
   }
 
-  async here(): Promise<Payload | undefined> {
+  async readTarget(): Promise<Payload | undefined> {
     const data = await this.#sides.settings.read(this.path);
     return data && this.#written(data);
   }

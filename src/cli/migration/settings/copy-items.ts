@@ -45,9 +45,9 @@ async function copyItem(
   path: string,
 ): Promise<CopyOutcome> {
   const { notes, findings } = move;
-  const there = await item.there();
+  const there = await item.readSource();
   if (there === undefined) return 'gone';
-  const [note, here] = [await notes.read(path), await item.here()];
+  const [note, here] = [await notes.read(path), await item.readTarget()];
   const isSame = here !== undefined && differingFields(there, here).length === 0;
   const isKnown = note !== undefined && note.there === notes.digest(there);
   if (isSame) {
@@ -82,7 +82,7 @@ async function copyItem(
   }
   if (!move.isPlan) {
     await item.write(there, here === undefined);
-    const written = (await item.here()) ?? {};
+    const written = (await item.readTarget()) ?? {};
     const isMade = here === undefined || note?.isMade === true;
     await notes.write(path, there, sameFields(there, written), isMade);
     reportDiffering(move, path, differingFields(there, written));

@@ -83,8 +83,8 @@ function identityItem(
   };
   return {
     path,
-    there: async () => shaped('there', await sides.source.read(path)),
-    here: async () => shaped('here', await sides.settings.read(path)),
+    readSource: async () => shaped('there', await sides.source.read(path)),
+    readTarget: async () => shaped('here', await sides.settings.read(path)),
     async write({ aliases, ...fields }) {
       await sides.settings.write(path, fields);
       const canonical_id = await requireId(sides, kind, name);
@@ -123,8 +123,8 @@ function membersItem(
   return {
     path: `${path} members`,
     partOf: path,
-    there: async () => named('there', await sides.source.read(path)),
-    here: async () => named('here', await sides.settings.read(path)),
+    readSource: async () => named('there', await sides.source.read(path)),
+    readTarget: async () => named('here', await sides.settings.read(path)),
     async write({ entities, groups }) {
       const idsOf = async (kind: 'entity' | 'group', names: readonly string[]) => {
         const ids = [];

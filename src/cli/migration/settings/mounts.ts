@@ -71,8 +71,8 @@ function mountItem(
   const at = `${base}/${path}`;
   return {
     path: at,
-    there: () => Promise.resolve(settingsOf(inSource)),
-    async here() {
+    readSource: () => Promise.resolve(settingsOf(inSource)),
+    async readTarget() {
       const mount = await readMount({ settings }, base, path);
       return mount && settingsOf(mount);
     },

@@ -21,11 +21,11 @@ export function policySet(sides: Identities, kind: 'acl' | 'password'): ItemSet 
 function policyItem(sides: Identities, path: string): SettingsItem {
   return {
     path,
-    async there() {
+    async readSource() {
       const data = await sides.source.read<Policy>(path);
       return data && { policy: await translated(sides, data.policy ?? '') };
     },
-    async here() {
+    async readTarget() {
       const data = await sides.settings.read<Policy>(path);
       return data && { policy: data.policy };
     },

@@ -9,17 +9,17 @@ export interface SettingsItem<Settings extends Payload = Payload> {
   /**
    * Reads the settings from the source, as the target should have them. Undefined if the source has deleted the item.
    */
-  there(): Promise<Settings | undefined>;
+  readSource(): Promise<Settings | undefined>;
   /** Reads the current settings from the target. */
-  here(): Promise<Settings | undefined>;
+  readTarget(): Promise<Settings | undefined>;
   write(settings: Settings, isNew: boolean): Promise<void>;
   /**
    * The path of the item that creates this one automatically. If an import created that item, it created this one, too.
    */
   readonly partOf?: string;
-  /** Whether a person has to supply a part of the item. It is known once `there` has run. */
+  /** Whether a person has to supply a part of the item. It is known once `readSource` has run. */
   readonly isByHand?: boolean;
-  /** Why the item cannot be imported. It is known once `there` has run. */
+  /** Why the item cannot be imported. It is known once `readSource` has run. */
   readonly obstacle?: Advice | undefined;
 }
 

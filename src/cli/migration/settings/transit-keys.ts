@@ -45,7 +45,7 @@ class TransitKey implements SettingsItem {
     this.path = `${at}/keys/${name}`;
   }
 
-  async there(): Promise<Payload | undefined> {
+  async readSource(): Promise<Payload | undefined> {
     const data = await this.#sides.source.read<Key>(this.path);
     if (data === undefined) return undefined;
     if (data.exportable !== true || data.allow_plaintext_backup !== true)
@@ -56,7 +56,7 @@ class TransitKey implements SettingsItem {
     return shaped(data);
   }
 
-  async here(): Promise<Payload | undefined> {
+  async readTarget(): Promise<Payload | undefined> {
     const data = await this.#sides.settings.read<Key>(this.path);
     return data && shaped(data);
   }
