@@ -26,9 +26,13 @@ export class ControlKey {
     return new ControlKey(text);
   }
 
+  matches(presented: string): boolean {
+    return timingSafeEqual(this.#digest, sha256(presented.trim()));
+  }
+
   /** @throws StrongroomError `auth.permission-denied` */
   require(presented: string): void {
-    if (timingSafeEqual(this.#digest, sha256(presented.trim()))) return;
+    if (this.matches(presented)) return;
     throw new StrongroomError(
       'auth.permission-denied',
       'Cannot do this without the control key of this node: it is in control.key of its data directory, and changes with each start',

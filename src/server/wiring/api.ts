@@ -84,6 +84,7 @@ export function openApi(
   deps: {
     readonly vault: RunningVault;
     readonly gate: Gate;
+    readonly isControlKey: (text: string) => boolean;
     readonly foreignSeals: ForeignSeals;
     readonly prepareFormat: (feature: Feature, signal: Cancellation) => Promise<void>;
     readonly health: ApiServerOptions['health'];
@@ -114,6 +115,7 @@ export function openApi(
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
     resealer: (staged, taken) => deps.foreignSeals.resealer(staged, taken),
     prepareFormat: deps.prepareFormat,
+    isControlKey: deps.isControlKey,
     clock,
     log,
   });
@@ -148,9 +150,12 @@ export function openApi(
           keeper.restore(chunks, { ...options, token, signal }).catch((error: unknown) => {
             throw failureOfFile(error);
           });
-        // While half of a state is here, no token can be looked up. The client that began the restore may continue it.
+        // While half of a state is here, no token can be looked up.
         if (keeper.mayContinue(token, options)) {
-          log.warn({}, 'Repeating an interrupted restore');
+          log.warn(
+            { byControlKey: deps.isControlKey(token ?? '') },
+            'Repeating an interrupted restore',
+          );
           return restored();
         }
         const { onWarning: _, ...request } = options;

@@ -289,6 +289,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const { api, snapshots, facts } = openApi(foundation, {
     vault,
     gate,
+    isControlKey: (text) => controlKey.matches(text),
     foreignSeals,
     prepareFormat: allowFormat,
     health,

@@ -276,18 +276,30 @@ export class Authenticator {
     return record === undefined ? undefined : this.#callerOf(record, hash, namespace, nowMs);
   }
 
+  /** The record of a valid token. It reads no policy, so a damaged one doesn't matter. */
+  validRecord(hash: string, namespace: NamespaceRef, nowMs: number): TokenRecord | undefined {
+    const record = this.#life.read(namespace, hash);
+    return record && this.#identityOf(record, namespace, nowMs) !== 'invalid' ? record : undefined;
+  }
+
+  #identityOf(record: TokenRecord, namespace: NamespaceRef, nowMs: number) {
+    if (this.#life.faultOf(record, nowMs) !== undefined) return 'invalid';
+    if (record.entityId === undefined) return undefined;
+    const identity = this.#identities.find(namespace, record.entityId);
+    return identity === undefined || isOfRemovedAiAgent(record, identity) ? 'invalid' : identity;
+  }
+
   #callerOf(
     record: TokenRecord,
     hash: string,
     namespace: NamespaceRef,
     nowMs: number,
   ): Caller | undefined {
-    if (this.#life.faultOf(record, nowMs) !== undefined) return undefined;
-    const { policies, entityId } = record;
-    if (entityId === undefined)
+    const identity = this.#identityOf(record, namespace, nowMs);
+    if (identity === 'invalid') return undefined;
+    const { policies } = record;
+    if (identity === undefined)
       return { record, hash, namespace, acl: this.#acls.aclOf(namespace, policies) };
-    const identity = this.#identities.find(namespace, entityId);
-    if (identity === undefined || isOfRemovedAiAgent(record, identity)) return undefined;
     const acl = this.#acls.aclOf(namespace, policies, identity, record);
     return { record, hash, namespace, acl, identity };
   }

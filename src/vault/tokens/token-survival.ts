@@ -1,3 +1,4 @@
+import { ownerOfKey } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { systemKind } from '../records/record-areas.ts';
@@ -36,7 +37,10 @@ export class TokenSurvival {
    * @throws StrongroomError if a record cannot be decrypted
    */
   survives(key: Uint8Array, nowMs: number): boolean {
-    const location = this.#records.barrier().openLocation(key);
+    const barrier = this.#records.barrier();
+    // The namespace is being deleted.
+    if (!barrier.hasNamespace(ownerOfKey(key).namespace)) return false;
+    const location = barrier.openLocation(key);
     const [hash] = location.path;
     const isToken =
       location.kind === systemKind.token &&
@@ -45,6 +49,6 @@ export class TokenSurvival {
     if (!isToken) return false;
     const namespace = this.#namespaces.byUuid(location.namespace);
     if (namespace === undefined) return false;
-    return this.#authenticator.findByHash(hash, namespace, nowMs)?.record.usesLeft === 0;
+    return this.#authenticator.validRecord(hash, namespace, nowMs)?.usesLeft === 0;
   }
 }

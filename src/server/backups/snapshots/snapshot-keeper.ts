@@ -30,8 +30,8 @@ import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
 import {
+  interruptedRestore,
   type ReplacementDeps,
-  SPARED_RECORD,
   StateReplacement,
   storedSpendable,
 } from './state-replacement.ts';
@@ -46,6 +46,8 @@ const TAKE_OVER_SOURCES = [
 ];
 /** How often a restore takes over the keys, if one of these records changes before it has begun. */
 const BEGIN_ATTEMPTS_MAX = 3;
+const UNLISTED =
+  'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log';
 
 export interface SnapshotKeeperOptions extends ReplacementDeps {
   /** See `RestoreFence.admitRestore`. */
@@ -71,6 +73,8 @@ export interface SnapshotKeeperOptions extends ReplacementDeps {
   readonly requireSpace?: (snapshotBytes: number) => void;
   /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
   readonly prepareFormat?: (feature: Feature, signal: Cancellation) => Promise<void>;
+  /** Whether a text proves access to this node's data directory. */
+  readonly isControlKey?: (text: string) => boolean;
   readonly log: Logger;
 }
 
@@ -99,14 +103,18 @@ export class SnapshotKeeper {
     this.#options = options;
   }
 
-  /** Whether this token began a restore that was interrupted. It may finish that one, with no more rights. */
+  /**
+   * Whether this token may finish an interrupted restore. The one that began it may, with no more rights. So may the
+   * control key, because that token may be lost, and no other one can be checked or created.
+   */
   mayContinue(token: string | undefined, options: RestoreOptions): boolean {
-    using view = this.#options.store.view();
-    const marker = view.get(systemKey(RESTORING_RECORD));
+    const { store, isControlKey } = this.#options;
+    const marker = interruptedRestore(store)?.marker;
     if (marker === undefined || token === undefined) return false;
+    if (isControlKey?.(token) === true) return true;
     const begun = [markerOf(token, 'any')];
     if (!bringsForeignRights(options)) begun.push(markerOf(token, 'plain'));
-    return begun.some((one) => equalBytes(marker.value, one));
+    return begun.some((one) => equalBytes(marker, one));
   }
 
   async *save(): AsyncGenerator<Uint8Array> {
@@ -136,10 +144,12 @@ export class SnapshotKeeper {
       });
       const { staged: store, clusterId, takenAtMs } = await this.#stage(chunks, folder, options);
       await using staged = store;
+      const isRepeat = interruptedRestore(this.#options.store) !== undefined;
       const replacement = await this.#begin(staged, clusterId, options);
       log.warn({ revision: staged.revision }, 'Restoring a snapshot');
       // These are read behind the fence, so that they miss no change.
-      const undone = clusterId === this.#options.clusterId ? await this.#endedSince(takenAtMs) : [];
+      const undone =
+        clusterId === this.#options.clusterId ? await this.#endedSince(takenAtMs, isRepeat) : [];
       // The state may be damaged, or half replaced by an interrupted restore.
       const counters = await survival.counters().catch(() => new Map<string, Uint8Array>());
       const revision = await replacement.finish();
@@ -169,8 +179,17 @@ export class SnapshotKeeper {
     const commit = admit();
     const isForeign = clusterId !== this.#options.clusterId;
     const revivesTokens = isForeign || request.reviveTokens;
-    if (!revivesTokens && !hasRecord(store, SPARED_RECORD)) this.#requireLasting(staged, token);
-    const marker = markerOf(token, bringsForeignRights(request) ? 'any' : 'plain');
+    const interrupted = interruptedRestore(store);
+    if (interrupted?.revivesTokens === true && !revivesTokens) {
+      throw new StrongroomError(
+        'cluster.change-refused',
+        'Cannot continue without --revive-tokens: the interrupted restore may already have erased which tokens were revoked',
+      );
+    }
+    // A repeat has no choice of tokens, and its own may have expired meanwhile.
+    if (interrupted === undefined && !revivesTokens) this.#requireLasting(staged, token);
+    const marker =
+      interrupted?.marker ?? markerOf(token, bringsForeignRights(request) ? 'any' : 'plain');
     const findSpendable = () =>
       hasRecord(store, RESTORING_RECORD) ? storedSpendable(store) : survival.spendable();
     for (let attempt = 1; ; attempt++) {
@@ -210,21 +229,21 @@ export class SnapshotKeeper {
   }
 
   /** Warns of changes that people can repeat. If the state is too damaged for that, a restore is needed all the more. */
-  async #endedSince(ms: number): Promise<readonly string[]> {
+  async #endedSince(ms: number, isRepeat: boolean): Promise<readonly string[]> {
     const { survival, log } = this.#options;
     try {
       const ended = await survival.endedSince(ms);
       if (ended.length > 0)
         log.warn({ ended }, 'The restore undoes revocations made since the snapshot');
-      return ended.map((what) => `The restore undid this change, so repeat it: ${what}`);
+      const warnings = ended.map((what) => `The restore undid this change, so repeat it: ${what}`);
+      // The first attempt may have replaced the records that show them.
+      return isRepeat ? [...warnings, UNLISTED] : warnings;
     } catch (error) {
       log.warn(
         { error: String(error) },
         'Cannot determine what was revoked or disabled since the snapshot',
       );
-      return [
-        'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log',
-      ];
+      return [UNLISTED];
     }
   }
 

@@ -17,7 +17,9 @@ import { isWithin, RESTORED_RECORD, RESTORING_RECORD, retainedRanges } from './r
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
-export const SPARED_RECORD = 'cluster/restoring/tokens-spared';
+const SPARED_RECORD = 'cluster/restoring/tokens-spared';
+/** A record that is written together with the marker of a restore that revives tokens. */
+const REVIVING_RECORD = 'cluster/restoring/reviving';
 /** Records that exist during a restore, with the key ranges of everything that can be used up or revoked. */
 const SPENDABLE_RECORDS = 'cluster/restoring/spendable/';
 /** Number of key ranges in one record, about 600 KB. A log entry has space for 1.5 MB. */
@@ -61,6 +63,17 @@ export async function storedSpendable(store: Store): Promise<readonly SpendableR
   return stored.flatMap(({ value }) => rangesIn(value));
 }
 
+/** Describes the restore that was begun and not finished, if there is one. */
+export function interruptedRestore(
+  store: Store,
+): Pick<RestorePlan, 'marker' | 'revivesTokens'> | undefined {
+  using view = store.view();
+  const marker = view.get(systemKey(RESTORING_RECORD));
+  // An earlier release that finishes a restore leaves the record behind.
+  const revivesTokens = view.get(systemKey(REVIVING_RECORD))?.revision === marker?.revision;
+  return marker && { marker: marker.value, revivesTokens };
+}
+
 /** Writes the entries of one attempt to restore a snapshot. */
 export class StateReplacement {
   /** The number of credentials that this attempt has ended, because it could not read whether they were valid. */
@@ -75,7 +88,7 @@ export class StateReplacement {
 
   /** Records that a restore is in progress, after everything that is needed to continue it. */
   async begin(): Promise<void> {
-    const { marker, spendable, sources } = this.#plan;
+    const { marker, revivesTokens, spendable, sources } = this.#plan;
     const begun: Write = { kind: 'put', key: systemKey(RESTORING_RECORD), value: marker };
     const writes: Write[] = [];
     if (!hasRecord(this.#deps.store, RESTORING_RECORD)) {
@@ -86,6 +99,7 @@ export class StateReplacement {
         writes.push({ kind: 'put', key: systemKey(`${SPENDABLE_RECORDS}${at}`), value });
       }
     }
+    if (revivesTokens) writes.push({ kind: 'put', key: systemKey(REVIVING_RECORD), value: marker });
     await this.#write([...writes, begun], sources);
   }
 
@@ -102,6 +116,7 @@ export class StateReplacement {
         value,
       })),
       { kind: 'delete', key: systemKey(SPARED_RECORD) },
+      { kind: 'delete', key: systemKey(REVIVING_RECORD) },
       { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
       { kind: 'delete', key: systemKey(RESTORING_RECORD) },
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },

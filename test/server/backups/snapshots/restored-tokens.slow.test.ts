@@ -68,6 +68,7 @@ beforeEach(async () => {
     clusterId,
     folder: temporaryFolder(),
     resealer: () => ({ reseal: (_, value) => value, [Symbol.dispose]() {} }),
+    isControlKey: (text) => text === 'control',
     takeOver: () => Promise.resolve(new Map()),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),
@@ -423,11 +424,21 @@ describe('a restore over records that cannot be decrypted', () => {
   };
   const ONE_ENDED = [expect.stringContaining('could not be decrypted: 1.')];
 
-  it.each(['token', 'policy'])('ends a token whose %s is damaged, and says so', async (damaged) => {
-    const policy = { name: 'own', policy: 'path "a" { capabilities = ["read"] }' };
-    const intact = await made();
+  it('retains a token of which only the policy is damaged', async () => {
     const token = await made({ policies: ['own'] });
-    if (damaged === 'policy') await fixture.call('policy.put', policy);
+    await fixture.call('policy.put', {
+      name: 'own',
+      policy: 'path "a" { capabilities = ["read"] }',
+    });
+    const file = await saved();
+    await damageLast(fixture);
+    expect(await warningsOf(file)).toEqual([]);
+    expect(await isAlive(token)).toBe(true);
+  });
+
+  it('ends a damaged token, and says so', async () => {
+    const intact = await made();
+    const token = await made();
     const file = await saved();
     await damageLast(fixture);
     expect(await warningsOf(file)).toEqual(ONE_ENDED);
@@ -452,7 +463,47 @@ describe('a restore over records that cannot be decrypted', () => {
     await expect(restore(file)).rejects.toThrow('Lost the lead');
     fixture.set.hsmAway = true;
     writesLeft = Number.POSITIVE_INFINITY;
-    expect(await warningsOf(file)).toEqual([expect.stringContaining('could not be decrypted')]);
+    expect(await warningsOf(file)).toContainEqual(
+      expect.stringContaining('could not be decrypted'),
+    );
     expect(await isAlive(fixture.rootToken)).toBe(true);
+  });
+});
+
+describe('the repeat of an interrupted restore', () => {
+  async function interrupt(more: Parameters<typeof restore>[1] = {}) {
+    const file = await saved();
+    writesLeft = 1;
+    await expect(restore(file, more)).rejects.toThrow('Lost the lead');
+    writesLeft = Number.POSITIVE_INFINITY;
+    return file;
+  }
+
+  it('works after its token has expired, and warns that its list of revocations is incomplete', async () => {
+    const token = await made({ ttlMs: 60_000 });
+    const file = await interrupt({ token });
+    vi.spyOn(fixture.clock, 'wallMs').mockReturnValue(fixture.clock.wallMs() + 120_000);
+    const onWarning = vi.fn<(warning: string) => void>();
+    await restore(file, { token, onWarning });
+    expect(onWarning).toHaveBeenCalledWith(expect.stringContaining('Cannot list the people'));
+    expect(await alive(fixture.rootToken, token)).toEqual([true, false]);
+  });
+
+  it('accepts the control key, which begins none', async () => {
+    const all = { ...AS_IT_WAS, reviveTokens: true };
+    expect(keeper.mayContinue('control', AS_IT_WAS)).toBe(false);
+    const file = await interrupt();
+    expect(keeper.mayContinue('control', all)).toBe(true);
+    expect(keeper.mayContinue(fixture.rootToken, all)).toBe(false);
+    await restore(file, { token: 'control' });
+    expect(await isAlive(fixture.rootToken)).toBe(true);
+    expect(keeper.mayContinue('control', AS_IT_WAS)).toBe(false);
+  });
+
+  it('needs --revive-tokens if the first attempt had it', async () => {
+    const file = await interrupt({ reviveTokens: true });
+    await expect(restore(file)).rejects.toThrow('without --revive-tokens');
+    await restore(file, { reviveTokens: true });
+    await restore(await interrupt());
   });
 });
