@@ -353,10 +353,13 @@ export class Calls {
   }
 }
 
+const WAITING_FOR_NODES = new Set(['cluster.promote', 'recovery.survey', 'recovery.writeOff']);
+
 /** How long one attempt may take, if `leftMs` is left for it and all later ones. */
 function attemptTimeoutMs({ call, repeat, options }: Attempts, leftMs: number): number {
-  const attemptMs =
-    call.operation === 'cluster.promote' ? clientBounds.promotionMs : clientBounds.attemptMs;
+  const attemptMs = WAITING_FOR_NODES.has(call.operation)
+    ? clientBounds.longAttemptMs
+    : clientBounds.attemptMs;
   if (repeat === 'never') return leftMs;
   // Each attempt has its own time limit, so that a node that hangs leaves time for another node or connection.
   if (options.address === undefined) return Math.min(leftMs, attemptMs);

@@ -138,8 +138,8 @@ export const clientBounds = {
   attemptsMax: 1_000,
   /** Longest silence of one node before another is tried. */
   attemptMs: 5_000,
-  /** The same for a promotion, in which the leader waits up to 20 seconds for the node to restart and catch up. */
-  promotionMs: 25_000,
+  /** The same for requests that wait for other nodes. A promotion does so for up to 20 seconds. */
+  longAttemptMs: 25_000,
   /**
    * How long after its first attempt a write may be retried. Nodes remember a write for a minute, and an attempt may be
    * on its way for some seconds.

@@ -77,7 +77,9 @@ function surveyed(
   { firstRevision }: KnownCluster,
 ): Surveyed {
   const isFresh =
-    report !== undefined && report.details.completeAtMs !== 0 && report.lagMs <= FOLLOWING_MS;
+    report !== undefined &&
+    (report.details.completeAtMs ?? 0) !== 0 &&
+    report.lagMs <= FOLLOWING_MS;
   return {
     node,
     name: member?.name ?? String(node),

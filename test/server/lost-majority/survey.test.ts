@@ -32,7 +32,7 @@ function look(
           applied: index,
           lagMs,
           seal: {},
-          details: { logTerm: term, logIndex: index },
+          details: { logTerm: term, logIndex: index, completeAtMs: 1 },
         },
       ],
     ),
