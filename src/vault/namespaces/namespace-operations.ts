@@ -282,7 +282,8 @@ async function remove(
     );
     const namespace = above === undefined ? ROOT_NAMESPACE : fromHex(above.uuid);
     const left = { namespace, name: full.at(-1) ?? '' };
-    if (await issued.revokeAll(context, fromHex(found.uuid), left)) isLeft = true;
+    if (await unlessKeyless(() => issued.revokeAll(context, fromHex(found.uuid), left)))
+      isLeft = true;
     try {
       // From here on, requests in the namespace are refused, and a retry gets the stored response.
       const { result: uuid } = await context.transact((tx) => mark(tx, issued, full, left), {
@@ -293,6 +294,16 @@ async function remove(
     } catch (error) {
       if (round === ROUNDS_MAX || !hasCode(error, 'lease.not-ended')) throw error;
     }
+  }
+}
+
+/** A namespace that has lost its key fails every backup, so it must be possible to delete it. */
+async function unlessKeyless<T>(work: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await work();
+  } catch (error) {
+    if (hasCode(error, 'barrier.no-namespace-key')) return undefined;
+    throw error;
   }
 }
 
@@ -319,8 +330,10 @@ async function mark(
   above: LeftTo,
 ): Promise<string> {
   const found = await requireEmpty(storage, full);
-  await issued.requireNone(storage, fromHex(found.uuid));
-  await issued.namespaceEnds?.(storage, fromHex(found.uuid), above);
+  await unlessKeyless(() => issued.requireNone(storage, fromHex(found.uuid)));
+  await unlessKeyless(
+    async () => await issued.namespaceEnds?.(storage, fromHex(found.uuid), above),
+  );
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));

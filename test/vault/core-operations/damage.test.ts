@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SEALED_SPACE } from '../../../src/barrier/index.ts';
 import { CancelSource, invariant, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import { KEY } from '../../../src/plugins/engines/transit/keys/key-record.ts';
@@ -265,4 +265,16 @@ it('a restore over damaged metadata revives a destroyed version only on request,
   expect((await restore(true))?.reason).toContain('kv metadata delete');
   await v.call('kv.deleteMetadata', db);
   expect(await restore(true)).toMatchObject({ written: 1 });
+});
+
+it('a namespace that has lost its key is reported, and can be deleted', async () => {
+  await using v = await start();
+  const create = vi.spyOn(v.backend.namespaceKeys, 'create');
+  await v.call('namespace.create', { path: 'team' });
+  await v.call('namespace.mount', { path: 'notes', type: 'kv' }, { namespace: 'team' });
+  for (const [uuid] of create.mock.calls) await v.backend.namespaceKeys.destroy(uuid);
+  expect(await found(v)).toContainEqual(expect.objectContaining({ namespace: 'team' }));
+  await v.call('namespace.delete', { path: 'team' });
+  expect(await v.codeOf('namespace.get', { path: 'team' })).toBe('namespace.not-found');
+  expect(await found(v)).toEqual([]);
 });
