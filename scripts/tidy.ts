@@ -115,7 +115,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'again !== passphrase',
   'found.secret !== found.groups',
   'kind === systemKind.ofToken',
-  'location?.kind === systemKind.token',
+  'location.kind === systemKind.token',
   'reviewer === token',
   'token !== bearer',
   'token === next',

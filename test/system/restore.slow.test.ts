@@ -3,7 +3,8 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
-import { TestCluster } from '../harness/cluster.ts';
+import { readControlKey } from '../../src/server/lost-majority/control-key.ts';
+import { insist, TestCluster } from '../harness/cluster.ts';
 
 const HOUR_MS = 3_600_000;
 let cluster: TestCluster;
@@ -112,5 +113,40 @@ test('after a restore, background jobs write again, and a stream counts the use 
     .toMatchObject({ epochs: [{ epoch: keyringEpoch }] });
   await expect(client.call('token.lookup', { accessor })).rejects.toMatchObject({
     code: expect.stringMatching(/^auth\./),
+  });
+});
+
+test('the control key finishes a restore whose node was killed, and is no token otherwise', async () => {
+  await using own = await TestCluster.start({ voters: 1 });
+  const node = own.node(1);
+  const root = await own.client();
+  for (let at = 0; at < 40; at++) await root.kv.put(`large-${at}`, { text: 'x'.repeat(500_000) });
+  await root.kv.put('small', { a: 1 });
+  const chunks = await Readable.from(root.saveSnapshot()).toArray();
+  const isRestoring = () =>
+    insist(async () => {
+      try {
+        await root.kv.get('small', { attemptsMax: 1 });
+        return false;
+      } catch (error) {
+        if (hasCode(error, 'cluster.restoring')) return true;
+        throw error;
+      }
+    }, 'the node responds');
+  // A restore may end before the signal arrives.
+  for (let left = 10; left > 0 && !(await isRestoring()); left--) {
+    const over = new AbortController();
+    const end = () => over.abort();
+    root.restoreSnapshot(Readable.from(chunks), { signal: over.signal }).then(end, end);
+    while (!over.signal.aborted && !(await isRestoring()));
+    await node.stop('SIGKILL');
+    end();
+    await node.start();
+  }
+  const operator = await own.client({ token: await readControlKey(node.dataDir) });
+  await insist(() => operator.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
+  expect((await root.kv.get('small')).data).toEqual({ a: 1 });
+  await expect(operator.restoreSnapshot(Readable.from(chunks))).rejects.toMatchObject({
+    code: 'auth.permission-denied',
   });
 });

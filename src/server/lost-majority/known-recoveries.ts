@@ -7,7 +7,7 @@ import { memberSchema } from '../cluster/member.ts';
 import type { Members } from '../cluster/members.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import { isSignedByCa, signAsCa } from './ca-signature.ts';
-import type { NoticeFile } from './notice-file.ts';
+import type { NoticeFile, SignedNotice } from './notice-file.ts';
 import {
   firstRevisionOf,
   RECOVERIES_RECORD,
@@ -24,11 +24,6 @@ const noticeSchema = z.object({
   recoveries: recoveriesSchema,
   members: z.array(memberSchema),
 });
-
-export interface SignedNotice {
-  readonly notice: string;
-  readonly signature: string;
-}
 
 interface KnownRecoveriesDeps {
   readonly identity: Pick<Identity, 'clusterId' | 'node' | 'kind'>;

@@ -12,7 +12,8 @@ import { duplex, openStream } from '../../replication/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
-import type { KnownRecoveries, SignedNotice } from './known-recoveries.ts';
+import type { KnownRecoveries } from './known-recoveries.ts';
+import type { SignedNotice } from './notice-file.ts';
 
 /** Enough for the handshakes and a response from the other side of the world. */
 const RESPONSE_MS = 2_000;

@@ -4,9 +4,9 @@ import * as z from 'zod';
 import { errorMessage } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
-import type { SignedNotice } from './known-recoveries.ts';
 
 const signedSchema = z.object({ notice: z.string(), signature: z.string() });
+export type SignedNotice = Readonly<z.infer<typeof signedSchema>>;
 
 /**
  * Stores the notice of a recovery until the recovered state has arrived, so that a replica also refuses the old history

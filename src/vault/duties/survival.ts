@@ -60,8 +60,9 @@ export class Survival {
     using view = this.#storage.view();
     const found: SpendableRange[] = [];
     for await (const { namespace, mount, plugin } of this.#mounts(view))
-      for (const { survives, number: kind } of Object.values(plugin.records ?? {})) {
-        if (survives === undefined) continue;
+      for (const declared of Object.values(plugin.records ?? {})) {
+        if (declared.survives === undefined) continue;
+        const kind = declared.number;
         if (isSealWrapped(mount)) await requireUnwrapped(view, { namespace, mount, kind });
         found.push({ type: plugin.type, ...sealedRange(namespace, mount, kind) });
       }

@@ -282,7 +282,7 @@ async function remove(
     );
     const namespace = above === undefined ? ROOT_NAMESPACE : fromHex(above.uuid);
     const left = { namespace, name: full.at(-1) ?? '' };
-    if (await unlessKeyless(() => issued.revokeAll(context, fromHex(found.uuid), left)))
+    if (await unlessKeyless(found, () => issued.revokeAll(context, fromHex(found.uuid), left)))
       isLeft = true;
     try {
       // From here on, requests in the namespace are refused, and a retry gets the stored response.
@@ -298,11 +298,15 @@ async function remove(
 }
 
 /** A namespace that has lost its key fails every backup, so it must be possible to delete it. */
-async function unlessKeyless<T>(work: () => Promise<T>): Promise<T | undefined> {
+async function unlessKeyless<T>(
+  { uuid }: NamespaceRecord,
+  work: () => Promise<T>,
+): Promise<T | undefined> {
   try {
     return await work();
   } catch (error) {
-    if (hasCode(error, 'barrier.no-namespace-key')) return undefined;
+    if (hasCode(error, 'barrier.no-namespace-key') && error.details['namespace'] === uuid)
+      return undefined;
     throw error;
   }
 }
@@ -330,8 +334,9 @@ async function mark(
   above: LeftTo,
 ): Promise<string> {
   const found = await requireEmpty(storage, full);
-  await unlessKeyless(() => issued.requireNone(storage, fromHex(found.uuid)));
+  await unlessKeyless(found, () => issued.requireNone(storage, fromHex(found.uuid)));
   await unlessKeyless(
+    found,
     async () => await issued.namespaceEnds?.(storage, fromHex(found.uuid), above),
   );
   // The next tenant with this name must not be redirected to where parts of this one have moved.

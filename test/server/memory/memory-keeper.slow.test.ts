@@ -37,7 +37,7 @@ it('a busy process frees the caches that it has abandoned', async () => {
   expect(isFreed).toBe('true');
 }, 180_000);
 
-it.concurrent.runIf(process.platform === 'linux')(
+it.runIf(process.platform === 'linux').concurrent(
   'an idle process frees them too, and returns what it needed near its limit',
   async () => {
     const outcome = await printed(`
@@ -57,7 +57,7 @@ it.concurrent.runIf(process.platform === 'linux')(
   240_000,
 );
 
-it.concurrent.runIf(process.platform === 'linux')(
+it.runIf(process.platform === 'linux').concurrent(
   'a cache that is abandoned during the collection of an idle process is freed as well',
   async () => {
     const isFreed = await printed(`

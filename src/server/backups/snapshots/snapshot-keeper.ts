@@ -109,9 +109,15 @@ export class SnapshotKeeper {
    */
   mayContinue(token: string | undefined, options: RestoreOptions): boolean {
     const { store, isControlKey } = this.#options;
-    const marker = interruptedRestore(store)?.marker;
-    if (marker === undefined || token === undefined) return false;
-    if (isControlKey?.(token) === true) return true;
+    const interrupted = interruptedRestore(store);
+    if (interrupted === undefined || token === undefined) return false;
+    const { marker, revivesTokens } = interrupted;
+    // With a snapshot of their own, whoever can read this node's disk would get a root token.
+    if (isControlKey?.(token) === true)
+      return !bringsForeignRights({
+        ...options,
+        reviveTokens: options.reviveTokens && !revivesTokens,
+      });
     const begun = [markerOf(token, 'any')];
     if (!bringsForeignRights(options)) begun.push(markerOf(token, 'plain'));
     return begun.some((one) => equalBytes(marker, one));

@@ -18,8 +18,6 @@ import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fe
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
 const SPARED_RECORD = 'cluster/restoring/tokens-spared';
-/** A record that is written together with the marker of a restore that revives tokens. */
-const REVIVING_RECORD = 'cluster/restoring/reviving';
 /** Records that exist during a restore, with the key ranges of everything that can be used up or revoked. */
 const SPENDABLE_RECORDS = 'cluster/restoring/spendable/';
 /** Number of key ranges in one record, about 600 KB. A log entry has space for 1.5 MB. */
@@ -69,8 +67,8 @@ export function interruptedRestore(
 ): Pick<RestorePlan, 'marker' | 'revivesTokens'> | undefined {
   using view = store.view();
   const marker = view.get(systemKey(RESTORING_RECORD));
-  // An earlier release that finishes a restore leaves the record behind.
-  const revivesTokens = view.get(systemKey(REVIVING_RECORD))?.revision === marker?.revision;
+  // Only a restore that revives tokens has no ranges, also if an earlier release began it.
+  const revivesTokens = view.get(systemKey(`${SPENDABLE_RECORDS}0`)) === undefined;
   return marker && { marker: marker.value, revivesTokens };
 }
 
@@ -91,7 +89,7 @@ export class StateReplacement {
     const { marker, revivesTokens, spendable, sources } = this.#plan;
     const begun: Write = { kind: 'put', key: systemKey(RESTORING_RECORD), value: marker };
     const writes: Write[] = [];
-    if (!hasRecord(this.#deps.store, RESTORING_RECORD)) {
+    if (revivesTokens || !hasRecord(this.#deps.store, RESTORING_RECORD)) {
       writes.push({ kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) });
       for (let at = 0; at < spendable.length; at += RANGES_A_RECORD) {
         if (at > 0) await this.#write(writes.splice(0));
@@ -99,7 +97,6 @@ export class StateReplacement {
         writes.push({ kind: 'put', key: systemKey(`${SPENDABLE_RECORDS}${at}`), value });
       }
     }
-    if (revivesTokens) writes.push({ kind: 'put', key: systemKey(REVIVING_RECORD), value: marker });
     await this.#write([...writes, begun], sources);
   }
 
@@ -116,7 +113,6 @@ export class StateReplacement {
         value,
       })),
       { kind: 'delete', key: systemKey(SPARED_RECORD) },
-      { kind: 'delete', key: systemKey(REVIVING_RECORD) },
       { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
       { kind: 'delete', key: systemKey(RESTORING_RECORD) },
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },

@@ -489,12 +489,12 @@ describe('the repeat of an interrupted restore', () => {
     expect(await alive(fixture.rootToken, token)).toEqual([true, false]);
   });
 
-  it('accepts the control key, which begins none', async () => {
-    const all = { ...AS_IT_WAS, reviveTokens: true };
+  it('accepts the control key, which begins none and brings no foreign rights', async () => {
     expect(keeper.mayContinue('control', AS_IT_WAS)).toBe(false);
     const file = await interrupt();
-    expect(keeper.mayContinue('control', all)).toBe(true);
-    expect(keeper.mayContinue(fixture.rootToken, all)).toBe(false);
+    expect(keeper.mayContinue('control', AS_IT_WAS)).toBe(true);
+    for (const more of [{ reviveTokens: true }, { foreign: true }, { shares: ['share'] }])
+      expect(keeper.mayContinue('control', { ...AS_IT_WAS, ...more })).toBe(false);
     await restore(file, { token: 'control' });
     expect(await isAlive(fixture.rootToken)).toBe(true);
     expect(keeper.mayContinue('control', AS_IT_WAS)).toBe(false);
@@ -503,6 +503,7 @@ describe('the repeat of an interrupted restore', () => {
   it('needs --revive-tokens if the first attempt had it', async () => {
     const file = await interrupt({ reviveTokens: true });
     await expect(restore(file)).rejects.toThrow('without --revive-tokens');
+    expect(keeper.mayContinue('control', { ...AS_IT_WAS, reviveTokens: true })).toBe(true);
     await restore(file, { reviveTokens: true });
     await restore(await interrupt());
   });
