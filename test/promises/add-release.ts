@@ -37,7 +37,7 @@ Object.assign(process.env, {
 });
 const folder = mkdtempSync(join(tmpdir(), 'strongroom-release-'));
 try {
-  await add(await buildRelease(commit, folder));
+  await add(await buildRelease(commit, { within: folder, hasTypes: true }));
 } finally {
   rmSync(folder, { recursive: true });
 }
