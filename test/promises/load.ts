@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { eventually } from '../harness/cluster.ts';
+import { Throttle } from '../harness/throttle.ts';
 
 const WRITERS_PER_CLIENT = 2;
 /** Writes of each writer that every mixture of builds has to acknowledge. */
@@ -15,6 +16,7 @@ interface Writer {
 
 /** Clients that write one secret after another and read each. A counter shows whether a write is applied twice. */
 export class Load {
+  readonly throttle = new Throttle();
   readonly #writers: readonly Writer[];
   readonly #failures: unknown[] = [];
 
@@ -28,7 +30,9 @@ export class Load {
   async during(work: () => Promise<void>): Promise<void> {
     const stop = new AbortController();
     const running = this.#writers.map((writer) =>
-      write(writer, stop.signal).catch((error: unknown) => this.#failures.push(error)),
+      write(writer, this.throttle, stop.signal).catch((error: unknown) =>
+        this.#failures.push(error),
+      ),
     );
     try {
       await work();
@@ -67,7 +71,7 @@ export class Load {
   }
 }
 
-async function write(writer: Writer, stop: AbortSignal): Promise<void> {
+async function write(writer: Writer, throttle: Throttle, stop: AbortSignal): Promise<void> {
   const { client, folder } = writer;
   while (!stop.aborted) {
     const count = writer.acknowledged;
@@ -75,5 +79,6 @@ async function write(writer: Writer, stop: AbortSignal): Promise<void> {
     assert.deepEqual((await client.kv.get(`${folder}/${count}`)).data, { count });
     assert.equal((await client.kv.put(`${folder}/counter`, { count })).version, count + 1);
     writer.acknowledged += 1;
+    await throttle.pass();
   }
 }

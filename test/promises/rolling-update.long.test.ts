@@ -46,7 +46,11 @@ async function moveTo(running: Running, program: string): Promise<void> {
     .toReversed()
     .toSorted((a, b) => Number(a.name === leader?.name) - Number(b.name === leader?.name));
   for (const node of order) {
-    await restartWith(cluster, node, program);
+    // The load has its full speed while the node stops, and again as soon as it serves.
+    await node.stop();
+    node.useProgram(program);
+    await load.throttle.during(() => node.start());
+    await cluster.untilSettled();
     await addTenant(running);
     await load.untilWritten();
   }

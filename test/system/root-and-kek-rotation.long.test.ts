@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { PIN, SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
+import { Throttle } from '../harness/throttle.ts';
 
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
 const valueOf = (answer: { readonly data?: unknown }) =>
@@ -19,17 +20,20 @@ async function saved(client: StrongroomClient): Promise<Uint8Array> {
 /** Clients that write repeatedly until they are stopped. They remember acknowledged writes. */
 function writers(client: StrongroomClient, count: number) {
   const written = new Map<string, number>();
+  const throttle = new Throttle();
   const running = { yes: true };
   const all = Array.from({ length: count }, async (_, id) => {
     for (let value = 0; running.yes; value++) {
       const path = `load/${id}/${value % 5}`;
       await client.call('kv.put', { mount: 'secret', path, data: bytes(value) });
       written.set(path, value);
+      await throttle.pass();
     }
   });
   const total = () => [...written.values()].reduce((sum, value) => sum + value, 0);
   return {
     written,
+    throttle,
     async goOn(): Promise<void> {
       const before = total();
       await eventually(() => Promise.resolve(total() > before), 'writes go on');
@@ -85,7 +89,7 @@ test.skipIf(!softHsmInstalled)(
       // Restarts one node after the other, including the leader. Each uses the key that was just created.
       const node = cluster.node(round + 1);
       await node.stop();
-      await node.start();
+      await load.throttle.during(() => node.start());
       await load.goOn();
     }
     expect([roots.size, keks.size]).toEqual([4, 3]);

@@ -17,6 +17,7 @@ import { hasCode } from '../../src/lib/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { requirement } from '../harness/requirements.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { Throttle } from '../harness/throttle.ts';
 import { workersOf } from '../harness/workers.ts';
 
 /** Enough connections for each process to get some of them. */
@@ -66,11 +67,18 @@ const statusesOf = async (clients: Clients, line: string) => [
 ];
 
 /** Reads the secrets again and again, until `isOver` says so. @returns the statuses of the answers. */
-async function readUntil(clients: Clients, isOver: (seen: ReadonlySet<unknown>) => boolean) {
+async function readUntil(
+  clients: Clients,
+  isOver: (seen: ReadonlySet<unknown>) => boolean,
+  throttle?: Throttle,
+) {
   const seen = new Set<number | undefined>();
   let next = 0;
   const reading = clients.map(async (ask) => {
-    while (!isOver(seen)) seen.add((await ask(`GET secret/data/s${next++ % SECRETS}`)).status);
+    while (!isOver(seen)) {
+      seen.add((await ask(`GET secret/data/s${next++ % SECRETS}`)).status);
+      await throttle?.pass();
+    }
   });
   await Promise.race(reading);
   // The others may be cut off by what the caller does next.
@@ -295,13 +303,18 @@ test('a worker starts under load, and stops when it is quiet without cutting a r
   await times(SECRETS, (at) => client.kv.put(`s${at}`, { value: 'x' }));
   const clients = clientsOf(cluster);
   let isOver = false;
-  const reading = readUntil(clients, () => isOver);
+  const throttle = new Throttle();
+  const reading = readUntil(clients, () => isOver, throttle);
   const long = { timeout: 60_000 };
   const untilWorkerReads = async () => {
     const before = await node.workerReads();
     await expect.poll(() => node.workerReads(), long).toBeGreaterThan(before + 100);
   };
+  // The node must be busy for ten seconds first, whatever the real load is.
+  const untilWorkerStarts = () =>
+    throttle.during(() => expect.poll(() => workersOf(node), long).not.toEqual([]));
   pretend('busy');
+  await untilWorkerStarts();
   await untilWorkerReads();
   const workers = workersOf(node);
   expect(workers).toHaveLength(1);
@@ -340,6 +353,7 @@ test('a worker starts under load, and stops when it is quiet without cutting a r
   expect(await node.workerReads()).toBeGreaterThan(reads);
 
   pretend('busy');
+  await untilWorkerStarts();
   await untilWorkerReads();
   isOver = true;
   expect([...(await reading)]).toEqual([200]);
