@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
   openBackupStorage,
@@ -11,6 +12,11 @@ import { s3Settings } from '../../src/server/backups/s3-settings.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { S3Server, s3Installed } from '../harness/s3-server.ts';
+
+/** Far less than the process that proves a backup needs to start. */
+const DAMAGE_EVERY_MS = 10;
+/** Listing a bucket costs the S3 server much processor time. */
+const S3_POLL = { interval: 1_000 };
 
 const place = { mount: 'secret', path: 'team/db' };
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
@@ -128,7 +134,7 @@ test('a changed byte in a stored backup is found and reported, and the next back
         await file.write(Buffer.of(0x55), 0, 1, Math.floor(size / 2));
         await file.close();
       }
-      await new Promise((resolve) => setImmediate(resolve));
+      await delay(DAMAGE_EVERY_MS);
     }
   })();
   await eventually(async () => (await filesIn('.damaged')).length > 0, 'it is found');
@@ -177,7 +183,7 @@ test.skipIf(!s3Installed)(
       (await depot.list('', AbortSignal.timeout(120_000))).filter(({ name }) =>
         name.endsWith('.proved'),
       ).length;
-    await eventually(async () => (await proved()) > 0, 'a backup is proved');
+    await expect.poll(proved, S3_POLL).toBeGreaterThan(0);
     await store.stop();
     await logged('the S3 store did not respond');
 
@@ -187,7 +193,7 @@ test.skipIf(!s3Installed)(
     await store.start();
     const before = await proved();
     await node.start();
-    await eventually(async () => (await proved()) > before, 'backups go on');
+    await expect.poll(proved, S3_POLL).toBeGreaterThan(before);
     expect(await readdir(join(node.dataDir, 'backup-proof')).catch(() => [])).not.toContain('left');
 
     const log = await readFile(node.logFile, 'utf8');
@@ -209,7 +215,7 @@ test.skipIf(!s3Installed)(
       (await depot.list('', AbortSignal.timeout(120_000)))
         .map(({ name }) => name)
         .find((name) => name.endsWith('.proved') && Number(/-r(\d+)/.exec(name)?.[1]) >= revision);
-    await eventually(async () => (await provedSince()) !== undefined, 'it is backed up');
+    await expect.poll(provedSince, S3_POLL).toBeDefined();
     await root.call('kv.put', { ...place, data: bytes('lost') });
     const name = (await provedSince())?.replace('.proved', '.snapshot');
     expect(await snapshot('restore', `${to}/${name}`, '--yes')).toMatchObject({

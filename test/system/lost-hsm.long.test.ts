@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { inBatches } from '../harness/in-batches.ts';
 import { PIN, SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 
-const SECRETS = 300;
+const SECRETS = Array.from({ length: 300 }, (_, at) => at);
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
 const valueOf = (answer: { readonly data?: unknown }) =>
   (JSON.parse(new TextDecoder().decode(answer.data as Uint8Array)) as { value: unknown }).value;
@@ -44,13 +45,16 @@ test.skipIf(!softHsmInstalled)(
       const people = { name: 'people', kind: 'shamir', shares: 5, threshold: 3 };
       shares.push(...(await client.call('seal.addSlot', people)).shares.map(String));
       let revision = 0;
-      for (let at = 0; at < SECRETS; at++) {
+      await inBatches(SECRETS, async (at) => {
         const answer = await client.call('kv.put', { ...locationOf(at), data: bytes(at) });
-        revision = Number(answer.revision);
-      }
+        revision = Math.max(revision, Number(answer.revision));
+      });
       oldToken = cluster.rootToken;
       clusterId = cluster.node(1).ready.clusterId;
       await eventually(async () => {
+        // Starting a command for each attempt would take the processor from the backup.
+        const { proved } = await client.call('cluster.backups', {});
+        if ((proved?.revision ?? 0) < revision) return false;
         const { out } = await strongroom(cluster, [
           'operator',
           'snapshot',
@@ -101,9 +105,9 @@ test.skipIf(!softHsmInstalled)(
         `${node.name} serves what was restored`,
       );
     }
-    for (let at = 0; at < SECRETS; at++) {
+    await inBatches(SECRETS, async (at) => {
       expect(valueOf(await client.call('kv.get', locationOf(at)))).toBe(at);
-    }
+    });
     await rm(folder, { recursive: true, force: true });
   },
 );

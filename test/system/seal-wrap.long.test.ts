@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { inBatches } from '../harness/in-batches.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
@@ -59,7 +60,10 @@ test.skipIf(!softHsmInstalled)(
     );
 
     move(hsm, 'back');
-    expect((await insist(() => read(client, 'bank'), 'the HSM is back')).data).toEqual({ a: 1 });
+    // The node tries its HSM only about twice a minute.
+    await expect
+      .poll(async () => (await read(client, 'bank')).data, { interval: 1_000 })
+      .toEqual({ a: 1 });
   },
 );
 
@@ -131,9 +135,9 @@ test.skipIf(!softHsmInstalled)(
     for (const { ready, name } of cluster.nodes) {
       const there = ready.apiAddress;
       await insist(() => read(client, 'bank', 'account/0', there), `${name} has the key`);
-      for (const at of written) {
+      await inBatches(written, async (at) => {
         expect((await read(client, 'bank', `account/${at}`, there)).data).toEqual({ at });
-      }
+      });
     }
   },
 );
@@ -164,7 +168,9 @@ test.skipIf(!softHsmInstalled)(
     }
     isOver = true;
     await Promise.all(writing);
-    for (const path of written) expect((await read(client, 'bank', path)).data).toEqual({ path });
+    await inBatches(written, async (path) => {
+      expect((await read(client, 'bank', path)).data).toEqual({ path });
+    });
   },
 );
 
