@@ -9,6 +9,9 @@ import { chaosFile } from '../../heal/program-files.ts';
 /** The name of the plug-in's file. Its argument "auth" or "database" makes it something else than a secrets engine. */
 export const PLUGIN_FILE = 'accounts';
 
+/** Leaves out debugging data, and optimises only the standard library, which has the cryptography. */
+const QUICK_BUILD = ['-gcflags=all=-N -l -dwarf=false', '-gcflags=std=-dwarf=false', '-ldflags=-s'];
+
 export function missingForPlugin(): string | undefined {
   return spawnSync('go', ['version']).status === 0 ? undefined : 'building a plug-in needs Go';
 }
@@ -17,7 +20,7 @@ export function missingForPlugin(): string | undefined {
 export async function buildPlugin(folder: string): Promise<string> {
   const file = join(folder, PLUGIN_FILE);
   await mkdir(folder, { recursive: true });
-  await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', file, '.'], {
+  await promisify(execFile)('go', ['build', '-buildvcs=false', ...QUICK_BUILD, '-o', file, '.'], {
     cwd: chaosFile('environments/processes/plugin'),
     // Tests have a home folder of their own, but Go's caches are in the real one.
     env: { ...process.env, HOME: userInfo().homedir, XDG_CACHE_HOME: '', CGO_ENABLED: '0' },
