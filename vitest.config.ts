@@ -102,6 +102,7 @@ export default defineConfig({
         test: {
           ...ordinary,
           name: 'long',
+          setupFiles: [...ordinary.setupFiles, 'test/harness/compiled-once.ts'],
           include: isAllOffered ? [...longFiles] : [],
           env: { STRONGROOM_TEST_CASES: 'all' },
           testTimeout: 15 * MINUTE_MS,
