@@ -1,21 +1,37 @@
 import { globSync } from 'node:fs';
 
-/** Long tests that take longest, in that order. Those of chaos mostly wait, so others run beside them. */
+/** The test files that take longest, in that order. Those of chaos mostly wait, so others run beside them. */
 const LONGEST = [
+  'test/promises/rolling-update.long.test.ts',
   'test/api/request-cost.long.test.ts',
   'test/cli/docs-samples.long.test.ts',
   'chaos/test/system/everything.long.test.ts',
   'chaos/test/system/keys.long.test.ts',
-  'test/api/authorised.cases.test.ts',
-  'test/system/integrity.long.test.ts',
-  'test/system/seal-wrap.long.test.ts',
-  'test/system/backups.long.test.ts',
+  'test/scripts/site.long.test.ts',
+  'test/api/through-worker.long.test.ts',
+  'test/promises/stored-data.slow.test.ts',
+  'test/plugins/external/external-plugins.slow.test.ts',
   'chaos/test/system/commands.long.test.ts',
   'chaos/test/seeds.long.test.ts',
+  'test/system/backups.long.test.ts',
+  'test/cli/migration/snapshot/restrictions.slow.test.ts',
+  'test/system/workers.long.test.ts',
+  'test/system/survivors.long.test.ts',
+  'test/system/seal-wrap.long.test.ts',
+  'test/cli/migration/snapshot/repeating.slow.test.ts',
+  'test/plugins/external/failing-plugins.slow.test.ts',
+  'test/cli/export/to-cluster.slow.test.ts',
+  'test/delivery/sandbox/everyday-git.slow.test.ts',
+  'test/server/memory/memory.slow.test.ts',
+  'test/promises/programs.slow.test.ts',
+  'test/api/authorised.cases.test.ts',
+  'chaos/test/operators/search-seed.long.test.ts',
+  'test/system/integrity.long.test.ts',
   'chaos/test/system/faults.long.test.ts',
+  'test/promises/finish-upgrade.long.test.ts',
+  'test/system/lost-majority.long.test.ts',
   'test/system/seal-migration.long.test.ts',
   'chaos/test/seeded/catalogue.cases.test.ts',
-  'test/system/lost-majority.long.test.ts',
 ];
 
 /** The long tests that CI runs every time, by the beginnings of their paths. Keep them quick (docs/contributing/testing.md). */
