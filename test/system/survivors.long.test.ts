@@ -129,7 +129,8 @@ test('a replica that died before its recovery began stays a replica of the voter
   expect(await readIdentity(replica.dataDir)).toMatchObject({ kind: 'replica' });
 
   // Once it has begun to change the disk, the next start completes it.
-  await Promise.all(cluster.nodes.map((node) => node.stop('SIGKILL')));
+  await replica.stop();
+  await cluster.node(1).stop('SIGKILL');
   await writeFile(
     join(replica.dataDir, 'sole-voter.json'),
     JSON.stringify({ gone: [1], begunAt: 1 }),
