@@ -53,13 +53,11 @@ export class ForeignSeals {
     const read = readerOf(foreign.store);
     const blob = read(KEYRING_RECORD);
     if (blob === undefined) throw closed(clusterId, 'it has no keyring');
-    const sealWrap = await this.#sealWrapOf(read);
-    if (foreign.isOfPresentRoot) {
-      return new Map([...this.#keyring.prepareTakeOver({ clusterId, blob }), ...sealWrap]);
-    }
-    const root = await this.rootOf(clusterId, read, shares);
-    using _key = root.key;
-    return new Map([...this.#keyring.prepareTakeOver({ root, clusterId, blob }), ...sealWrap]);
+    const root = foreign.isOfPresentRoot ? undefined : await this.rootOf(clusterId, read, shares);
+    using _key = root?.key;
+    const taken = this.#keyring.prepareTakeOver({ ...(root && { root }), clusterId, blob });
+    // This comes last, because the root may be rotated while it waits for an HSM.
+    return new Map([...taken, ...(await this.#sealWrapOf(read))]);
   }
 
   /** @param taken the result of `takeOver` for this snapshot. @throws StrongroomError `seal.sealed` */

@@ -108,7 +108,14 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
   root[Symbol.dispose]();
 
   const config = { dataDir: folder, seal: { slots: [slot('old')] } };
-  const foundation = { live: { current: config }, identity: { node: 1 }, clock, random, log };
+  const foundation = {
+    live: { current: config },
+    identity: { node: 1 },
+    records,
+    clock,
+    random,
+    log,
+  };
   const foreignSeals = new ForeignSeals(
     foundation as unknown as Foundation,
     keyring,

@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { systemKey } from '../../../../src/barrier/index.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/lib/index.ts';
+import { SEAL_WRAP_RECORD } from '../../../../src/seal/index.ts';
 import { rotateRoot } from '../../../../src/server/keys/rotate-root.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { locationOf } from '../../../barrier/fixture.ts';
@@ -64,4 +66,18 @@ it('a node that lacks the new root key does not seal the keyring of a snapshot u
   const behind = anotherKeyring();
   await rotateRoot(seal, keyring, { compromise: false });
   expect(() => behind.prepareTakeOver({ clusterId: CLUSTER_ID, blob })).toThrow('rotated');
+});
+
+it('a restore succeeds if the root is rotated while it waits for an HSM', async () => {
+  const { apply, keyring, seal, save, restore } = await startKeeper();
+  const value = utf8Bytes('{"format":1,"keys":[]}');
+  apply({ reads: [], writes: [{ kind: 'put', key: systemKey(SEAL_WRAP_RECORD), value }] });
+  const file = await save();
+  const { rootId } = seal.status();
+  vi.spyOn(seal, 'openSnapshotSealWrap').mockImplementationOnce(async (record) => {
+    await rotateRoot(seal, keyring, { compromise: false });
+    return await seal.openSnapshotSealWrap(record);
+  });
+  await restore(file);
+  expect(seal.status().rootId).not.toBe(rootId);
 });
