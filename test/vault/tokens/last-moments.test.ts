@@ -65,7 +65,7 @@ describe('a restore keeps', () => {
       { path: [] },
     ])
       expect(survives(barrier.sealLocation({ ...place, ...other }).slice())).toBe(false);
-    expect(survives(key.with(-1, (key.at(-1) ?? 0) ^ 1))).toBe(false);
+    expect(survives(key.with(-1, (key.at(-1) ?? 0) ^ 1))).toBe('unreadable');
   });
 });
 
