@@ -373,6 +373,35 @@ vaultFloors.forEach((folder, at) => {
   });
 });
 
+// A feature of the KV engine reaches secrets through guarded/. Only these parts open the stored records: the plain
+// operations, whose own path the vault checks and records, the vault's own jobs, and what guarded/ is built of.
+const kv = '^src/plugins/engines/kv/';
+const opensSecrets = [
+  '(guarded|links|rotation|import)/',
+  'operations/(get|put|patch|delete|undelete|destroy|list|scan)(-(config|metadata|subkeys|versions))?\\.ts$',
+  'carry/(carry-secret|carry-value|staging)\\.ts$',
+  '(secret|write-version|change-metadata|change-versions|damaged-secret|kv-engine)\\.ts$',
+  '((delivered|inventoried|missing|synced)-secrets|recognised-values|searched-fields)\\.ts$',
+]
+  .map((path) => kv + path)
+  .concat(inside('plugins/engines/kv1'));
+forbidden.push({
+  name: 'secrets-through-the-guard',
+  severity: 'error',
+  from: {
+    path: '^src/',
+    pathNot: [
+      ...opensSecrets,
+      '^src/plugins/engines/(index|exported-engines|acme/(destination|renewal))\\.ts$',
+    ],
+  },
+  to: {
+    path: opensSecrets,
+    pathNot: `${kv}(guarded/index|links/declaration)\\.ts$`,
+    dependencyTypesNot: ['type-only'],
+  },
+});
+
 // The faces of the API know nothing of each other: what they share is in api/calls/.
 for (const [face, other] of [
   ['grpc', 'http'],

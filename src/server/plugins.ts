@@ -209,7 +209,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
     brokerPlugin(backend.deliveries),
     syncPlugin(deps),
     whyPlugin({ ...core, refusals }),
-    driftPlugin(backend.deliveries, engines),
+    driftPlugin(backend.deliveries),
     leaverPlugin(core, engines),
     leakPlugin({ values, leakRegistry, storage }, engines),
     issuerPlugin({ ...core, address }),

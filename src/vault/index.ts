@@ -117,6 +117,7 @@ export { pluginError } from './plugin/plugin-errors.ts';
 export type { IssuedToken, ProofContext } from './plugin/proof.ts';
 export type { Recognised } from './plugin/recognised.ts';
 export { eachAlone } from './plugin/record-store.ts';
+export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
 export type { Synced } from './plugin/synced.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
@@ -140,6 +141,7 @@ export type { TrustedIssuer } from './records/oauth-profile.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
 export { storedFolders } from './records/stored-folders.ts';
 export type { TokenRecord } from './records/token-record.ts';
+export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
 export {

@@ -48,6 +48,7 @@ async function moveOrCopyAll(cli: Cli, operation: 'kv.move' | 'kv.copy', from: s
   let after = '';
   for (;;) {
     const response = await cli.call(operation, { ...source, to, after });
+    cli.warn(response);
     count += response.carried;
     passedOver.push(...response.passedOver);
     if (!response.more) return { carried: count, passedOver };

@@ -206,9 +206,14 @@ export const kvCommands: CommandTable = {
       '--version <number>': flag.count('the version to restore; default: the previous one', {
         range: [1, 2 ** 32 - 1],
       }),
+      '--cas <version>': flag.count('only write if this is the current version'),
     },
     operation: 'kv.rollback',
-    request: versionRequest,
+    request: (cli, path: string) => ({
+      ...secretOf(cli, path),
+      version: cli.options.number('version') ?? 0,
+      cas: cli.options.number('cas'),
+    }),
     print: printWritten,
     vault: vaultForm({
       flags: { ...mounted, ...printed, version: flag.count('the version to restore') },
@@ -356,6 +361,7 @@ function encoded(values: JsonObject, cli: Cli) {
 }
 
 function printWritten(cli: Cli, response: Written): void {
+  cli.warn(response);
   // A secret without versions has no version to print.
   if (response.version === undefined) return cli.printDone('Written', response);
   cli.printResponse(response, { ...versionFields(response), revision: response.revision });

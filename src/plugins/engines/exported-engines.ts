@@ -40,8 +40,8 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
     uncopiedKinds: [kvKinds.rotation, kvKinds.rotationState, kvKinds.rotationFollowers],
     secretOf(kind, path) {
       const own: readonly number[] = [kvKinds.metadata, kvKinds.linkPermissions];
-      if (kind === kvKinds.data) return secretAt('data/', path.slice(0, -1));
-      return own.includes(kind) ? secretAt('data/', path) : undefined;
+      if (kind === kvKinds.data) return secretAt('', path.slice(0, -1));
+      return own.includes(kind) ? secretAt('', path) : undefined;
     },
   },
   kv1: {

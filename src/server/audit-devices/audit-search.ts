@@ -1,7 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import { type FoundRecord, searchAudit } from '../../plugins/audit-sinks/index.ts';
 import type { AuditControls, HashedFolder } from '../../vault/index.ts';
-import { secretsReadIn } from './secrets-read.ts';
+import { mayHaveRun, secretsReadIn, touchedIn } from './secrets-read.ts';
 
 /** Time limit of one search call. The next call continues. */
 const SEARCH_MS_MAX = 2_000;
@@ -9,6 +9,12 @@ const FOUND_MAX = 500;
 
 /** Parts of the HTTP API's paths between a mount and the name of a secret. */
 const BETWEEN = /^(?:data|metadata|delete|undelete|destroy|subkeys|links)\//;
+
+/** How a request must have touched a secret to be found with `only`. */
+const ACCESSES: Readonly<Record<string, readonly string[]>> = {
+  reads: ['read', 'inspect'],
+  changes: ['write'],
+};
 
 type Hash = (value: string) => string;
 type SearchRequest = Omit<Parameters<AuditControls['search']>[1], 'everywhere'>;
@@ -29,6 +35,15 @@ export async function findRecords(
   const isAs = (record: FoundRecord, field: string, wanted: string) =>
     wanted === '' || record[field] === wanted;
   const seen = new Set<string>();
+  const isBySecret = path !== undefined || only === 'secrets';
+  const fits = (recorded: string) => path?.fits(recorded) ?? true;
+  const isAbout = (record: FoundRecord) =>
+    (record['type'] === 'response' &&
+      isWanted(String(record['operation'])) &&
+      pathsOf(record).some(fits)) ||
+    touchedIn(record).some(
+      (one) => ACCESSES[only]?.includes(one.access) !== false && fits(pathFromRoot(one)),
+    );
   const { records, ...progress } = await searchAudit(file, {
     fromMs: request.fromMs,
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
@@ -37,13 +52,12 @@ export async function findRecords(
     texts: textsOf(path, who, correlationId),
     // Each request has two records. Only the second contains the result as well.
     matches: (record) =>
-      record['type'] === 'response' &&
+      (record['type'] === 'response' || (record['type'] === 'touched' && isBySecret)) &&
       (isAs(record, 'correlationId', correlationId) || record['refusal'] === correlationId) &&
       isAs(record, 'operation', operation) &&
-      (only === '' || (only === 'refused') === (record['error'] !== undefined)) &&
-      isWanted(String(record['operation'])) &&
+      (only === '' || (only === 'refused' ? record['error'] !== undefined : mayHaveRun(record))) &&
       (remoteAddress === '' || isFrom(String(record['remoteAddress']), remoteAddress)) &&
-      (path === undefined || pathsOf(record).some((one) => path.fits(one))) &&
+      isAbout(record) &&
       (who === undefined || isOf(record, who)) &&
       (only !== 'secrets' || readsAnother(record, seen)),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
@@ -79,7 +93,7 @@ interface Names {
 }
 
 /** Returns a path including its namespace, because the same path means something else in each one. */
-function pathFromRoot(record: FoundRecord): string {
+function pathFromRoot(record: Payload): string {
   const { namespace } = record;
   const above = typeof namespace === 'string' && namespace !== '' ? `${namespace}/` : '';
   return `${above}${String(record['path'])}`;

@@ -1,7 +1,10 @@
 /** One line of the audit log before it is chained. */
 export interface AuditRecord {
-  /** The kind of record. One of type `refusals` counts requests that have no records of their own. */
-  readonly type: 'request' | 'response' | 'refusals';
+  /**
+   * The kind of record. One of type `refusals` counts requests that have no records of their own. One of type `touched`
+   * names the secrets that don't fit into the record of a response.
+   */
+  readonly type: 'request' | 'response' | 'refusals' | 'touched';
   /**
    * The record's fields: a JSON object on one line, without its braces and with sensitive values already hashed. It is
    * text, because every sink writes text. It is in pieces, because the two records of a request share most of them.

@@ -9,6 +9,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { authResponse } from './auth-response.ts';
 import type { ResponseFields } from './message.ts';
 import type { OperationContext } from './operation.ts';
+import type { SecretGuard } from './secret-guard.ts';
 import type { TokenGrant } from './token-grant.ts';
 
 /** The facts about a request that every handler gets. */
@@ -52,6 +53,8 @@ export interface LoginContext extends OperationContext<StorageTransaction> {
 interface AuthorisedContext<Storage extends StorageView> extends OperationContext<Storage> {
   readonly namespace: NamespaceRef;
   readonly caller: Caller;
+  /** The way to secrets other than the one at the request's own path. */
+  readonly secrets: SecretGuard;
   /** How long the response will stay wrapped. Needed to check the caller's policies. */
   readonly wrapMs: number | undefined;
   readonly remoteAddress: string;

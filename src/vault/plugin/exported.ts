@@ -36,7 +36,7 @@ export interface Exported {
     kind: number,
     value: Uint8Array,
   ): Pick<KnownExternal, 'kind' | 'name' | 'version'> | undefined;
-  /** The secret that a record belongs to, and the path below the mount at which policies allow reading it. */
+  /** The secret that a record belongs to, and in `readAt` its path for the `SecretGuard`. */
   secretOf?(
     kind: number,
     path: readonly string[],

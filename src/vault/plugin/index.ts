@@ -10,3 +10,4 @@ export type { KnownExternal } from './external-catalogue.ts';
 export type { ValuesInForce } from './in-force.ts';
 export type { Ending } from './inventoried.ts';
 export type { Searching } from './searching.ts';
+export { type FoundName, type Passing, type Seen, VisibleNames } from './visible-names.ts';

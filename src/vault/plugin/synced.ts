@@ -5,6 +5,8 @@ import type { StorageView } from '../storage/storage.ts';
 export interface SyncedValue {
   /** The secret's version, which increases with each change. */
   readonly version: number;
+  /** The secrets of the same mount whose values it contains through links. */
+  readonly sources?: readonly string[];
   /** Returns the value as a JSON object in UTF-8. It is decrypted only when this is called. */
   data(): Uint8Array | undefined;
 }
@@ -13,8 +15,6 @@ export interface SyncedValue {
 export interface Synced {
   /** The kinds of records whose changes may change the value. The path of each record is that of its secret. */
   readonly kinds: readonly number[];
-  /** The path that callers must be allowed to read before they may have the secret copied. */
-  policyPath(mount: MountRef, path: string): string;
   /**
    * Returns `changing` while the value is being replaced, and undefined if there is none.
    * @param c `consumer` is the name of the store, because a rotation can try a new value with some readers first.

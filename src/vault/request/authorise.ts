@@ -52,26 +52,9 @@ export function authorise(options: {
   /** Whether this is a retry of a request that succeeded, and so has created the existing record itself. */
   readonly wasMade?: () => boolean;
 }): { readonly dependsOnStored: boolean; readonly part?: ResponsePart } {
-  const { operation, caller, request, approved } = options;
-  // The response to an approved request is opened once with a token, so it counts as wrapped.
-  const wrapMs = approved === undefined ? options.wrapMs : 'any';
+  const { operation, caller } = options;
   if (operation.capability === 'none' || caller.acl.isRoot) return { dependsOnStored: false };
-  const { path, alsoAllowedAt, alsoLimitedAt } = pathsOf(options);
-  const sudo = operation.needsSudo(request);
-  const parameters = () => operation.parameters(request);
-  const question = (exists: boolean): AclQuestion => ({
-    path,
-    alsoAllowedAt,
-    alsoLimitedAt,
-    capability: neededCapability(operation, exists),
-    sudo,
-    wrapMs,
-    // Counts for the statistics of used rules. If it is unknown whether a write creates or updates, both count.
-    isUse: true,
-    isApproved: approved?.isApproved,
-    parameters,
-    fields: operation.parameterFields,
-  });
+  const question = policyQuestion(options);
   const refuse = (exists: boolean) => policyRefusal(caller, question(exists));
   const hasNames = operation.otherPaths?.readsStorage === true;
   const mayUpdate = caller.acl.allows(question(true));
@@ -93,14 +76,36 @@ export function authorise(options: {
   return { dependsOnStored: true };
 }
 
+type Checked = Omit<Parameters<typeof authorise>[0], 'exists'>;
+
+/** The question that a request puts to the policies, given whether its target exists. */
+export function policyQuestion(options: Checked): (exists: boolean) => AclQuestion {
+  const { operation, request, approved } = options;
+  // The response to an approved request is opened once with a token, so it counts as wrapped.
+  const wrapMs = approved === undefined ? options.wrapMs : 'any';
+  const { path, alsoAllowedAt, alsoLimitedAt } = pathsOf(options);
+  const sudo = operation.needsSudo(request);
+  const parameters = () => operation.parameters(request);
+  return (exists) => ({
+    path,
+    alsoAllowedAt,
+    alsoLimitedAt,
+    capability: neededCapability(operation, exists),
+    sudo,
+    wrapMs,
+    // Counts for the statistics of used rules. If it is unknown whether a write creates or updates, both count.
+    isUse: true,
+    isApproved: approved?.isApproved,
+    parameters,
+    fields: operation.parameterFields,
+  });
+}
+
 /**
  * Returns the part of the response that the policies allow, for a request whose whole response they refuse. Only such
  * requests get here, so others don't pay for it.
  */
-function allowedPart(
-  options: Parameters<typeof authorise>[0],
-  question: AclQuestion,
-): ResponsePart | undefined {
+function allowedPart(options: Checked, question: AclQuestion): ResponsePart | undefined {
   const { caller } = options;
   const part = caller.acl.judge(question) === 'partial' && responsePart(options, question);
   if (!part) return undefined;
@@ -110,8 +115,8 @@ function allowedPart(
 }
 
 /** Whether the caller may read another path that shows the same, and no rule restricts the request itself. */
-function mayRead(
-  { operation, caller, namespace, request }: Parameters<typeof authorise>[0],
+export function mayRead(
+  { operation, caller, namespace, request }: Checked,
   question: AclQuestion,
 ): boolean {
   const { isReadAt } = operation;
@@ -158,7 +163,7 @@ function isThere(exists: Existence): boolean {
 type RequestPaths = Pick<AclQuestion, 'path' | 'alsoAllowedAt' | 'alsoLimitedAt'>;
 
 /** All paths of a request, as the caller's policies name them. */
-function pathsOf(options: Parameters<typeof authorise>[0]): RequestPaths {
+function pathsOf(options: Checked): RequestPaths {
   const { operation, caller, namespace, policyPath, askedPath, request } = options;
   const named = (path: string) =>
     pathForPolicies(caller, namespace, isOfFolder(operation.capability) ? folderPath(path) : path);

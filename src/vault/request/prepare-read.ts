@@ -5,15 +5,11 @@ import { type BoundRun, NEEDS_WRITE } from '../plugin/operation-run.ts';
 import { writingRead } from '../plugin/writing-read.ts';
 import { throwIfAborted } from '../storage/transaction-runner.ts';
 import { type CallerCheck, FOR_LEADER } from './caller-check.ts';
+import { HandlerContext } from './handler-context.ts';
 import type { ResponseBudget } from './limits/response-budget.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
-import {
-  type AllowedRequest,
-  errorForCaller,
-  HandlerContext,
-  withRevision,
-} from './resolved-request.ts';
+import { type AllowedRequest, errorForCaller, withRevision } from './resolved-request.ts';
 import { type AuditedRunDeps, runAudited } from './run-audited.ts';
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };

@@ -1,13 +1,11 @@
-import { type Cancellation, type Payload, type Random, StrongroomError } from '../../lib/index.ts';
-import type { Logger } from '../../lib/telemetry/index.ts';
+import { type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import { notMounted } from '../mounts/mount-table.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { knownName } from '../tokens/known-name.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
+import type { TouchedSecrets } from './audit-records/touched-secrets.ts';
 import type { ResponsePart } from './partial-response.ts';
 import type { RequestDeps } from './request-deps.ts';
 
@@ -27,6 +25,8 @@ export interface AuthorisedRequest extends ResolvedRequest {
   readonly dependsOnStored: boolean;
   /** Set if the caller may see only a part of the response. */
   readonly part?: ResponsePart | undefined;
+  /** The guard sets this for the audit log, if the handler touches secrets through it. */
+  touched?: TouchedSecrets;
 }
 
 /** A request for an operation that needs no token. */
@@ -41,69 +41,6 @@ export interface LoginRequest extends ResolvedRequest {
   readonly mount: MountRef;
   /** Called when the login was accepted, before the token is committed. */
   readonly beforeCommit: (storage: StorageTransaction) => Promise<void>;
-}
-
-/** The context of a handler. Don't spread it: the getters `mount` and `caller` throw if there is none. */
-export class HandlerContext<Storage extends StorageView | StorageTransaction | undefined> {
-  readonly storage: Storage;
-  readonly log: Logger;
-  readonly signal: Cancellation;
-  readonly nowMs: number;
-  readonly namespace: NamespaceRef;
-  readonly wrapMs: number | undefined;
-  readonly remoteAddress: string;
-  readonly random: Random;
-  readonly isShown: ResponsePart['isShown'];
-  readonly #claimed: string | undefined;
-  readonly #caller: Caller | undefined;
-  readonly #mount: MountRef | undefined;
-  readonly #engine: string | undefined;
-
-  constructor(deps: RequestDeps, resolved: AllowedRequest, storage: Storage) {
-    this.storage = storage;
-    this.log = deps.log;
-    this.signal = resolved.request.signal;
-    this.nowMs = resolved.nowMs;
-    this.namespace = resolved.namespace;
-    this.wrapMs = resolved.request.wrapMs;
-    this.remoteAddress = resolved.request.remoteAddress;
-    this.random = deps.random;
-    this.isShown = 'part' in resolved ? resolved.part?.isShown : undefined;
-    this.#claimed = resolved.request.consumer;
-    this.#caller = resolved.caller;
-    this.#mount = resolved.mount;
-    this.#engine = resolved.operation.engine;
-  }
-
-  get caller(): Caller {
-    if (this.#caller === undefined)
-      throw new StrongroomError('node.internal', 'An anonymous request has no caller');
-    return this.#caller;
-  }
-
-  get consumer(): string {
-    if (this.#claimed !== undefined) return this.#claimed;
-    return this.#caller === undefined ? '' : knownName(this.#caller);
-  }
-
-  get mount(): MountRef {
-    if (this.#mount === undefined) throw notMounted(this.#engine ?? 'none');
-    return this.#mount;
-  }
-}
-
-/** The context of a handler in a transaction, with tasks that run after the commit. */
-export class WritingContext extends HandlerContext<StorageTransaction> {
-  #followUps: (() => void)[] | undefined;
-
-  afterCommit(task: () => void): void {
-    this.#followUps ??= [];
-    this.#followUps.push(task);
-  }
-
-  followUp(): void {
-    for (const task of this.#followUps ?? []) task();
-  }
 }
 
 /**

@@ -18,6 +18,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
 import { issueToken } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
+import { HandlerContext, WritingContext } from './handler-context.ts';
 import { Proofs, type Proven } from './proofs.ts';
 import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './receipts.ts';
 import { Renewals } from './renewals.ts';
@@ -25,10 +26,8 @@ import type { RequestDeps } from './request-deps.ts';
 import {
   type AllowedRequest,
   type AuthorisedRequest,
-  HandlerContext,
   type LoginRequest,
   type ResolvedRequest,
-  WritingContext,
   withRevision,
 } from './resolved-request.ts';
 

@@ -12,7 +12,6 @@ import {
   type WriteContext,
   type WritesMount,
 } from '../../../vault/index.ts';
-import { plainRights } from '../kv/links/permissions.ts';
 import { dataNow, type SecretRef } from '../kv/rotation/changing-secret.ts';
 import { type Destination, kinds } from './records.ts';
 
@@ -32,9 +31,8 @@ export function claimDestination(c: WriteContext, name: string, secret: string):
     );
   const { mount, path } = found;
   pathSegments(path, 'path');
-  const rights = plainRights(c);
-  for (const capability of ['create', 'update'] as const)
-    rights.demand(`${mount.path}/data/${path}`, capability);
+  for (const creates of [true, false])
+    c.secrets.write(found, { as: 'put', creates, isUnwrapped: true });
   const destination = { mountId: hex(mount.uuid), mountPath: mount.path, path };
   if ((owners.read(c, keyOf(destination))?.name ?? name) !== name)
     throw invalidRequest('Another certificate is written to this secret: choose another one');

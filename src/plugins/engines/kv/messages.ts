@@ -73,6 +73,7 @@ export const putResponse = message('KvPutResponse', {
   revision,
   version: { type: { message: version }, about: 'The new version' },
   customMetadata,
+  warnings: warningsField,
 });
 
 const offlineTtlMs = {
@@ -166,6 +167,7 @@ export const rollbackRequest = {
     type: 'uint32',
     about: 'The version whose data is written again; 0: the previous one',
   },
+  cas,
 } as const satisfies MessageSpec;
 export const found = {
   type: 'string',

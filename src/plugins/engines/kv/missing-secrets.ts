@@ -1,6 +1,5 @@
 import { hasCode, invariant, type Payload, StrongroomError } from '../../../lib/index.ts';
 import {
-  CallerRights,
   type Operation,
   type Plugin,
   pathSegments,
@@ -11,7 +10,7 @@ import { kinds } from './secret.ts';
 
 /** Where an engine stores the names of its secrets, and the path at which policies allow listing them. */
 export type SecretNames = Pick<NonNullable<Plugin['searching']>, 'kind' | 'policyPath'>;
-type Context = Pick<ReadContext, 'caller' | 'namespace' | 'wrapMs' | 'mount'>;
+type Context = Pick<ReadContext, 'secrets' | 'mount'>;
 
 /** The names of secrets with versions. */
 export const secretNames: SecretNames = {
@@ -52,20 +51,20 @@ export function reportingFound(names: SecretNames, operation: Operation): Operat
 
 /** What is at a path. A folder is "nothing" unless a list of it would show the caller a name. */
 export async function foundAt(
-  { kind, policyPath }: SecretNames,
+  { kind }: SecretNames,
   c: Context,
   storage: StorageView,
   path: string,
 ): Promise<'secret' | 'folder' | 'nothing'> {
   const [area, segments] = [c.mount.area(kind), pathSegments(path, 'path')];
   if (storage.has(area, segments)) return 'secret';
-  const [rights, folder] = [new CallerRights(c), policyPath(c.mount, `${path}/`)];
+  const folder = { mount: c.mount, path: `${path}/` };
   const hasName = async (isShown?: (name: string) => boolean) =>
     (await storage.list(area, segments, { limit: 1, anyOrder: true, isShown })).names.length > 0;
-  // `listed` counts as a use of the rule, so it is only asked about folders that exist.
-  if (!rights.could(folder, 'list') || !(await hasName())) return 'nothing';
-  const isShown = rights.listed(folder);
-  return isShown !== undefined && (await hasName(isShown)) ? 'folder' : 'nothing';
+  // `list` counts as a use of the rule, so it is only asked about folders that exist.
+  if (!c.secrets.could(folder, { as: 'list' }) || !(await hasName())) return 'nothing';
+  const listed = c.secrets.list(folder);
+  return listed !== undefined && (await hasName(listed.isShown)) ? 'folder' : 'nothing';
 }
 
 function around(

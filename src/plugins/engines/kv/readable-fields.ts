@@ -1,13 +1,7 @@
-import { StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
-import {
-  CallerRights,
-  type MessageOf,
-  type ResponseFields,
-  type WriteContext,
-} from '../../../vault/index.ts';
+import { utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { type MessageOf, type ResponseFields } from '../../../vault/index.ts';
 import { onlyFields } from './merge-patch.ts';
 import type { linkedGetRequest, linkedGetResponse } from './messages.ts';
-import { Secret } from './secret.ts';
 
 type Read = ResponseFields<typeof linkedGetResponse> & { readonly revision?: unknown };
 
@@ -31,19 +25,3 @@ export const byFields = {
     partial: true,
   }),
 };
-
-/**
- * Refuses to replace a secret for a caller who sees only some of its fields. Clients of Vault change a secret by
- * reading it and writing it back, which would erase the others.
- * @throws StrongroomError `kv.hidden-fields`
- */
-export function refuseErasingHidden(c: WriteContext, path: string): void {
-  const { storage, mount, caller } = c;
-  if (caller.acl.isRoot) return;
-  if (!new CallerRights(c).isLimitedToFields(`${mount.path}/data/${path}`)) return;
-  if ((new Secret(storage, mount, path).record()?.currentVersion ?? 0) === 0) return;
-  throw new StrongroomError(
-    'kv.hidden-fields',
-    'Cannot replace the secret: this token may read only some of its fields, and would erase the others. Patch the secret instead, which needs the capability "patch"',
-  );
-}

@@ -7,7 +7,6 @@ import { isDeleted, kinds, Secret, versionOf } from './secret.ts';
 /** Lets versioned secrets be copied to other secret stores. */
 export const syncedSecrets: Synced = {
   kinds: [kinds.metadata, kinds.rotationState],
-  policyPath: (mount, path) => `${mount.path}/data/${path}`,
   current(c, path) {
     const secret = new Secret(c.storage, c.mount, path);
     const record = secret.record();
@@ -23,6 +22,10 @@ export const syncedSecrets: Synced = {
     if (sources.changing.size > 0) return 'changing';
     // A secret with a broken link counts as deleted, so that a withdrawn value doesn't stay in another store.
     if (resolution.problems.size > 0) return undefined;
-    return { version: version.version, data: () => utf8Bytes(resolution.json()) };
+    return {
+      version: version.version,
+      sources: [...resolution.uses.keys()],
+      data: () => utf8Bytes(resolution.json()),
+    };
   },
 };

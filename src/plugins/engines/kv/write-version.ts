@@ -6,7 +6,7 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 import { WHOLE } from './links/declaration.ts';
-import { plainRights } from './links/permissions.ts';
+import { PLAIN_READ } from './links/permissions.ts';
 import { refreshLinking, usesChanged } from './links/refresh.ts';
 import { fieldsOf } from './merge-patch.ts';
 import {
@@ -44,7 +44,7 @@ const PUT_DROPS_MAX = 64;
  */
 export function writeVersion(
   context: Pick<WriteContext, 'storage' | 'nowMs' | 'mount'> &
-    Partial<Pick<WriteContext, 'caller' | 'namespace'>> & { readonly retainsAll?: boolean },
+    Partial<Pick<WriteContext, 'caller' | 'secrets'>> & { readonly retainsAll?: boolean },
   path: string,
   data: Uint8Array | ((linked: VersionContent | undefined) => VersionContent),
   cas: number | undefined,
@@ -112,12 +112,10 @@ function withLinksOf(linked: VersionContent | undefined, data: Uint8Array): Vers
  * source, that would confirm a guess.
  */
 function mayCompare(
-  { caller, namespace, mount }: Parameters<typeof writeVersion>[0],
+  { caller, secrets, mount }: Parameters<typeof writeVersion>[0],
   path: string,
 ): boolean {
-  if (caller === undefined) return true;
-  if (namespace === undefined) return false;
-  return plainRights({ caller, namespace }).may(`${mount.path}/data/${path}`, 'read');
+  return caller === undefined || secrets?.may({ mount, path }, PLAIN_READ) === true;
 }
 
 /** Writes version 1 of a secret, unless an interrupted attempt has already written it. */

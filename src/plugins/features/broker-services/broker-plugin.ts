@@ -22,6 +22,7 @@ import {
   pluginError,
   type ReadContext,
   revision,
+  type SecretRef,
   systemKind,
 } from '../../../vault/index.ts';
 import type { DeliveryListener } from '../../../vault/plugin/index.ts';
@@ -72,8 +73,11 @@ export function brokerPlugin(deliveries: DeliveryListener | undefined): Plugin {
         changed(c, input, _, name) {
           const service = checkedService(name, input);
           // The caller must be able to read the secrets, or they could have one sent to a server of their own.
-          const rights = new CallerRights(c);
-          for (const path of credentialPaths(c, service)) rights.demand(path, 'read');
+          for (const path of secretsOf(service)) {
+            const secret = credentialAt(c, path);
+            if (secret === undefined) new CallerRights(c).demand(path, 'read');
+            else c.secrets.read(secret, 'read');
+          }
           return service;
         },
       }),
@@ -167,8 +171,9 @@ function use(deliveries: DeliveryListener | undefined): Operation {
         const { storage, caller, namespace, nowMs } = c;
         for (const secret of secretsOf(service)) {
           const at = mountAt(storage, namespace.uuid, secret);
-          if (at !== undefined && at.path !== '')
-            deliveries?.used(at.path, { caller, namespace, mount: at.mount, nowMs });
+          if (at === undefined || at.path === '') continue;
+          c.secrets.granted('use', at, 'inspect');
+          deliveries?.used(at.path, { caller, namespace, mount: at.mount, nowMs });
         }
         return { useId: hex(c.random.bytes(USE_ID_BYTES)) };
       },
@@ -226,16 +231,24 @@ function isAt({ hosts }: Pick<BrokeredService, 'hosts'>, host: string, path: str
  * right for one secret would open another. So "secret/config/app" is a secret in the folder "config".
  */
 function credentialPaths(
-  { storage, namespace }: Pick<ReadContext, 'storage' | 'namespace'>,
+  c: Pick<ReadContext, 'storage' | 'namespace'>,
   service: Pick<StoredService, 'credentials'>,
 ): readonly string[] {
   return secretsOf(service).map((secret) => {
-    const found = mountAt(storage, namespace.uuid, secret);
-    if (found?.mount.type === 'kv') return `${found.mount.path}/data/${found.path}`;
-    // Policies know the roles of a directory in lower case.
-    if (found?.mount.type === 'directory') return `${found.mount.path}/${found.path.toLowerCase()}`;
-    return secret;
+    const found = credentialAt(c, secret);
+    if (found === undefined) return secret;
+    return `${found.mount.path}/${found.mount.type === 'kv' ? 'data/' : ''}${found.path}`;
   });
+}
+
+/** Undefined if nothing is mounted there yet. */
+function credentialAt(
+  { storage, namespace }: Pick<ReadContext, 'storage' | 'namespace'>,
+  path: string,
+): SecretRef | undefined {
+  const found = mountAt(storage, namespace.uuid, path);
+  // Policies know the roles of a directory in lower case.
+  return found?.mount.type === 'directory' ? { ...found, path: found.path.toLowerCase() } : found;
 }
 
 /** The secrets of a service, with their mounts and without fields. */

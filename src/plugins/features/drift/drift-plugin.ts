@@ -34,12 +34,8 @@ const REPORTED_MAX = 1000;
 
 /**
  * `drift.*`: shows which program has which version of a secret, and which programs lag behind.
- * @param engines the mounted engines, which know the policy path of each value.
  */
-export function driftPlugin(
-  deliveries: DeliveryListener | undefined,
-  engines: readonly Plugin[],
-): Plugin {
+export function driftPlugin(deliveries: DeliveryListener | undefined): Plugin {
   const delivering = byEngine(deliveries?.delivering ?? []);
   const find = ({ storage, namespace }: ReadContext | WriteContext, path: string) => {
     const at = mountAt(storage, namespace.uuid, path);
@@ -55,7 +51,7 @@ export function driftPlugin(
       "Shows which program has which version of a secret. The names of programs aren't checked and grant no permissions.",
     errors: { 'drift.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
-      reportOperation(deliveries, engines, delivering),
+      reportOperation(deliveries, delivering),
       defineOperation({
         name: 'drift.get',
         summary: 'Shows which program has which version of a secret or static role',
@@ -136,17 +132,14 @@ export function driftPlugin(
 /** The operation with which an agent reports the secrets that it passed on. Its reports are not verified. */
 function reportOperation(
   deliveries: DeliveryListener | undefined,
-  engines: readonly Plugin[],
   delivering: ReadonlyMap<string, Delivering>,
 ): Operation {
   /** Returns where the secret is, if the caller may read it. */
-  const find = (c: ReadContext, rights: CallerRights, whole: string) => {
+  const find = (c: ReadContext, whole: string) => {
     const at = locationAt(c, whole);
     if (at === undefined || !delivering.has(at.mount.type)) return undefined;
     const { mount, path } = at;
-    const { watching } = engines.find(({ type }) => type === mount.type) ?? {};
-    const valuePath = watching?.valuePath?.(mount, path) ?? `${mount.path}/${path}`;
-    if (!rights.may(valuePath, 'read')) return undefined;
+    if (!c.secrets.may(at)) return undefined;
     return delivering.get(mount.type)?.current(c.storage, mount, path) && at;
   };
   return defineOperation({
@@ -161,12 +154,11 @@ function reportOperation(
     run: {
       kind: 'read',
       handle(c, { deliveries: reported }) {
-        const rights = new CallerRights(c);
         checkNames(reported.flatMap(({ consumers }) => consumers));
         const { caller, namespace, nowMs } = c;
         const passedOver: string[] = [];
         for (const { path, version, consumers } of reported) {
-          const at = version === 0 ? undefined : find(c, rights, path);
+          const at = version === 0 ? undefined : find(c, path);
           if (at === undefined) passedOver.push(path);
           else
             for (const consumer of consumers)

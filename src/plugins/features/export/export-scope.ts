@@ -26,7 +26,7 @@ export interface ExportScope {
   readonly folder: readonly string[];
 }
 
-export type Asking = Pick<ReadContext, 'caller' | 'namespace' | 'wrapMs'>;
+export type Asking = Pick<ReadContext, 'caller' | 'namespace' | 'wrapMs' | 'secrets'>;
 
 /** Splits a path into the innermost namespace that exists, and the rest. */
 export function innermost({ namespaces }: VaultCore, from: NamespaceRef, path: string) {
@@ -53,9 +53,8 @@ export function scopeOf(
   const rights = new CallerRights({ caller: c.caller, wrapMs: c.wrapMs, namespace });
   const found = rest.length === 0 ? undefined : mountAt(c.storage, namespace.uuid, rest.join('/'));
   const isKv = found?.mount.type === 'kv' || found?.mount.type === 'kv1';
-  const listedAt = `${found?.mount.path}/${found?.mount.type === 'kv' ? 'metadata/' : ''}`;
   const folder = folderSegments(found?.path ?? '', 'path');
-  if (isKv) rights.demand(listedAt + folder.map((name) => `${name}/`).join(''), 'list');
+  if (isKv) c.secrets.require({ ...found, namespace }, { as: 'list' });
   else rights.demand('sys/mounts', 'read');
   requireUnlocked(namespace);
   if (rest.length === 0) return { namespace, folder };

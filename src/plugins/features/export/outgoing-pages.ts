@@ -227,8 +227,8 @@ function carriedRecord(
     const isSetting = secret === undefined && path.join('/') === 'config';
     if (!isInside && !isSetting) return undefined;
   }
-  if (secret !== undefined)
-    rightsIn(outgoing, from.ref).demand(`${mount?.path}/${secret.readAt}`, 'read');
+  if (mount !== undefined && secret !== undefined)
+    outgoing.asking().secrets.read({ namespace: from.ref, mount, path: secret.readAt }, 'read');
   const carried = carry(from, record);
   if (carried === undefined) return undefined;
   const { kind, path, value, expiresAtMs = null } = carried;

@@ -116,9 +116,9 @@ export class Senders {
 
   async #begin(c: ProcedureContext, path: string, id: string) {
     const consent = await this.#consent(c, id);
-    const { caller, namespace, wrapMs, nowMs } = c;
+    const { caller, namespace, wrapMs, secrets, nowMs } = c;
     const { result: scope } = await c.transact((storage) => {
-      const found = scopeOf(this.#deps.core, { storage, caller, namespace, wrapMs }, path);
+      const found = scopeOf(this.#deps.core, { storage, caller, namespace, wrapMs, secrets }, path);
       const asked = identifyScope(found);
       requireConsent(
         { storage, caller, nowMs },

@@ -1,11 +1,11 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import type { ReadContext } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
+import type { Passing } from '../../../vault/plugin/index.ts';
+import { VisibleNames } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
-import type { Passing } from '../search/name-index.ts';
 import { mountsInOrder, withinMount } from '../search/searched-mounts.ts';
-import { VisibleNames } from '../search/visible-names.ts';
 import {
   type InventoryDeps,
   MountInventory,

@@ -1,7 +1,7 @@
 import type { Inventoried, MountRef, Plugin, ReadContext } from '../../../vault/index.ts';
-import type { Searching } from '../../../vault/plugin/index.ts';
+import type { FoundName, Passing, Searching, Seen } from '../../../vault/plugin/index.ts';
 import { NO_ENTRY } from '../indexing/hash-chains.ts';
-import type { FoundName, NameIndex, Passing, Seen } from '../search/name-index.ts';
+import type { NameIndex } from '../search/name-index.ts';
 import type { SearchPace } from '../search/search-pace.ts';
 import type { KnownFacts } from './outline.ts';
 import type { SecretStatus } from './problems.ts';

@@ -200,7 +200,7 @@ export function leakOperations(deps: LeakDeps, engines: readonly Plugin[]): read
         async handle(c, { open }) {
           const leaks: Leak[] = [];
           for await (const one of leaksIn(c.storage, c.namespace.uuid)) {
-            if ((open && one.endedAtMs > 0) || !mayList(c, c.storage, engines, one.path)) continue;
+            if ((open && one.endedAtMs > 0) || !mayList(c, c.storage, one.path)) continue;
             if (leaks.length === PAGE_LIMIT_MAX) return { leaks, more: true };
             const { fields: _, place: __, ...rest } = one;
             // The version of an account's password is the time of its last change, which doesn't fit this field.
@@ -243,16 +243,18 @@ async function recognise(
       const { mount, recognised, record, field } = value;
       const secret = recognised.describe({ storage: view, mount, nowMs: c.nowMs }, record);
       if (secret === undefined) return [];
-      return [{ digest, field, ...secret, path: `${mount.path}/${secret.path}` }];
+      const location = { mount, path: secret.path };
+      c.secrets.granted('recognise', location, 'inspect');
+      return [{ digest, field, location, ...secret, path: `${mount.path}/${secret.path}` }];
     }),
   );
   const leaked = newest.filter(({ isInUse }) => isInUse);
   if (leaked.length > 0) await noteAll(leakRegistry, c, leaked);
   return {
-    found: newest.map(({ isInUse, ...one }) => ({
+    found: newest.map(({ isInUse, location, ...one }) => ({
       ...one,
-      ...(mayList(c, view, engines, one.path) ? {} : { path: '' }),
-      ...(mayRead(c, view, engines, one.path) ? {} : { field: '', version: 0 }),
+      ...(c.secrets.isListed(location) ? {} : { path: '' }),
+      ...(c.secrets.may(location, { as: 'getMetadata' }) ? {} : { field: '', version: 0 }),
       inUse: isInUse,
     })),
     warnings: values.state === 'whole' ? [] : [missing[values.state]],
@@ -311,34 +313,13 @@ function note({ leakRegistry }: LeakDeps, c: WriteContext, noted: Leak): void {
   c.afterCommit(() => leakRegistry.noted(since, open === undefined));
 }
 
-/** Whether the caller may see the secret's name, because they may list its folder. */
-function mayList(
-  c: Pick<ReadContext, 'caller' | 'namespace' | 'wrapMs'>,
-  storage: StorageView,
-  engines: readonly Plugin[],
-  path: string,
-): boolean {
-  const known = policyPathOf(c, storage, engines, path);
-  const end = known.lastIndexOf('/') + 1;
-  return new CallerRights(c).listed(folderPath(known.slice(0, end)))?.(known.slice(end)) === true;
-}
-
-/** Whether the caller may see more of a secret than its name. */
-function mayRead(...[c, storage, engines, path]: Parameters<typeof mayList>): boolean {
-  return new CallerRights(c).may(policyPathOf(c, storage, engines, path), 'read');
-}
-
-function policyPathOf(
-  { namespace }: Pick<ReadContext, 'namespace'>,
-  storage: StorageView,
-  engines: readonly Plugin[],
-  path: string,
-): string {
-  const at = mountAt(storage, namespace.uuid, path);
-  const { searching } = engines.find(({ type }) => type === at?.mount.type) ?? {};
-  return at === undefined || searching === undefined
-    ? path
-    : searching.policyPath(at.mount, at.path);
+/** Whether the caller may see the name of what has leaked, because they may list its folder. */
+function mayList(c: ReadContext | ProcedureContext, storage: StorageView, path: string): boolean {
+  const secret = mountAt(storage, c.namespace.uuid, path);
+  if (secret !== undefined) return c.secrets.isListed(secret);
+  // People also report leaks outside of mounts, such as those of tokens.
+  const end = path.lastIndexOf('/') + 1;
+  return new CallerRights(c).listed(folderPath(path.slice(0, end)))?.(path.slice(end)) === true;
 }
 
 function sourceOf(text: string): LeakSource {

@@ -7,10 +7,10 @@ import {
   type VaultCore,
 } from '../../../vault/index.ts';
 import { namespaceInside, rootNamespace } from '../../../vault/namespaces/index.ts';
+import { VisibleNames } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { SearchPace } from './search-pace.ts';
-import { VisibleNames } from './visible-names.ts';
 
 /** Maximum time to index recent writes before names are looked up. */
 const CATCH_UP_MS = 500;

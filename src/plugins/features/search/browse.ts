@@ -7,6 +7,8 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
+import type { Passing } from '../../../vault/plugin/index.ts';
+import { VisibleNames } from '../../../vault/plugin/index.ts';
 import {
   type Acl,
   allowsAnything,
@@ -16,9 +18,7 @@ import {
   Reach,
 } from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
-import type { Passing } from './name-index.ts';
 import type { SearchDeps } from './search-deps.ts';
-import { VisibleNames } from './visible-names.ts';
 import { CATCH_UP_MS } from './visible-secrets.ts';
 
 const NAMES_MAX = 1_000;

@@ -1,7 +1,6 @@
 import { isSealWrapped } from '../../../barrier/index.ts';
 import { hasCode, invalidRequest } from '../../../lib/index.ts';
 import {
-  CallerRights,
   defineOperation,
   type MessageSpec,
   message,
@@ -74,18 +73,18 @@ async function findFields(deps: SearchDeps, context: ReadContext, request: Searc
   if (words === null) throw invalidRequest('Cannot search: the query is empty');
   await deps.pace.catchUp(context.namespace.uuid, CATCH_UP_MS);
   const limit = Math.min(request.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);
-  const rights = new CallerRights(context);
+  const guard = context.secrets;
   const found: { readonly path: string; readonly fields: readonly string[] }[] = [];
   const warnings = new Set(warningsOf(deps.pace, context));
   let [secrets, bytes, last] = [0, 0, ''];
   for await (const secret of visibleSecrets(deps, context, request, [])) {
     if (found.length === limit || secrets === SECRETS_MAX || bytes >= BYTES_MAX)
       return { found, next: last, warnings: [...warnings] };
-    const { mount, searching, name, path } = secret;
+    const { mount, name, path } = secret;
     secrets++;
     last = path;
-    const valuePath = searching.valuePath?.(mount, name) ?? searching.policyPath(mount, name);
-    if (!rights.could(valuePath, 'read')) continue;
+    const location = { mount, path: name };
+    if (!guard.could(location)) continue;
     const stored = await fieldsOf(context, secret, warnings);
     if (stored === undefined) continue;
     bytes += stored.bytes;
@@ -94,8 +93,9 @@ async function findFields(deps: SearchDeps, context: ReadContext, request: Searc
       return words.every((word) => folded.includes(word));
     });
     // `may` decides. It comes last because it counts as a use of the rule, and one search would mark all rules as used.
-    if (fields.length > 0 && rights.may(valuePath, 'read'))
-      found.push({ path, fields: fields.slice(0, FIELDS_MAX) });
+    if (fields.length === 0 || !guard.may(location)) continue;
+    guard.read(location, 'inspect');
+    found.push({ path, fields: fields.slice(0, FIELDS_MAX) });
   }
   return { found, warnings: [...warnings] };
 }

@@ -1,16 +1,6 @@
 import { partitionPoint } from '../../../lib/index.ts';
+import type { FoundName, Passing, Seen } from '../../../vault/plugin/index.ts';
 import { NAME_END, NameBlock, nameOfLine } from './name-block.ts';
-
-export interface FoundName {
-  readonly path: string;
-  /** Whether the name itself contains the words, without the tags. */
-  readonly isInName: boolean;
-}
-
-/** Set by the caller to skip further results below this folder that match in the same way, by name or only by tags. */
-export interface Passing {
-  below?: string;
-}
 
 /** Adjacent names, each with the number that was passed to `put`. */
 export interface NumberedNames {
@@ -19,9 +9,6 @@ export interface NumberedNames {
   /** @param nth in the same order, from 0. */
   readonly name: (nth: number) => string;
 }
-
-/** The parts of a secret that a caller may see: nothing, its name, or also its tags. */
-export type Seen = 'nothing' | 'names' | 'all';
 
 /**
  * The sorted names of one mount, with their tags. A million take about 100 MB. Texts are stored as the bytes of UTF-8,

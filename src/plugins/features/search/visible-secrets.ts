@@ -1,13 +1,12 @@
 import type { MessageSpec, MountRef, ReadContext } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
-import type { Searching } from '../../../vault/plugin/index.ts';
+import type { Passing, Searching } from '../../../vault/plugin/index.ts';
+import { VisibleNames } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
-import type { Passing } from './name-index.ts';
 import type { SearchDeps } from './search-deps.ts';
 import type { SearchPace } from './search-pace.ts';
 import { mountsInOrder, withinMount } from './searched-mounts.ts';
-import { VisibleNames } from './visible-names.ts';
 
 const QUERY_MAX = 256;
 const PATH_MAX = 4096;

@@ -1,6 +1,5 @@
 import { hex, type Payload } from '../../../lib/index.ts';
 import {
-  CallerRights,
   changeOf,
   defineOperation,
   mountAt,
@@ -10,6 +9,8 @@ import {
   pluginError,
   type ReadContext,
   revision,
+  type SecretGuard,
+  type Synced,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { checkName, type StorageView } from '../../../vault/storage/index.ts';
@@ -247,9 +248,8 @@ function setOperation(copier: Syncer): Operation {
             throw inUse('it is being deleted with its synced secrets');
           const { mount, path, copied } = secretAt(copier, context, request);
           // The caller must be able to read the secret, or they could have it copied to a store where they can.
-          new CallerRights(c).demand(copied.policyPath(mount, path), 'read');
           const reader = { storage, mount, nowMs: c.nowMs, consumer: at(request) };
-          if (copied.current(reader, path) === undefined)
+          if (readForSync(c.secrets, copied, reader, path) === undefined)
             throw pluginError(
               'sync.not-found',
               'Cannot sync the secret: there is none at this path',
@@ -472,14 +472,32 @@ async function requireReadable(
   c: WriteContext,
   destination: string,
 ): Promise<void> {
-  const rights = new CallerRights(c);
   for await (const { location, copies } of copiedIn(c.storage, c.namespace.uuid)) {
     if (!(destination in copies)) continue;
     const mount = await mountOf(c.storage, location);
     const copied = mount && copier.engineOf(mount);
     if (mount !== undefined && copied !== undefined)
-      rights.demand(copied.policyPath(mount, location.path), 'read');
+      readForSync(
+        c.secrets,
+        copied,
+        { storage: c.storage, mount, nowMs: c.nowMs, consumer: destination },
+        location.path,
+      );
   }
+}
+
+/** @throws StrongroomError `auth.permission-denied` */
+function readForSync(
+  guard: SecretGuard,
+  engine: Synced,
+  ...[reader, path]: Parameters<Synced['current']>
+) {
+  const { mount } = reader;
+  guard.read({ mount, path }, 'read');
+  const current = engine.current(reader, path);
+  for (const source of (current !== 'changing' && current?.sources) || [])
+    guard.granted('link', { mount, path: source }, 'read');
+  return current;
 }
 
 function notFound() {

@@ -251,14 +251,19 @@ function destructionOf(
   return 'it may have been destroyed since';
 }
 
-/** Returns the data only if the caller may read all of the present secret. */
+/** Returns the data only if the caller may read all of that version in the present secret. */
 async function dataIfReadable(
   request: RestoreCall,
   one: Candidate,
   data: Uint8Array,
 ): Promise<Partial<RestoredSecret>> {
+  const version = one.version === one.present?.currentVersion ? 0 : one.version;
   try {
-    await callAsUser(request, 'kv.get', { ...locationOf(request.request, one), allFields: true });
+    await callAsUser(request, 'kv.get', {
+      ...locationOf(request.request, one),
+      version,
+      allFields: true,
+    });
   } catch (error) {
     if (!hasCode(error, 'kv.not-found', 'kv.version-not-found', 'kv.link-broken')) throw error;
   }

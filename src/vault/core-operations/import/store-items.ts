@@ -148,6 +148,7 @@ function contextOf(
   return {
     namespace,
     caller,
+    secrets: c.secrets,
     wrapMs,
     remoteAddress,
     consumer,

@@ -10,6 +10,7 @@ import type { KnownAiAgent, KnownIdentity } from '../../records/known-identity.t
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import { type AuditHasher, hashedJson, jsonText } from './audit-hash.ts';
+import type { TouchedSecrets } from './touched-secrets.ts';
 import { UnauthenticatedRefusals } from './unauthenticated-refusals.ts';
 import { hiddenWithoutMount } from './without-mount.ts';
 
@@ -33,6 +34,7 @@ export interface AuditedRequest {
   readonly payload: Payload;
   readonly request: AuditedCall;
   readonly nowMs: number;
+  readonly touched?: TouchedSecrets | undefined;
 }
 
 /** The path and role of a login that was refused. */
@@ -277,7 +279,21 @@ export class RequestAudit {
       const shown = hashedJson(this.#about.operation.response, response, this.#auditor.hash);
       members.push(',"response":', shown);
     }
+    const { touched } = this.#about;
+    if (touched !== undefined) return this.#responseWith(touched, members, error);
     return this.#auditor.append({ type: 'response', members });
+  }
+
+  async #responseWith(touched: TouchedSecrets, members: readonly string[], error: unknown) {
+    let last = '';
+    for (const part of touched.members(this.#auditor.hash)) {
+      if (last !== '') {
+        const overflow = [this.#sharedText(), errorMember(error), last];
+        await this.#auditor.append({ type: 'touched', members: overflow });
+      }
+      last = part;
+    }
+    await this.#auditor.append({ type: 'response', members: [...members, last] });
   }
 
   /** Writes both records for a request that never ran. @throws StrongroomError `audit.sink-failed` */

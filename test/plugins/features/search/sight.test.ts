@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import {
-  NameIndex,
-  type Passing,
-  searchWords,
-} from '../../../../src/plugins/features/search/name-index.ts';
-import { VisibleNames } from '../../../../src/plugins/features/search/visible-names.ts';
+import { NameIndex, searchWords } from '../../../../src/plugins/features/search/name-index.ts';
+import type { Passing } from '../../../../src/vault/plugin/index.ts';
+import { VisibleNames } from '../../../../src/vault/plugin/index.ts';
 import { Acl } from '../../../../src/vault/policy/acl.ts';
 import {
   type Capability,

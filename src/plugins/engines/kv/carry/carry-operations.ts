@@ -1,27 +1,20 @@
-import { hasCode, hex, invalidRequest, StrongroomError } from '../../../../lib/index.ts';
+import { hasCode, invalidRequest, StrongroomError } from '../../../../lib/index.ts';
 import {
   CallerRights,
   defineOperation,
-  folderSegments,
   type MessageSpec,
   message,
   mountAt,
   type Operation,
   type ProcedureContext,
   revision,
-  type StorageTransaction,
+  type SecretRef,
 } from '../../../../vault/index.ts';
 import { RotationOrder } from '../../../account-rotation/index.ts';
-import { SECRET } from '../../kv1/plain-secret.ts';
-import { plainRights } from '../links/permissions.ts';
+import { warningsField } from '../../common-fields.ts';
+import { type Carry, type Carrying, carryOne } from '../guarded/index.ts';
 import { pathRequest } from '../messages.ts';
-import { moveRotation } from '../rotation/move-rotation.ts';
-import { kinds } from '../secret.ts';
-import { type Carrying, requireCarrying } from './carry-rights.ts';
-import { carrySecret } from './carry-secret.ts';
-import { carryValue, isOfValueAlone, isVersioned } from './carry-value.ts';
 import { secretsBelow } from './secrets-below.ts';
-import type { SecretLocation } from './staging.ts';
 
 /** The most secrets that one request processes when a folder is moved or copied. */
 const SECRETS_A_STEP = 200;
@@ -38,6 +31,11 @@ const ABOUT_ONE = [
   'request.invalid',
 ] as const;
 
+const VERSIONS_LEFT_OUT =
+  'Versions that this token may not read or undelete were not copied; the copy shows them as destroyed';
+const FILTERED =
+  'A policy filters the list of a folder, so only the secrets that it shows were included';
+
 const wholePath = { type: 'string', sensitive: true, approversRead: true, max: 4096 } as const;
 
 const carryRequest = message('KvCarryRequest', {
@@ -48,7 +46,7 @@ const carryRequest = message('KvCarryRequest', {
 });
 
 const passedOver = message('KvPassedOver', {
-  path: { ...wholePath, about: 'The secret in the folder' },
+  path: { ...wholePath, about: 'The secret, or a folder that the caller may not list' },
   code: { type: 'string', about: 'The reason, as an error code' },
 });
 
@@ -58,6 +56,7 @@ const carryResponse = message('KvCarryResponse', {
   passedOver: { type: { list: { message: passedOver } }, about: 'Secrets that were skipped' },
   more: { type: 'bool', about: 'The folder has more secrets: repeat the request with `after`' },
   after: { ...wholePath, about: 'The last secret that was handled' },
+  warnings: warningsField,
 } satisfies MessageSpec);
 
 /** The operations `kv.move` and `kv.copy`. The caller doesn't see any values. */
@@ -125,17 +124,15 @@ function carryOperation(
             'Source and target do not match: a folder, with a final "/", needs a folder as its target, and a secret needs a name',
           );
         }
-        const carrying = { how, order };
-        if (isFolder) return await carryFolder(context, carrying, from, to, request.after);
-        const rights = new CallerRights(context);
-        await carryOne(context, rights, carrying, { from, to }, () => ({ carried: 1 }));
-        return { carried: 1 };
+        if (isFolder) return await carryFolder(context, order, { how, from, to }, request.after);
+        const isPartial = await carryOne(context, order, { how, from, to }, () => ({ carried: 1 }));
+        return isPartial ? { carried: 1, warnings: [VERSIONS_LEFT_OUT] } : { carried: 1 };
       },
     },
   });
 }
 
-async function targetOf(context: ProcedureContext, path: string): Promise<SecretLocation> {
+async function targetOf(context: ProcedureContext, path: string): Promise<SecretRef> {
   const whole = path.replace(/^\//, '');
   const { result } = await context.transact((storage) =>
     mountAt(storage, context.namespace.uuid, whole),
@@ -149,80 +146,52 @@ async function targetOf(context: ProcedureContext, path: string): Promise<Secret
   );
 }
 
-interface HowCarried {
-  readonly how: Carrying;
-  readonly order: RotationOrder;
-}
-
-async function carryOne(
-  context: ProcedureContext,
-  rights: CallerRights,
-  { how, order }: HowCarried,
-  { from, to }: { readonly from: SecretLocation; readonly to: SecretLocation },
-  answer?: () => { readonly carried: number },
-): Promise<void> {
-  requireCarrying(
-    rights,
-    how,
-    { mount: from.mount.path, path: from.path, isVersioned: isVersioned(from) },
-    { mount: to.mount.path, path: to.path, isVersioned: isVersioned(to) },
-  );
-  const id = hex(context.random.bytes(8));
-  const carry = { how, from, to, nowMs: context.nowMs, rights: plainRights(context) };
-  if (isOfValueAlone(from, to)) {
-    await context.transact((storage) => carryValue(storage, carry), answer && { answer });
-    return;
-  }
-  const transact: Parameters<typeof carrySecret>[1] = (run, options) =>
-    context.transact(run, options);
-  const withRotation = (storage: StorageTransaction) => {
-    // Moving a rotation needs the right to set one at the new path, because its hook gets that path and may rely on it.
-    rights.demand(`${to.mount.path}/rotation/${to.path}`, 'create');
-    moveRotation(order, storage, from, to);
-  };
-  await carrySecret({ ...carry, id, moveRotation: withRotation }, transact, answer);
-}
-
 /** Moves or copies a limited number of a folder's secrets. Those that fail stay, and the others continue. */
 async function carryFolder(
   context: ProcedureContext,
-  carrying: HowCarried,
-  from: SecretLocation,
-  to: SecretLocation,
+  order: RotationOrder,
+  { how, from, to }: Pick<Carry, 'how' | 'from' | 'to'>,
   start: string,
 ) {
-  const rights = new CallerRights(context);
   refuseInside(from, to);
-  const area = from.mount.area(isVersioned(from) ? kinds.metadata : SECRET);
-  const folder = folderSegments(from.path, 'path');
-  const inTransaction = async <T>(read: Parameters<Parameters<typeof secretsBelow>[0]>[0]) =>
-    (await context.transact(read)).result as T;
+  if (context.secrets.list(from) === undefined) context.secrets.require(from, { as: 'list' });
+  const warnings = new Set<string>();
   const passed: { readonly path: string; readonly code: string }[] = [];
   const until = performance.now() + STEP_MS;
   let carried = 0;
   let after = start;
-  for await (const name of secretsBelow(inTransaction, area, folder, start)) {
+  for await (const { kind, name } of secretsBelow(context, from, start)) {
+    if (kind === 'filtered') {
+      warnings.add(FILTERED);
+      continue;
+    }
     if (carried + passed.length >= SECRETS_A_STEP || performance.now() > until)
-      return { carried, passedOver: passed, more: true, after };
+      return { carried, passedOver: passed, more: true, after, warnings: [...warnings] };
     const path = from.path + name;
     const targetPath = to.path + name;
+    after = name;
+    if (kind === 'unlisted') {
+      passed.push({ path, code: 'auth.permission-denied' });
+      continue;
+    }
     try {
       // A target inside the source folder is rejected, because the moved secret would be found again and moved deeper
       // each time.
       if (to.mount.path === from.mount.path && targetPath.startsWith(from.path))
         throw alreadyInside();
-      await carryOne(context, rights, carrying, {
+      const isPartial = await carryOne(context, order, {
+        how,
         from: { mount: from.mount, path },
         to: { mount: to.mount, path: targetPath },
       });
+      if (isPartial) warnings.add(VERSIONS_LEFT_OUT);
       carried++;
     } catch (error) {
       if (!hasCode(error, ...ABOUT_ONE)) throw error;
       passed.push({ path, code: error.code });
     }
-    after = name;
   }
-  return { carried, passedOver: passed, after };
+  return { carried, passedOver: passed, after, warnings: [...warnings] };
 }
 
 function alreadyInside(): StrongroomError {
@@ -230,7 +199,7 @@ function alreadyInside(): StrongroomError {
 }
 
 /** Rejects a target folder inside the source folder, because copying a folder into itself would never end. */
-function refuseInside(from: SecretLocation, to: SecretLocation): void {
+function refuseInside(from: SecretRef, to: SecretRef): void {
   const [a, b] = [`${from.mount.path}/${from.path}`, `${to.mount.path}/${to.path}`];
   if (!b.startsWith(a)) return;
   throw invalidRequest('Cannot put a folder into itself: name a target outside of it');

@@ -1,10 +1,17 @@
 import { equalBytes, type Payload, StrongroomError, utf8Bytes } from '../../../../lib/index.ts';
 import type { StorageTransaction } from '../../../../vault/index.ts';
 import { moveLeak, moveSyncs } from '../../../features/index.ts';
-import { carryOwnLinks, type LinkCarry, moveSource } from '../links/carry-links.ts';
+import {
+  type Carry,
+  completeCarrying,
+  recordToCarry,
+  requireCarriedValue,
+} from '../guarded/carry-rights.ts';
+import { carryOwnLinks, moveSource } from '../links/carry-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
+import { decodeContent } from '../version-content.ts';
 import {
   leaveForLater,
   noteStaged,
@@ -22,7 +29,7 @@ type Transact = <T>(
   options?: { readonly answer: (result: T) => Payload },
 ) => Promise<{ readonly result: T }>;
 
-interface CarryRequest extends LinkCarry {
+interface CarryRequest extends Carry {
   /** The request's id, which distinguishes concurrent requests with the same target. */
   readonly id: string;
   /** Moves the secret's rotation. @throws StrongroomError if the caller may not set a rotation there. */
@@ -33,18 +40,19 @@ interface CarryRequest extends LinkCarry {
  * Moves or copies a secret with its versions and metadata. It appears at the new path and disappears from the old one
  * in a single transaction. Data that is too large for it is copied before, and stays invisible until then.
  *
- * @throws StrongroomError `kv.not-found`, `kv.already-there`
+ * @returns whether versions were left out.
+ * @throws StrongroomError `auth.permission-denied`, `kv.not-found`, `kv.already-there`
  */
 export async function carrySecret(
   request: CarryRequest,
   transact: Transact,
   answer?: () => Payload,
-): Promise<void> {
+): Promise<boolean> {
   const staged = new Set<string>();
   for (;;) {
     try {
-      await transact((storage) => finish(storage, request, staged), answer && { answer });
-      return;
+      const work = (storage: StorageTransaction) => finish(storage, request, staged);
+      return (await transact(work, answer && { answer })).result;
     } catch (error) {
       if (!(error instanceof TooMuchAtOnce)) throw error;
     }
@@ -60,22 +68,26 @@ function finish(
   storage: StorageTransaction,
   request: CarryRequest,
   staged: ReadonlySet<string>,
-): void {
+): boolean {
   const { from, to, how, id } = request;
   const source = new Secret(storage, from.mount, from.path);
   const target = new Secret(storage, to.mount, to.path);
-  const record = source.requireRecord();
+  const stored = source.requireRecord();
+  const record = recordToCarry(request, stored);
   if (target.isThere()) {
-    // If the target already is this copy, the request is a retry and succeeds.
-    if (how === 'copy' && isCopy(target, source, record)) return;
-    throw alreadyThere();
+    if (how !== 'copy' || !isCopy(target, source, record)) throw alreadyThere();
+    // The target already is this copy, so the request is a retry and succeeds.
+    completeCarrying(request, record);
+    return record !== stored;
   }
+  if (record.versions.every(({ destroyed }) => destroyed)) requireCarriedValue(request, undefined);
   if (staged.size > 0) requireOwnStage(storage, to, id);
   const missing = record.versions.filter(
     (candidate) => !isStaged(target, storage, to, candidate, staged),
   );
   const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
+  completeCarrying(request, record);
   carryOwnLinks(storage, request);
   writeRecord(storage, to.mount, target, {
     ...record,
@@ -84,7 +96,7 @@ function finish(
     changedVersions: [record.currentVersion],
   });
   if (staged.size > 0) settleStaged(storage, to);
-  if (how === 'copy') return;
+  if (how === 'copy') return record !== stored;
   if (rotations.read({ storage, mount: from.mount }, from.path) !== undefined)
     request.moveRotation(storage);
   const version = record.currentVersion;
@@ -92,6 +104,7 @@ function finish(
   moveSyncs(storage, from, to);
   storage.delete(from.mount.area(kinds.metadata), source.metadataPath);
   leaveForLater(storage, from, record.versions);
+  return false;
 }
 
 /** Copies data to the new path, where it is still invisible. @returns the copied versions. */
@@ -101,7 +114,7 @@ function stage(
   staged: ReadonlySet<string>,
 ): readonly string[] {
   const { from, to } = request;
-  const record = new Secret(storage, from.mount, from.path).requireRecord();
+  const record = recordToCarry(request, new Secret(storage, from.mount, from.path).requireRecord());
   const target = new Secret(storage, to.mount, to.path);
   if (target.isThere()) throw alreadyThere();
   noteStaged(
@@ -119,22 +132,24 @@ function stage(
 /** Encrypts data for its new path, as much as fits into one transaction. @returns the copied versions. */
 function stageWithin(
   storage: StorageTransaction,
-  { from, to }: CarryRequest,
+  request: CarryRequest,
   versions: readonly StoredVersion[],
 ): readonly StoredVersion[] {
+  const { from, to } = request;
   const source = new Secret(storage, from.mount, from.path);
   const target = new Secret(storage, to.mount, to.path);
   const namesCost = 2 * (sealedBytes(source.metadataPath) + sealedBytes(target.metadataPath));
   let cost = 0;
   const done: StoredVersion[] = [];
   for (const version of versions) {
-    const data = source.encoded(version);
+    const data = version.destroyed ? undefined : source.encoded(version);
     cost += (data?.length ?? 0) + namesCost;
     if (cost > COST_MAX && done.length > 0) {
       data?.fill(0);
       return done;
     }
     if (data !== undefined) {
+      requireCarriedValue(request, decodeContent(data).data);
       storage.put(to.mount.area(kinds.data), target.dataPath(version), data);
       data.fill(0);
     }
@@ -169,6 +184,7 @@ function isCopy(
     JSON.stringify({ ...secret, change: '', changedVersions: [], isSource: undefined });
   if (comparable(target.requireRecord()) !== comparable(record)) return false;
   return record.versions.every((version) => {
+    if (version.destroyed) return true;
     const [there, here] = [target.encoded(version), source.encoded(version)];
     return there === undefined || here === undefined ? there === here : equalBytes(there, here);
   });

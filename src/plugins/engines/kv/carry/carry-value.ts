@@ -2,11 +2,16 @@ import { invalidRequest } from '../../../../lib/index.ts';
 import { pathSegments, type StorageTransaction } from '../../../../vault/index.ts';
 import { moveLeak } from '../../../features/index.ts';
 import { requireOpen, SECRET } from '../../kv1/plain-secret.ts';
-import { carryOwnLinks, type LinkCarry, moveSource } from '../links/carry-links.ts';
+import {
+  type Carry,
+  type Carrying,
+  completeCarrying,
+  requireCarriedValue,
+} from '../guarded/carry-rights.ts';
+import { carryOwnLinks, moveSource } from '../links/carry-links.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { isDeleted, kinds, Secret, secretNotFound, versionOf } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
-import type { Carrying } from './carry-rights.ts';
 import { alreadyThere } from './carry-secret.ts';
 import { leaveForLater, type SecretLocation } from './staging.ts';
 
@@ -15,7 +20,7 @@ export function isOfValueAlone(from: SecretLocation, to: SecretLocation): boolea
   return !isVersioned(from) || !isVersioned(to);
 }
 
-export function isVersioned({ mount }: SecretLocation): boolean {
+function isVersioned({ mount }: SecretLocation): boolean {
   return mount.type === 'kv';
 }
 
@@ -23,7 +28,7 @@ export function isVersioned({ mount }: SecretLocation): boolean {
  * Moves or copies a secret from or to a mount without versions, in one transaction.
  * @throws StrongroomError `kv.not-found`, `kv.already-there`, `request.invalid` if a move would lose something
  */
-export function carryValue(storage: StorageTransaction, carry: LinkCarry): void {
+export function carryValue(storage: StorageTransaction, carry: Carry): void {
   const { how, from, to, nowMs } = carry;
   if (isVersioned(from)) {
     carryOwnLinks(storage, carry);
@@ -31,7 +36,9 @@ export function carryValue(storage: StorageTransaction, carry: LinkCarry): void 
   }
   const data = isVersioned(from) ? currentOf(storage, from, how, nowMs) : plainOf(storage, from);
   try {
+    requireCarriedValue(carry, data);
     put(storage, to, data, nowMs);
+    completeCarrying(carry);
   } finally {
     data.fill(0);
   }

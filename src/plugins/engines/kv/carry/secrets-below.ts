@@ -1,37 +1,47 @@
-import type { RecordArea, StorageView } from '../../../../vault/index.ts';
+import type { ProcedureContext, SecretRef } from '../../../../vault/index.ts';
+import { listSecrets } from '../guarded/index.ts';
 
 const PAGE_NAMES = 1_000;
 
+/** A secret, or a folder whose secrets the caller may not list, or only in part. The name is relative. */
+interface Below {
+  readonly kind: 'secret' | 'unlisted' | 'filtered';
+  readonly name: string;
+}
+
 /**
- * All secrets below a folder, after the path `after`. The order is always the same, so that the next request can
- * continue there.
+ * The secrets below a folder that plain lists would show, after the path `after`. The order is always the same, so that
+ * the next request can continue there.
  *
  * @param after a path within the folder; "" for the beginning.
  */
 export async function* secretsBelow(
-  list: <T>(read: (storage: StorageView) => Promise<T>) => Promise<T>,
-  area: RecordArea,
-  folder: readonly string[],
+  context: ProcedureContext,
+  folder: SecretRef,
   after: string,
-): AsyncGenerator<string> {
-  const [first = '', ...deeper] = after.split('/');
-  // The listing resumes inside the subfolder in which the last request stopped.
-  if (deeper.length > 0) {
-    for await (const name of secretsBelow(list, area, [...folder, first], deeper.join('/')))
-      yield `${first}/${name}`;
+): AsyncGenerator<Below> {
+  const { secrets } = context;
+  async function* inside(name: string, start: string) {
+    for await (const one of secretsBelow(context, { ...folder, path: folder.path + name }, start))
+      yield { ...one, name: name + one.name };
   }
+  const [first = '', ...deeper] = after.split('/');
+  const rest = deeper.join('/');
+  // The listing resumes inside the subfolder in which the last request stopped.
+  if (rest !== '') yield* inside(`${first}/`, rest);
   let from = deeper.length > 0 ? `${first}/` : first;
   for (;;) {
     const page = { limit: PAGE_NAMES, ...(from === '' ? {} : { after: from }) };
-    const { names, more } = await list((storage) => storage.list(area, folder, page));
-    for (const name of names) {
-      if (!name.endsWith('/')) yield name;
-      else {
-        const inside = secretsBelow(list, area, [...folder, name.slice(0, -1)], '');
-        for await (const one of inside) yield name + one;
-      }
+    const { result: listed } = await context.transact((storage) =>
+      listSecrets({ storage, secrets }, folder, page),
+    );
+    if (listed === undefined) return yield { kind: 'unlisted', name: '' };
+    if (listed.isFiltered) yield { kind: 'filtered', name: '' };
+    for (const name of listed.names) {
+      if (name.endsWith('/')) yield* inside(name, '');
+      else yield { kind: 'secret', name };
     }
-    from = names.at(-1) ?? from;
-    if (!more) return;
+    from = listed.names.at(-1) ?? from;
+    if (!listed.more) return;
   }
 }

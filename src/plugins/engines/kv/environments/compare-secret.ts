@@ -25,8 +25,11 @@ export async function compareSecret(
   for (const environment of environments) {
     const access = accessTo(c, environment, name);
     const isCompared = access === 'values' && !namesOnly;
+    const purpose = access === 'values' ? 'compare' : 'names';
     seen.push(
-      access === 'none' ? undefined : { ...(await readFields(c, environment, name)), isCompared },
+      access === 'none'
+        ? undefined
+        : { ...(await readFields(c, environment, name, purpose)), isCompared },
     );
   }
   const states = seen.map((secret) => secret?.state ?? 'denied');

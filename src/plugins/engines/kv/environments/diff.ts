@@ -73,7 +73,7 @@ async function environmentsOf(
     throw invalidRequest(
       'Nothing to compare: name two paths or more, or a folder with a final "/"',
     );
-  const names = await namesIn(c, parent);
+  const names = (await namesIn(c, parent))?.names;
   if (names === undefined) {
     throw new StrongroomError(
       'auth.permission-denied',

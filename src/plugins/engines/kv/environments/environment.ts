@@ -1,12 +1,6 @@
 import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
-import {
-  CallerRights,
-  folderSegments,
-  type MountRef,
-  mountAt,
-  type ReadContext,
-} from '../../../../vault/index.ts';
-import { kinds } from '../secret.ts';
+import { CallerRights, type MountRef, mountAt, type ReadContext } from '../../../../vault/index.ts';
+import { listSecrets } from '../guarded/index.ts';
 
 /** The most secrets and folders that one request looks at in each environment. */
 const NAMES_MAX = 5_000;
@@ -60,22 +54,12 @@ function mismatch(): StrongroomError {
 }
 
 /** The names directly in a folder of an environment; undefined if the caller may not list it. */
-export async function namesIn(
-  c: ReadContext,
-  { mount, path }: Environment,
-  inside = '',
-): Promise<readonly string[] | undefined> {
-  const folder = path + inside;
-  const isShown = mount && new CallerRights(c).listed(`${mount.path}/metadata/${folder}`);
-  if (mount === undefined || isShown === undefined) return undefined;
+export async function namesIn(c: ReadContext, { mount, path }: Environment, inside = '') {
   c.signal.throwIfAborted();
-  const area = mount.area(kinds.metadata);
-  const listed = await c.storage.list(area, folderSegments(folder, 'path'), {
-    limit: NAMES_MAX,
-    isShown,
-  });
-  if (listed.more) throw tooLarge(`${NAMES_MAX} secrets and folders`);
-  return listed.names;
+  const listed =
+    mount && (await listSecrets(c, { mount, path: path + inside }, { limit: NAMES_MAX }));
+  if (listed?.more === true) throw tooLarge(`${NAMES_MAX} secrets and folders`);
+  return listed;
 }
 
 /**
@@ -94,10 +78,9 @@ export async function secretsIn(
   for (const inside of folders) {
     const listed = await namesIn(c, environment, inside);
     // A filtered list may lack secrets, so the comparison is incomplete.
-    const policyPath = `${environment.mount?.path}/metadata/${environment.path}${inside}`;
-    if (listed === undefined || !new CallerRights(c).may(policyPath, 'list'))
-      unlisted.push(environment.whole + inside);
-    for (const name of listed ?? []) (name.endsWith('/') ? folders : names).push(inside + name);
+    if (listed === undefined || listed.isFiltered) unlisted.push(environment.whole + inside);
+    for (const name of listed?.names ?? [])
+      (name.endsWith('/') ? folders : names).push(inside + name);
     if (names.length + folders.length - 1 > NAMES_MAX)
       throw tooLarge(`${NAMES_MAX} secrets and folders`);
   }

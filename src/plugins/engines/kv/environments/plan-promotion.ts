@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { CallerRights, type ReadContext } from '../../../../vault/index.ts';
+import { type ReadContext } from '../../../../vault/index.ts';
+import { MAX_VERSIONS_MAX } from '../guarded/index.ts';
 import { WHOLE } from '../links/declaration.ts';
-import { MAX_VERSIONS_MAX } from '../secret.ts';
 import { byText, type Environment } from './environment.ts';
 import { accessTo, comparableText, readFields, type SecretFields } from './read-fields.ts';
 
@@ -14,6 +14,8 @@ export interface Plan {
   readonly target: SecretFields;
   readonly fields: readonly { readonly name: string; readonly action: Action }[];
   readonly check: string;
+  /** Whether the caller may not read the target. */
+  readonly isBlind: boolean;
 }
 
 interface Blocked {
@@ -32,16 +34,16 @@ export async function planPromotion(
   c: ReadContext,
   { from, to }: { readonly from: Environment; readonly to: Environment },
   name: string,
-  prune: boolean,
+  { prune, isPreview }: { readonly prune: boolean; readonly isPreview: boolean },
 ): Promise<Plan | Blocked | { readonly kind: 'no-source' }> {
   if (accessTo(c, from, name) !== 'values') return denied('you may not read the source');
-  const source = await readFields(c, from, name);
+  const source = await readFields(c, from, name, isPreview ? 'compare' : 'copy');
   if (source.state !== 'present') return { kind: 'no-source' };
   const isBlind = accessTo(c, to, name) !== 'values';
   if (isBlind && !couldPatch(c, to, name))
     return denied('you may neither read nor patch the target');
   if (isBlind && prune) return denied('you may not read the target, which removing fields needs');
-  const target = await readFields(c, to, name);
+  const target = await readFields(c, to, name, isBlind ? 'retain' : 'compare');
   const names = new Set([...source.fields.keys(), ...(prune ? target.fields.keys() : [])]);
   const fields = [...names].sort(byText).flatMap((field) => {
     const action = actionFor(source, target, field, isBlind);
@@ -49,7 +51,7 @@ export async function planPromotion(
   });
   const why = fields.some(isWrite) ? obstacleTo(source, target) : undefined;
   if (why !== undefined) return { kind: 'blocked', code: 'kv.promotion-blocked', why };
-  return { kind: 'planned', source, target, fields, check: checkOf(source, target) };
+  return { kind: 'planned', source, target, fields, isBlind, check: checkOf(source, target) };
 }
 
 export function isWrite({ action }: { readonly action: string }): boolean {
@@ -101,9 +103,7 @@ function checkOf(source: SecretFields, target: SecretFields): string {
 
 /** Without the right to read a secret, only `patch` allows changing some fields and retaining the others. */
 function couldPatch(c: ReadContext, { mount, path }: Environment, name: string): boolean {
-  return (
-    mount !== undefined && new CallerRights(c).could(`${mount.path}/data/${path}${name}`, 'patch')
-  );
+  return mount !== undefined && c.secrets.could({ mount, path: path + name }, { as: 'patch' });
 }
 
 function denied(why: string): Blocked {

@@ -33,7 +33,10 @@ export const previewPromotion = defineOperation({
       for await (const some of inTurns(names, SECRETS_A_TURN)) {
         c.signal.throwIfAborted();
         for (const name of some) {
-          const plan = await planPromotion(c, { from, to }, name, request.prune);
+          const plan = await planPromotion(c, { from, to }, name, {
+            prune: request.prune,
+            isPreview: true,
+          });
           if (plan.kind === 'no-source') continue;
           isEmpty = false;
           count([{ name }]);

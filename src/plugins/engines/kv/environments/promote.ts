@@ -6,9 +6,8 @@ import {
   utf8Bytes,
 } from '../../../../lib/index.ts';
 import { defineOperation, type MessageOf, type WriteContext } from '../../../../vault/index.ts';
+import { isSecretThere, writeSecret } from '../guarded/index.ts';
 import { DATA_BYTES_MAX } from '../messages.ts';
-import { Secret } from '../secret.ts';
-import { writeVersion } from '../write-version.ts';
 import {
   type Environment,
   environmentAt,
@@ -42,11 +41,11 @@ export const promote = defineOperation({
   capability: 'create-or-update',
   engine: 'kv',
   exists: (storage, mount, request) =>
-    request.from.endsWith('/') || new Secret(storage, mount, request.path).isThere(),
+    request.from.endsWith('/') || isSecretThere(storage, { mount, path: request.path }),
   alsoNeeds: (request, { storage, mount }) => ({
     access: request.secrets.flatMap(({ name, toVersion }) => {
       const inside = targetOf(request) + name;
-      const isThere = mount !== undefined && new Secret(storage, mount, inside).isThere();
+      const isThere = mount !== undefined && isSecretThere(storage, { mount, path: inside });
       // The handler refuses a `toVersion` that is not true.
       const needed =
         toVersion > 0 ? TO_CHANGE_FIELDS : ([[isThere ? 'update' : 'create']] as const);
@@ -58,21 +57,23 @@ export const promote = defineOperation({
   run: {
     kind: 'write',
     async handle(c, request) {
-      const { storage, nowMs, mount, caller, namespace } = c;
+      const { mount } = c;
       const path = targetOf(request);
       const from = environmentAt(c, request.from);
       const to = { whole: `${mount.path}/${path}`, mount, path };
       requireComparable([from, to]);
       if (request.secrets.length === 0)
         throw invalidRequest('Nothing to promote: send the secrets of a preview');
-      const context = { storage, nowMs, mount, caller, namespace, retainsAll: true };
       let bytes = 0;
       for await (const some of inTurns(request.secrets, SECRETS_A_TURN))
         for (const secret of some) {
-          const data = dataOf(await confirmedPlan(c, { from, to }, secret), secret);
-          bytes += data.length;
+          const plan = await confirmedPlan(c, { from, to }, secret);
+          const content = dataOf(plan, secret);
+          bytes += content.length;
           if (bytes > DATA_BYTES_MAX) throw tooLarge();
-          writeVersion(context, path + secret.name, data, secret.toVersion);
+          const cas = secret.toVersion;
+          const patch = plan.isBlind && cas > 0 ? changesOf(plan, secret) : undefined;
+          writeSecret(c, path + secret.name, { content, cas, patch, retainsAll: true });
         }
       return { promoted: request.secrets.length };
     },
@@ -98,7 +99,7 @@ async function confirmedPlan(
   if (fields.length === 0 || !fields.every(isWrite))
     throw invalidRequest('Cannot promote: send only fields to add, change, overwrite or remove');
   const prune = fields.some(({ action }) => action === 'remove');
-  const plan = await planPromotion(c, between, name, prune);
+  const plan = await planPromotion(c, between, name, { prune, isPreview: false });
   if (plan.kind === 'blocked') throw new StrongroomError(plan.code, `Cannot promote: ${plan.why}`);
   if (plan.kind === 'no-source' || !isAsPreviewed(plan, previewed)) {
     throw new StrongroomError(
@@ -127,6 +128,11 @@ function dataOf({ source, target }: Plan, { fields }: Previewed): Uint8Array {
     if (action === 'remove') merged.delete(name);
     else merged.set(name, source.fields.get(name));
   return utf8Bytes(stringifyExactly(Object.fromEntries(merged)));
+}
+
+function changesOf({ source }: Plan, { fields }: Previewed): Uint8Array {
+  const changes = fields.map(({ name }) => [name, source.fields.get(name)] as const);
+  return utf8Bytes(stringifyExactly(Object.fromEntries(changes)));
 }
 
 /** A promotion is one transaction, so all its secrets together have the limit of a single write. */

@@ -1,9 +1,7 @@
 import { parseExactly, stringifyExactly, utf8Text } from '../../../../lib/index.ts';
-import { CallerRights, type ReadContext } from '../../../../vault/index.ts';
-import { resolveContent } from '../links/read-linked.ts';
+import { type ReadContext } from '../../../../vault/index.ts';
+import { readSecret } from '../guarded/index.ts';
 import type { Resolution } from '../links/resolve.ts';
-import { rotations } from '../rotation/rotation-records.ts';
-import { isDeleted, Secret, versionOf } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
 import { byText, type Environment } from './environment.ts';
 
@@ -29,34 +27,33 @@ export function accessTo(
   name: string,
 ): 'values' | 'names' | 'none' {
   if (mount === undefined) return 'none';
-  const rights = new CallerRights(c);
-  if (rights.may(`${mount.path}/data/${path}${name}`, 'read')) return 'values';
-  return rights.may(`${mount.path}/subkeys/${path}${name}`, 'read') ? 'names' : 'none';
+  const secret = { mount, path: path + name };
+  if (c.secrets.may(secret)) return 'values';
+  return c.secrets.may(secret, { as: 'getSubkeys' }) ? 'names' : 'none';
 }
 
-/** Reads a secret for a comparison or a promotion. It checks no rights, so ask `accessTo` first. */
+/** Reads a secret for a comparison or a promotion. @throws StrongroomError `auth.permission-denied` */
 export async function readFields(
-  { storage, nowMs }: ReadContext,
+  c: ReadContext,
   { mount, path }: Environment,
   name: string,
+  purpose: Parameters<typeof readSecret>[2],
 ): Promise<SecretFields> {
   const nothing = { record: undefined, fields: new Map<string, unknown>(), owns: () => false };
   if (mount === undefined) return { ...nothing, state: 'missing' };
-  const secret = new Secret(storage, mount, path + name);
-  if (storage.isDiskSlow) await secret.preloadVersion(0);
-  const record = secret.record();
+  const { record, content, links, rotated } = await readSecret(
+    c,
+    { mount, path: path + name },
+    purpose,
+  );
   if (record === undefined) return { ...nothing, state: 'missing' };
   // A rotated password works only in the system where the rotation has set it.
-  const rotation = rotations.read({ storage, mount }, path + name);
-  const owns = ownership(record, rotation ? [...rotation.fields, ...rotation.hookFields] : []);
-  const version = versionOf(record, record.currentVersion);
-  if (version === undefined) return { ...nothing, state: 'missing', record, owns };
-  const content = isDeleted(version, nowMs) ? undefined : secret.content(version);
+  const owns = ownership(record, rotated);
+  if (record.versions.length === 0) return { ...nothing, state: 'missing', record, owns };
   if (content === undefined) return { ...nothing, state: 'deleted', record, owns };
   const parse = (json: string) => new Map(Object.entries(parseExactly(json) as object));
-  if (content.links.size === 0)
+  if (links === undefined)
     return { state: 'present', record, fields: parse(utf8Text(content.data)), owns };
-  const { resolution: links } = resolveContent({ storage, mount, nowMs }, path + name, content);
   // A source allows one path to link to it, so a link belongs to its environment.
   const isOwn = (field: string) =>
     owns(field) || links.values.has(field) || links.problems.has(field);

@@ -1,11 +1,11 @@
 import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
-import type { CallerRights, StorageTransaction } from '../../../../vault/index.ts';
-import type { Carrying } from '../carry/carry-rights.ts';
+import type { SecretGuard, StorageTransaction } from '../../../../vault/index.ts';
 import type { SecretLocation } from '../carry/staging.ts';
+import type { Carry, Carrying } from '../guarded/carry-rights.ts';
 import { kinds, Secret } from '../secret.ts';
 import { encodeContent } from '../version-content.ts';
 import { withSourceMoved } from './declaration.ts';
-import { ownerNeeds, permissionsOf, writePermissions } from './permissions.ts';
+import { OWNER_NEEDS, permissionsOf, writePermissions } from './permissions.ts';
 import { resolveContent } from './read-linked.ts';
 import { usesOf } from './refresh.ts';
 import { Sources } from './sources.ts';
@@ -13,23 +13,14 @@ import { Sources } from './sources.ts';
 /** The most bytes of linking secrets that the move of their source writes. */
 const REWRITTEN_BYTES_MAX = 768 * 1024;
 
-export interface LinkCarry {
-  readonly how: Carrying;
-  readonly from: SecretLocation;
-  readonly to: SecretLocation;
-  readonly nowMs: number;
-  /** The caller's rights without response wrapping. */
-  readonly rights: CallerRights;
-}
-
 /**
  * Makes the links of a secret work at its new path, or refuses. A permission is for a path, because the path decides
  * who can read. So it only moves along if the caller could have given it.
  *
  * @throws StrongroomError `kv.link-not-allowed`, `kv.link-broken`, `request.invalid`
  */
-export function carryOwnLinks(storage: StorageTransaction, carry: LinkCarry): void {
-  const { how, from, to, nowMs, rights } = carry;
+export function carryOwnLinks(storage: StorageTransaction, carry: Carry): void {
+  const { how, from, to, nowMs, secrets } = carry;
   const c = { storage, mount: from.mount, nowMs };
   const secret = new Secret(storage, from.mount, from.path);
   const content = secret.linked(secret.record(), nowMs);
@@ -39,9 +30,10 @@ export function carryOwnLinks(storage: StorageTransaction, carry: LinkCarry): vo
     throw staysInMount(how, 'it has links');
   for (const source of how === 'move' ? uses.keys() : []) {
     const all = permissionsOf(c, source);
-    if (!isOwner(rights, { ...from, path: source }) || all.some((one) => one.to === to.path))
+    if (!isOwner(secrets, { ...from, path: source }) || all.some((one) => one.to === to.path))
       continue;
     const moved = all.map((one) => (one.to === from.path ? { ...one, to: to.path } : one));
+    secrets.write({ ...from, path: source }, { as: 'allowLink' });
     writePermissions(c, source, moved);
   }
   for (const [field, problem] of resolveContent(c, to.path, content).resolution.problems)
@@ -55,18 +47,18 @@ export function carryOwnLinks(storage: StorageTransaction, carry: LinkCarry): vo
  * @returns whether the secret is a source at its new path.
  * @throws StrongroomError `auth.permission-denied`, `request.invalid`, `request.too-large`
  */
-export function moveSource(storage: StorageTransaction, carry: LinkCarry): boolean {
-  const { from, to, nowMs, rights } = carry;
+export function moveSource(storage: StorageTransaction, carry: Carry): boolean {
+  const { from, to, nowMs, secrets } = carry;
   const c = { storage, mount: from.mount, nowMs };
   const permissions = permissionsOf(c, from.path);
   if (permissions.length === 0) return false;
   const isInMount = from.mount.path === to.mount.path;
-  const follows = isInMount && isOwner(rights, from) && isOwner(rights, to);
+  const follows = isInMount && isOwner(secrets, from) && isOwner(secrets, to);
   const sources = new Sources(c);
   if (!follows && permissions.some((one) => usesOf(c, sources, one.to).uses.has(from.path))) {
     if (!isInMount) throw staysInMount('move', 'other secrets link to it');
-    for (const { mount, path } of [from, to])
-      for (const [at, capability] of ownerNeeds(mount.path, path)) rights.demand(at, capability);
+    for (const secret of [from, to])
+      for (const plain of OWNER_NEEDS) secrets.require(secret, plain);
   }
   writePermissions(c, from.path, []);
   if (!follows) return false;
@@ -85,7 +77,7 @@ export function moveSource(storage: StorageTransaction, carry: LinkCarry): boole
 }
 
 /** Changes the source's path in all versions of a linking secret, so that a rollback works too. @returns the bytes. */
-function redirect(storage: StorageTransaction, path: string, { from, to }: LinkCarry): number {
+function redirect(storage: StorageTransaction, path: string, { from, to, secrets }: Carry): number {
   const secret = new Secret(storage, from.mount, path);
   let bytes = 0;
   for (const version of secret.record()?.versions ?? []) {
@@ -97,14 +89,15 @@ function redirect(storage: StorageTransaction, path: string, { from, to }: LinkC
     if ([...links].every(([field, text]) => text === content.links.get(field))) continue;
     const record = encodeContent({ data: content.data, links });
     storage.put(from.mount.area(kinds.data), secret.dataPath(version), record);
+    secrets.granted('link', { mount: from.mount, path }, 'write');
     bytes += record.length;
     if (bytes > REWRITTEN_BYTES_MAX) break;
   }
   return bytes;
 }
 
-function isOwner(rights: CallerRights, { mount, path }: SecretLocation): boolean {
-  return ownerNeeds(mount.path, path).every(([at, capability]) => rights.may(at, capability));
+function isOwner(secrets: SecretGuard, secret: SecretLocation): boolean {
+  return OWNER_NEEDS.every((plain) => secrets.may(secret, plain));
 }
 
 function staysInMount(how: Carrying, why: string): StrongroomError {

@@ -16,11 +16,10 @@ import { Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
 import { REFERENCES_MAX, referencesIn, WHOLE } from './declaration.ts';
 import {
-  ownerNeeds,
+  OWNER_NEEDS,
   PERMISSIONS_MAX,
   type Permission,
   permissionsOf,
-  plainRights,
   writePermissions,
 } from './permissions.ts';
 import { resolveContent } from './read-linked.ts';
@@ -75,10 +74,9 @@ const allowLink = (prepare: PrepareLinks): Operation =>
       kind: 'write',
       async handle(c, request) {
         const { path } = request;
-        const rights = plainRights(c);
         // The right at the operation's own path is already checked, and may have come from an approval.
-        for (const [at, capability] of ownerNeeds(c.mount.path, path).slice(1))
-          rights.demand(at, capability);
+        for (const plain of OWNER_NEEDS.slice(1))
+          c.secrets.require({ mount: c.mount, path }, plain);
         const linking = checkedPaths(request.to);
         if (linking.has(path))
           throw invalidRequest('A secret needs no permission to link to its own fields');
@@ -142,7 +140,7 @@ const getLinks = defineOperation({
     handle(c, { path }) {
       const record = new Secret(c.storage, c.mount, path).requireRecord();
       const links = linksOf(c, path, record);
-      if (!plainRights(c).may(`${c.mount.path}/links/${path}`, 'read'))
+      if (!c.secrets.may({ mount: c.mount, path }, { as: 'getLinks', isUnwrapped: true }))
         return { links, permissionsHidden: record.isSource === true };
       const sources = new Sources(c);
       const permissions = permissionsOf(c, path).map((one) => ({

@@ -1,8 +1,8 @@
 import { hasCode, invalidRequest } from '../../../../lib/index.ts';
 import {
-  CallerRights,
   decodeRecord,
   encodeRecord,
+  type PlainRequest,
   type ReadContext,
   type WriteContext,
 } from '../../../../vault/index.ts';
@@ -76,19 +76,12 @@ export function covers({ fields }: Permission, field: string): boolean {
   return fields.length === 0 || fields.includes(field);
 }
 
-/**
- * The caller's rights as they are without response wrapping, because a link hands values out unwrapped. Rights that
- * need an approval don't count either.
- */
-export function plainRights({ caller, namespace }: Pick<ReadContext, 'caller' | 'namespace'>) {
-  return new CallerRights({ caller, namespace, wrapMs: undefined });
-}
+/** A read without response wrapping, because a link hands values out unwrapped. */
+export const PLAIN_READ: PlainRequest = { as: 'get', isUnwrapped: true };
 
-/** What the owner of a secret may do. Reading it isn't enough, or every reader could pass it on. */
-export function ownerNeeds(mount: string, path: string) {
-  return [
-    [`${mount}/links/${path}`, 'update'],
-    [`${mount}/data/${path}`, 'read'],
-    [`${mount}/data/${path}`, 'update'],
-  ] as const;
-}
+/** What the owner of a secret may do, without approval. Reading it isn't enough, or every reader could pass it on. */
+export const OWNER_NEEDS: readonly PlainRequest[] = [
+  { as: 'allowLink', isUnwrapped: true },
+  PLAIN_READ,
+  { as: 'put', isUnwrapped: true },
+];

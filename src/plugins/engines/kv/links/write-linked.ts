@@ -5,7 +5,7 @@ import { fieldsOf, mergePatch, objectOf } from '../merge-patch.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { type Links, NO_LINKS, type VersionContent } from '../version-content.ts';
 import { checkLinks, WHOLE } from './declaration.ts';
-import { plainRights } from './permissions.ts';
+import { PLAIN_READ } from './permissions.ts';
 import { declarationOf, Resolution } from './resolve.ts';
 import { type OpenVersion, openVersion, Sources } from './sources.ts';
 
@@ -44,11 +44,10 @@ export function contentToWrite(
 ): VersionContent {
   const { path } = request;
   const named: Links = new Map(Object.entries(request.links));
-  const rights = plainRights(c);
-  const dataPath = `${c.mount.path}/data/${path}`;
+  const location = { mount: c.mount, path };
   // A link can show one field under the name of another, so it is only for callers who may read them all.
-  if ([...named.values()].some((text) => text !== '')) rights.demand(dataPath, 'read');
-  const isReader = rights.may(dataPath, 'read');
+  if ([...named.values()].some((text) => text !== '')) c.secrets.require(location, PLAIN_READ);
+  const isReader = c.secrets.may(location, PLAIN_READ);
   const sources = new Sources(c);
   const before =
     present === undefined || request.replaceLinks === true

@@ -1,7 +1,7 @@
 import { defineOperation, type Operation } from '../../../../vault/index.ts';
+import { refuseErasingHidden } from '../guarded/index.ts';
 import { contentToWrite, hasLinks, type PrepareLinks } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
-import { refuseErasingHidden } from '../readable-fields.ts';
 import { checkData, Secret } from '../secret.ts';
 import { NO_LINKS, type VersionContent } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';

@@ -1,7 +1,6 @@
 import { StrongroomError, utf8Bytes } from '../../../../lib/index.ts';
 import {
   asDuty,
-  CallerRights,
   changedFields,
   changeOf,
   defineOperation,
@@ -107,9 +106,8 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
       kind: 'write',
       async handle(c, request) {
         const { path, hookKey } = request;
-        const rights = new CallerRights(c);
-        for (const capability of ['read', 'update'] as const)
-          rights.demand(`${c.mount.path}/data/${path}`, capability);
+        c.secrets.require({ mount: c.mount, path }, { as: 'put' });
+        c.secrets.read({ mount: c.mount, path }, 'read');
         const before = rotations.read(c, path);
         const merged = changedFields(rotationFields, request, beforeNewPlan(before, request));
         const usesDefaultField = merged.fields.length === 0 && merged.hookFields.length === 0;

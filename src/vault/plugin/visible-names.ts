@@ -1,15 +1,28 @@
-import type { Capability, MountRef } from '../../../vault/index.ts';
-import type { Searching } from '../../../vault/plugin/index.ts';
-import {
-  type Acl,
-  folderPath,
-  listFilter,
-  type NameFilter,
-  Reach,
-} from '../../../vault/policy/index.ts';
-import type { FoundName, Passing, Seen } from './name-index.ts';
+import type { Acl } from '../policy/acl.ts';
+import { type Capability, folderPath } from '../policy/policy-rule.ts';
+import { Reach } from '../policy/reach.ts';
+import { listFilter, type NameFilter } from '../policy/response-part.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import type { Searching } from './searching.ts';
 
-/** Decides which secrets of one mount a caller may see. The latest folder is cached, because names come in order. */
+export interface FoundName {
+  readonly path: string;
+  /** Whether the name itself contains the words, without the tags. */
+  readonly isInName: boolean;
+}
+
+/** Set by the caller to skip further results below this folder that match in the same way, by name or only by tags. */
+export interface Passing {
+  below?: string;
+}
+
+/** The parts of a secret that a caller may see: nothing, its name, or also its tags. */
+export type Seen = 'nothing' | 'names' | 'all';
+
+/**
+ * The list of `SecretGuard` for an index of a whole mount: it decides which names a caller may see, and which parts of
+ * the index can be skipped. The latest folder is cached, because names come in order.
+ */
 export class VisibleNames {
   readonly #acl: Acl;
   readonly #mount: MountRef;

@@ -1,0 +1,108 @@
+import { StrongroomError } from '../../../../lib/index.ts';
+import type { PlainRequest, SecretGuard, SecretRef } from '../../../../vault/index.ts';
+import { isDeleted } from '../secret.ts';
+import type { SecretRecord, StoredVersion } from '../secret-record.ts';
+import { requireWrite } from './write-secret.ts';
+
+export type Carrying = 'move' | 'copy';
+
+/** The move or copy of one secret. */
+export interface Carry {
+  readonly how: Carrying;
+  readonly from: SecretRef;
+  readonly to: SecretRef;
+  readonly nowMs: number;
+  readonly secrets: SecretGuard;
+}
+
+/**
+ * Checks whether the caller may move or copy a secret, before anything is read.
+ *
+ * They may do what they could do by hand: read it, write it there, and delete the original. Without the right to read
+ * it, they can still move or copy it unseen. This needs `sudo` on `MOUNT/move/PATH` or `MOUNT/copy/PATH`, because
+ * whoever chooses the new path decides who can read the secret, and no other rule grants that. The new path must not be
+ * readable for them, so that no number of steps reveals the secret. The same applies to its metadata.
+ *
+ * @throws StrongroomError `auth.permission-denied`
+ */
+export function requireCarrying({ secrets, how, from, to }: Carry): void {
+  const own = { as: how, fields: { to: `${to.mount.path}/${to.path}` } };
+  // Mounts without versions have no separate path for moving and copying, so these always need the right to read.
+  secrets.require(from, from.mount.type === 'kv' ? own : { as: 'get' });
+  if (how === 'move') secrets.require(from, { as: 'deleteMetadata' });
+  for (const as of to.mount.type === 'kv' ? (['put', 'putMetadata'] as const) : (['put'] as const))
+    if (!secrets.could(to, { as, creates: true })) secrets.require(to, { as, creates: true });
+  // The right to read a secret's data also covers its metadata, because a read returns both.
+  if (secrets.may(from)) return;
+  secrets.require(from, { ...own, sudo: true });
+  const gains = (as: PlainRequest['as'], ...ways: readonly PlainRequest['as'][]) =>
+    !secrets.may(from, { as }) && [as, ...ways].some((way) => secrets.could(to, { as: way }));
+  // The response to a write has the metadata, too.
+  if (gains('get') || gains('getSubkeys') || gains('getMetadata', 'put', 'patch'))
+    throw wouldReveal(how, 'the source, but could read the target');
+}
+
+/**
+ * Returns the record that the target gets. In a copy, versions that the caller can't get at the source are destroyed.
+ * A move must lose nothing, so it takes them along, unless the caller could get them at the target.
+ * @throws StrongroomError `auth.permission-denied`
+ */
+export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord {
+  const { secrets, how, from, to, nowMs } = carry;
+  const gets = (check: 'may' | 'could', secret: SecretRef, stored: StoredVersion) => {
+    const { version } = stored;
+    const allows = (plain: PlainRequest) => secrets[check](secret, plain);
+    if (isDeleted(stored, nowMs) && !allows({ as: 'undelete', fields: { versions: [version] } }))
+      return false;
+    const isCurrent = version === record.currentVersion;
+    return (isCurrent && allows({ as: 'get' })) || allows({ as: 'get', fields: { version } });
+  };
+  const hidden = new Set(
+    record.versions.filter((one) => !one.destroyed && !gets('may', from, one)),
+  );
+  if (hidden.size === 0) return record;
+  if (how === 'copy' && secrets.may(from)) {
+    const versions = record.versions.map((one) =>
+      hidden.has(one) ? { ...one, destroyed: true } : one,
+    );
+    return { ...record, versions };
+  }
+  if ([...hidden].some((one) => gets('could', to, one)))
+    throw wouldReveal(how, 'some old or deleted versions, but could read them at the target');
+  secrets.granted('carry-unread', from, 'inspect');
+  return record;
+}
+
+/** Requires a plain put of a carried value at the target. @throws StrongroomError `auth.permission-denied` */
+export function requireCarriedValue({ secrets, to }: Carry, data: Uint8Array | undefined): void {
+  const cas = to.mount.type === 'kv' ? 0 : undefined;
+  requireWrite(secrets, to, { as: 'put', creates: true, fields: data ? { data } : {} }, cas);
+}
+
+/**
+ * Requires a plain write of the carried settings, and records what happens to the source.
+ * @param record undefined if only a value is carried.
+ * @throws StrongroomError `auth.permission-denied`
+ */
+export function completeCarrying({ secrets, how, from, to }: Carry, record?: SecretRecord): void {
+  const entries = record?.customMetadata ?? {};
+  const fields = {
+    maxVersions: record?.maxVersions || undefined,
+    casRequired: record?.casRequired || undefined,
+    deleteVersionAfterMs: record?.deleteVersionAfterMs || undefined,
+    offlineTtlMs: record?.offlineTtlMs,
+    customMetadata: Object.keys(entries).length === 0 ? undefined : { entries },
+  };
+  if (to.mount.type === 'kv') secrets.write(to, { as: 'putMetadata', creates: true, fields });
+  if (how === 'move') secrets.write(from, { as: 'deleteMetadata' });
+  if (secrets.may(from)) secrets.read(from, how === 'copy' ? 'read' : 'inspect');
+  else secrets.granted('carry-unread', from, 'inspect');
+}
+
+function wouldReveal(how: Carrying, what: string): StrongroomError {
+  return new StrongroomError(
+    'auth.permission-denied',
+    `Cannot ${how} the secret: this token may not read ${what}`,
+    { details: { because: 'would-reveal' } },
+  );
+}

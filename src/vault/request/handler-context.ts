@@ -1,0 +1,80 @@
+import { type Cancellation, type Random, StrongroomError } from '../../lib/index.ts';
+import type { Logger } from '../../lib/telemetry/index.ts';
+import { notMounted } from '../mounts/mount-table.ts';
+import type { SecretGuard } from '../plugin/secret-guard.ts';
+import type { Caller } from '../records/caller.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import type { NamespaceRef } from '../records/namespace-record.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { knownName } from '../tokens/known-name.ts';
+import type { ResponsePart } from './partial-response.ts';
+import type { RequestDeps } from './request-deps.ts';
+import { RequestGuard } from './request-guard.ts';
+import type { AllowedRequest, AuthorisedRequest } from './resolved-request.ts';
+
+/** The context of a handler. Don't spread it: that would lose its getters. */
+export class HandlerContext<Storage extends StorageView | StorageTransaction | undefined> {
+  readonly storage: Storage;
+  readonly log: Logger;
+  readonly signal: Cancellation;
+  readonly nowMs: number;
+  readonly namespace: NamespaceRef;
+  readonly wrapMs: number | undefined;
+  readonly remoteAddress: string;
+  readonly random: Random;
+  readonly isShown: ResponsePart['isShown'];
+  readonly #deps: RequestDeps;
+  readonly #allowed: AllowedRequest;
+
+  constructor(deps: RequestDeps, resolved: AllowedRequest, storage: Storage) {
+    this.storage = storage;
+    this.log = deps.log;
+    this.signal = resolved.request.signal;
+    this.nowMs = resolved.nowMs;
+    this.namespace = resolved.namespace;
+    this.wrapMs = resolved.request.wrapMs;
+    this.remoteAddress = resolved.request.remoteAddress;
+    this.random = deps.random;
+    this.isShown = 'part' in resolved ? resolved.part?.isShown : undefined;
+    this.#deps = deps;
+    this.#allowed = resolved;
+  }
+
+  get caller(): Caller {
+    return this.#authorised.caller;
+  }
+
+  get secrets(): SecretGuard {
+    return new RequestGuard(this.#deps.operations, this.#authorised);
+  }
+
+  get consumer(): string {
+    const { request, caller } = this.#allowed;
+    return request.consumer ?? (caller === undefined ? '' : knownName(caller));
+  }
+
+  get mount(): MountRef {
+    const { mount, operation } = this.#allowed;
+    if (mount === undefined) throw notMounted(operation.engine ?? 'none');
+    return mount;
+  }
+
+  get #authorised(): AuthorisedRequest {
+    if (this.#allowed.caller !== undefined) return this.#allowed;
+    throw new StrongroomError('node.internal', 'An anonymous request has no caller');
+  }
+}
+
+/** The context of a handler in a transaction, with tasks that run after the commit. */
+export class WritingContext extends HandlerContext<StorageTransaction> {
+  #followUps: (() => void)[] | undefined;
+
+  afterCommit(task: () => void): void {
+    this.#followUps ??= [];
+    this.#followUps.push(task);
+  }
+
+  followUp(): void {
+    for (const task of this.#followUps ?? []) task();
+  }
+}

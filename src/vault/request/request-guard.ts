@@ -1,0 +1,151 @@
+import { invariant } from '../../lib/index.ts';
+import type { Operation } from '../plugin/define-operation.ts';
+import type {
+  GrantedCase,
+  ListedNames,
+  PlainRequest,
+  SecretAccess,
+  SecretGuard,
+  SecretRef,
+} from '../plugin/secret-guard.ts';
+import type { AclQuestion } from '../policy/acl.ts';
+import { refusedQuestion } from '../policy/refused-question.ts';
+import { listFilter, readableFields } from '../policy/response-part.ts';
+import { permissionDenied } from '../tokens/authenticator.ts';
+import { PolicyRefusal } from '../tokens/policy-refusal.ts';
+import { TouchedSecrets } from './audit-records/touched-secrets.ts';
+import { mayRead, pathForPolicies, policyQuestion } from './authorise.ts';
+import type { AuthorisedRequest } from './resolved-request.ts';
+
+const GET: PlainRequest = { as: 'get' };
+
+/** A secret without versions has one path for its value, the names of its fields and its metadata. */
+const WITHOUT_VERSIONS: Partial<Record<PlainRequest['as'], string>> = {
+  getSubkeys: 'get',
+  getMetadata: 'get',
+  getLinks: 'get',
+  patch: 'put',
+  deleteMetadata: 'delete',
+};
+
+/** The {@link SecretGuard} of one request. */
+export class RequestGuard implements SecretGuard {
+  readonly #operations: ReadonlyMap<string, Operation>;
+  readonly #allowed: AuthorisedRequest;
+
+  constructor(operations: ReadonlyMap<string, Operation>, allowed: AuthorisedRequest) {
+    this.#operations = operations;
+    this.#allowed = allowed;
+  }
+
+  read(secret: SecretRef, access: 'read' | 'inspect', plain = GET): void {
+    this.require(secret, plain);
+    this.#touched.add(secret, access);
+  }
+
+  list(folder: SecretRef): ListedNames | undefined {
+    const listed = this.#listed(folder);
+    if (listed !== undefined) this.#touched.add(folder, 'list');
+    return listed;
+  }
+
+  write(secret: SecretRef, plain: PlainRequest): void {
+    this.require(secret, plain);
+    this.#touched.add(secret, 'write');
+  }
+
+  granted(name: GrantedCase, secret: SecretRef, access: SecretAccess): void {
+    this.#touched.add(secret, access, name);
+  }
+
+  may(secret: SecretRef, plain = GET): boolean {
+    const { acl } = this.#allowed.caller;
+    if (acl.isRoot) return true;
+    const { question, checked } = this.#plain(secret, plain);
+    if (acl.allows(question)) return true;
+    // The right to the values includes the names of their fields, but not the whole response about links.
+    return plain.as === 'getSubkeys' && checked !== undefined && mayRead(checked, question);
+  }
+
+  require(secret: SecretRef, plain: PlainRequest): void {
+    if (this.may(secret, plain)) return;
+    const refused = refusedQuestion(this.#allowed.caller.acl, this.#plain(secret, plain).question);
+    if (refused === undefined) throw permissionDenied();
+    // Approval is requested before a handler runs, for the request's own path and its `alsoNeeds`.
+    const because = refused.because === 'approval' ? 'capability' : refused.because;
+    throw new PolicyRefusal({ ...refused, because });
+  }
+
+  could(secret: SecretRef, plain = GET): boolean {
+    const question: AclQuestion = {
+      ...this.#plain(secret, plain).question,
+      wrapMs: 'any',
+      isUse: false,
+      isPartEnough: true,
+      isApproved: () => true,
+    };
+    return this.#allowed.caller.acl.sides.every(({ acl }) => {
+      const judgement = acl.judge(question);
+      if (judgement !== 'parameters') return judgement === 'allowed';
+      // The caller can add a required field.
+      return refusedQuestion(acl, question)?.fields.refused.length === 0;
+    });
+  }
+
+  isListed(secret: SecretRef): boolean {
+    const start = secret.path.lastIndexOf('/') + 1;
+    const listed = this.#listed({ ...secret, path: secret.path.slice(0, start) });
+    return listed !== undefined && listed.isShown?.(secret.path.slice(start)) !== false;
+  }
+
+  isLimitedToFields(secret: SecretRef): boolean {
+    const { acl } = this.#allowed.caller;
+    return !acl.isRoot && readableFields(acl, this.#plain(secret, GET).question) !== undefined;
+  }
+
+  get #touched(): TouchedSecrets {
+    this.#allowed.touched ??= new TouchedSecrets();
+    return this.#allowed.touched;
+  }
+
+  #listed(folder: SecretRef): ListedNames | undefined {
+    const { acl } = this.#allowed.caller;
+    const question = { ...this.#plain(folder, { as: 'list' }).question, isPartEnough: true };
+    return acl.allows(question) ? { isShown: listFilter(acl, question) } : undefined;
+  }
+
+  /** The question that the policies would get for the plain request. */
+  #plain({ mount, path, namespace = this.#allowed.namespace }: SecretRef, plain: PlainRequest) {
+    const { caller, request: own } = this.#allowed;
+    const wrapMs = plain.isUnwrapped === true ? undefined : own.wrapMs;
+    const name = mount.type === 'kv' ? plain.as : (WITHOUT_VERSIONS[plain.as] ?? plain.as);
+    if (mount.type !== 'kv' && mount.type !== 'kv1') {
+      invariant(name === 'get' || name === 'list', 'Features write only to KV engines');
+      const question: AclQuestion = {
+        path: pathForPolicies(caller, namespace, `${mount.path}/${path}`),
+        capability: name === 'get' ? 'read' : 'list',
+        sudo: false,
+        wrapMs,
+        isUse: true,
+        parameters: () => ({}),
+      };
+      return { question };
+    }
+    const operation = this.#operations.get(`${mount.type}.${name}`);
+    invariant(operation !== undefined, 'The engine has no such operation', { name });
+    const request = { mount: mount.path, path, ...plain.fields };
+    // Approvers have seen what the request changes. They have not agreed to hand out a value.
+    const isCovered = operation.effect === 'write' && plain.isUnwrapped !== true;
+    const checked = {
+      operation,
+      caller,
+      namespace,
+      policyPath: operation.policyPath(request),
+      request,
+      wrapMs,
+      approved: isCovered ? own.approved : undefined,
+    };
+    const question = policyQuestion(checked)(plain.creates !== true);
+    return { checked, question: plain.sudo === true ? { ...question, sudo: true } : question };
+  }
+}
