@@ -198,6 +198,16 @@ export interface Plugin {
     policyPath(mount: MountRef, folder: string): string;
     /** The path of the value itself, if it is different. Anyone who may read it may also learn that it changed. */
     valuePath?(mount: MountRef, path: string): string;
+    /**
+     * For records that are not stored under their secret's name: returns the path of a secret's record, if it has one.
+     * Such secrets can only be watched by name.
+     */
+    readonly recordPath?:
+      | ((
+          c: { readonly storage: StorageView; readonly mount: MountRef },
+          path: string,
+        ) => string | undefined)
+      | undefined;
     events(change: RecordChange): readonly SecretEvent[];
   };
 }

@@ -18,6 +18,7 @@ import type { AuditedRequest } from './audit-records/auditor.ts';
 import { pathForPolicies, policyRefusal } from './authorise.ts';
 import { endOf, type StreamEnd, withEnd } from './authorise-stream.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { WatchedNames } from './watched-names.ts';
 
 type WatchRequest = Parameters<Vault['watch']>[0];
 type Watching = NonNullable<Plugin['watching']>;
@@ -78,11 +79,18 @@ async function* changesOf(
 ): ReturnType<typeof watchSecrets> {
   const { backend, records } = deps;
   const area = mount.area(watching.kind);
+  const names =
+    watching.recordPath && new WatchedNames(deps.storage, mount, watching, named ?? [folder]);
+  // A name may get another record during the watch, so the store can't select the records for it.
+  const selected = names === undefined ? named : undefined;
   const prefix =
-    folder.length === 0
+    folder.length === 0 || names !== undefined
       ? sealedRange(namespace.uuid, mount.uuid, watching.kind).start
       : records.barrier().sealLocation({ ...area, path: folder });
-  const needs = { quietMs: QUIET_MS, isMeant: named && selectedIn(area, named, records.barrier()) };
+  const needs = {
+    quietMs: QUIET_MS,
+    isMeant: selected && selectedIn(area, selected, records.barrier()),
+  };
   const from = (
     request.afterRevision === 0 ? backend.store.revision + 1 : request.afterRevision + 1
   ) as Revision;
@@ -92,7 +100,8 @@ async function* changesOf(
   /** The first revision at which the mount was missing, or replaced by another with the same name. */
   let goneAt: number | undefined;
   for await (const part of inParts(backend.store.watch(prefix, from, request.signal, needs))) {
-    if (part.changes.every(({ kind }) => kind === 'progress'))
+    const isQuiet = part.changes.every(({ kind }) => kind === 'progress');
+    if (isQuiet)
       await backend.freshen({ kind: 'bounded', stalenessMs: STALENESS_MS }, request.signal);
     requireNamespace(deps, namespace);
     const watcher = authorise();
@@ -100,6 +109,7 @@ async function* changesOf(
     const barrier = records.barrier();
     const events: SecretEvent[] = [];
     const { revision } = part;
+    if (!isQuiet) names?.update();
     for (const event of part.changes) {
       if (event.kind === 'progress') continue;
       requireEpoch(barrier, event);
@@ -110,7 +120,7 @@ async function* changesOf(
         revision: event.revision,
       };
       // A folder may hold secrets that another rule denies.
-      for (const shown of watching.events(change))
+      for (const shown of (names ?? watching).events(change))
         if (mayRead(watcher, shown.path)) events.push(shown);
     }
     yield { events, revision };
@@ -226,6 +236,8 @@ async function openWatch(
     pathTemplate = found.watching.pathTemplate;
     watch = watchOf(deps, namespace, { ...request, ...location }, found);
     watch.authorise();
+    if (watch.watching.recordPath && watch.named === undefined && watch.folder.length === 0)
+      throw new StrongroomError('request.invalid', 'Cannot watch this whole mount: name a role');
     if (backend.forwardsAfter !== undefined && isSealWrapped(found.mount.uuid)) throw needsSeal();
   } catch (error) {
     if (backend.forwardsAfter?.(error) === true) throw error;

@@ -8,6 +8,7 @@ import { readLogin } from './read-login.ts';
 import { rotateOperations } from './rotate-role.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';
+import { watchedLogins } from './watched-logins.ts';
 
 /** Builds everything that an engine's plug-in needs for its static roles. */
 export function staticRoleSupport<
@@ -39,5 +40,6 @@ export function staticRoleSupport<
     jobs: backgroundJobs(engine),
     inventory: inventoryOf(roles, order),
     inForce: passwordsInForce(roles),
+    watching: watchedLogins(roles),
   };
 }

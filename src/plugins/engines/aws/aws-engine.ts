@@ -12,7 +12,7 @@ import { issuingOperations, sessionLease, userImporter, userLease } from './cred
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { staticKeyRecords } from './static-keys.ts';
-import { staticRoleOperations } from './static-roles.ts';
+import { staticRoleOperations, watchedKeys } from './static-roles.ts';
 import { sweepUsers } from './sweep.ts';
 
 /** Issues credentials for AWS that expire. */
@@ -40,6 +40,7 @@ export function awsEngine({
       { all: ['root', 'rootKey', 'times', 'role', 'user', 'staticKey'], archive: ['staticRole'] },
     ),
     errors: { 'awscredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    watching: watchedKeys,
     importers: { lease: userImporter(deps) },
     leases: { user: userLease(deps), session: sessionLease },
     operations: [

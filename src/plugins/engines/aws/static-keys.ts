@@ -12,7 +12,7 @@ import type { AwsDeps } from './aws-account.ts';
 import { kinds } from './records.ts';
 
 /** The keys of a user that a static role manages. */
-interface StaticKey extends RotatingKey {
+export interface StaticKey extends RotatingKey {
   readonly periodMs: number;
   /** Whether the role was deleted, so that the background job deletes its keys. */
   readonly isLeaving?: boolean;

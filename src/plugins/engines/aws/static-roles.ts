@@ -3,11 +3,13 @@ import {
   asDuty,
   changedFields,
   changeOf,
+  decodeRecord,
   defineOperation,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
   type Operation,
+  type Plugin,
   revision,
   storeOf,
   type WritesMount,
@@ -18,7 +20,7 @@ import { knownRoot } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
-import { staticKeys, staticRotation, wakeOfStatic } from './static-keys.ts';
+import { type StaticKey, staticKeys, staticRotation, wakeOfStatic } from './static-keys.ts';
 
 const PERIOD_MS_MIN = 60_000;
 const fields = {
@@ -36,6 +38,24 @@ const staticRoles = new NamedRecords<MessageOf<typeof fields>>({
   store: storeOf(kinds.staticRole),
   readableFields: fields,
 });
+
+/** Events about changed keys of static roles, for callers who may read those keys. */
+export const watchedKeys: NonNullable<Plugin['watching']> = {
+  kind: kinds.staticKey,
+  pathTemplate: '{mount}/static-creds/{path}',
+  policyPath: (mount, name) => `${mount.path}/static-creds/${name}`,
+  recordPath: (c, name) => staticRoles.read(c, name)?.username,
+  events({ path, value, revision }) {
+    const event = { path: path.join('/'), revision };
+    const stored = value && decodeRecord<StaticKey>(value);
+    if (stored === undefined || stored.isLeaving === true)
+      return [{ ...event, kind: 'purge', version: 0 }];
+    const { key, before, next, failures, createdAtMs } = stored;
+    // Readers get the previous key until a rotation has succeeded.
+    const isPublished = key !== undefined && (before ?? next ?? failures) === undefined;
+    return isPublished ? [{ ...event, kind: 'put', version: Math.floor(createdAtMs / 1000) }] : [];
+  },
+};
 
 /** The operations for AWS static roles: existing IAM users whose access keys the vault rotates. */
 export function staticRoleOperations(deps: AwsDeps, rotator: KeyRotator): readonly Operation[] {

@@ -8,7 +8,6 @@ import { recordKinds } from '../record-kinds.ts';
 import { connections, describeConnection, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
-import { watchedLogins } from './delivered-logins.ts';
 import { databaseImporters } from './importers.ts';
 import { loginLease } from './login-lease.ts';
 import { issueLogin } from './logins.ts';
@@ -43,7 +42,7 @@ export function databaseEngine({
   const databases = new Databases(databaseKinds, outsideReach(allowAddresses), external);
   const rotator = new PasswordRotator(countRotation);
   const root = databaseRootRotation(databases, rotator, random);
-  const { operations, jobs, inventory, inForce } = databaseStaticRoles({
+  const { operations, jobs, inventory, inForce, watching } = databaseStaticRoles({
     databases,
     rotator,
     random,
@@ -76,7 +75,8 @@ export function databaseEngine({
       'database.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'database.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
     },
-    watching: watchedLogins,
+    // Accounts are stored under the names of their roles, so the whole mount can be watched.
+    watching: { ...watching, recordPath: undefined },
     inventory,
     inForce,
     importers: databaseImporters(databases),

@@ -1,11 +1,5 @@
-import {
-  type Delivering,
-  decodeRecord,
-  type MessageOf,
-  type Plugin,
-} from '../../../vault/index.ts';
-import { type changeTimeFields, type RotatingAccount } from '../../account-rotation/index.ts';
-import { kinds } from './records.ts';
+import { type Delivering, type MessageOf } from '../../../vault/index.ts';
+import { type changeTimeFields } from '../../account-rotation/index.ts';
 import { staticRoles } from './static-role-records.ts';
 
 const LOGINS = 'static-creds/';
@@ -28,22 +22,5 @@ export const deliveredLogins: Delivering<
     // During a trial of a new password, programs with the previous one are up to date, too.
     const atMs = found.trial?.formerSinceMs ?? found.account.rotatedAtMs;
     return { version: atMs, sinceMs: atMs };
-  },
-};
-
-/** Events about changed passwords of static roles, for their watchers. */
-export const watchedLogins: NonNullable<Plugin['watching']> = {
-  kind: kinds.account,
-  pathTemplate: '{mount}/static-creds/{path}',
-  policyPath: (mount, folder) => `${mount.path}/${LOGINS}${folder}`,
-  events({ path, value, revision }) {
-    const event = { path: path.join('/'), revision };
-    if (value === undefined) return [{ ...event, kind: 'purge', version: 0 }];
-    const { next, failures, rotatedAtMs } = decodeRecord<RotatingAccount>(value);
-    // Watchers are only notified once the new password has worked, because readers get the previous one until then.
-    const isPublished = next === undefined && failures === undefined && rotatedAtMs > 0;
-    // The version is the rotation's time in seconds, because passwords have no version numbers and milliseconds don't
-    // fit the field.
-    return isPublished ? [{ ...event, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
   },
 };

@@ -41,7 +41,7 @@ export function directoryEngine({
   const logins = [engineLogins, ...otherLogins];
   const parts = { directories, logins, rotator, random, allowAddresses, order };
   const root = directoryRootRotation(parts);
-  const { operations, jobs, inventory, inForce } = directoryStaticRoles(parts);
+  const { operations, jobs, inventory, inForce, watching } = directoryStaticRoles(parts);
   return {
     kind: 'secrets',
     // The type is not "ldap", because an auth method has that name and operations that begin with it.
@@ -63,6 +63,7 @@ export function directoryEngine({
     importers: { password: passwordImporter(staticRoles), lease: accountImporter(parts) },
     inventory,
     inForce,
+    watching,
     leases: { account: accountLease(parts), lent: checkOutLease(parts) },
     operations: [
       putConfig(directories),

@@ -357,7 +357,24 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
         .not.toBe(from.access_key);
       return (await read('static-creds/legacy')).data;
     };
+    const afterRevision = http.vault.store.revision;
     const second = await next(first);
+    const watch = http.vault.vault.watch({
+      namespace: '',
+      token: http.vault.rootToken,
+      mount: 'aws',
+      path: 'legacy',
+      afterRevision,
+      consistency: undefined,
+      correlationId: 'test',
+      remoteAddress: '192.0.2.1',
+      signal: new AbortController().signal,
+    });
+    for await (const { events } of watch) {
+      if (events.length === 0) continue;
+      expect(events).toMatchObject([{ kind: 'put', path: 'legacy' }]);
+      break;
+    }
     expect([await userOf(first), await userOf(second)]).toEqual(['legacy', 'legacy']);
     const third = await next(second);
     expect(new Set(await keysOf('legacy'))).toEqual(new Set([second.access_key, third.access_key]));
