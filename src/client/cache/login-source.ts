@@ -24,6 +24,7 @@ export type Call = CallOperation<[options?: { readonly timeoutMs?: number }]>;
 
 type LoginOperation =
   | 'awscredentials.issue'
+  | 'awscredentials.staticCredentials'
   | 'database.login'
   | 'database.staticLogin'
   | 'directory.makeAccount'
@@ -35,7 +36,10 @@ const OPERATIONS: Readonly<Record<string, Readonly<Record<string, LoginOperation
   database: { creds: 'database.login', 'static-creds': 'database.staticLogin' },
   directory: { creds: 'directory.makeAccount', 'static-cred': 'directory.staticLogin' },
   rabbitmq: { creds: 'rabbitmq.login' },
-  awscredentials: { creds: 'awscredentials.issue' },
+  awscredentials: {
+    creds: 'awscredentials.issue',
+    'static-creds': 'awscredentials.staticCredentials',
+  },
 };
 
 /** A path that issues logins, such as "database/creds/shop-read". */
@@ -43,15 +47,12 @@ export class LoginSource {
   /** The mount of the engine, without slashes at the ends. */
   readonly mount: string;
   readonly name: string;
-  /** Whether the vault reports when the password has changed. */
-  readonly isFollowed: boolean;
   readonly #operation: LoginOperation;
 
   private constructor(mount: string, name: string, operation: LoginOperation) {
     this.mount = mount;
     this.name = name;
     this.#operation = operation;
-    this.isFollowed = operation === 'database.staticLogin';
   }
 
   /**
@@ -67,13 +68,15 @@ export class LoginSource {
   }
 
   /** Requests a new login, or the password of a static one. @throws StrongroomError */
-  async issue(call: Call): Promise<IssuedLogin> {
+  async issue(call: Call, nowMs: number): Promise<IssuedLogin> {
     const { mount, name } = this;
     const response = await call(this.#operation, { mount, name });
     const { revision } = response;
     const login = Object.freeze(loginIn(response));
     if (!('leaseId' in response)) {
-      const life = { ttlMs: response.ttlMs, isRenewable: false };
+      const ttlMs =
+        'ttlMs' in response ? response.ttlMs : Math.max(0, response.expirationAtMs - nowMs);
+      const life = { ttlMs, isRenewable: false };
       return { login, revision, life, leaseId: undefined };
     }
     const { leaseId, leaseTtlMs: ttlMs, leaseRenewable: isRenewable } = response;
@@ -84,7 +87,8 @@ export class LoginSource {
 function loginIn(response: ResponseOf<LoginOperation>): Login {
   if (!('accessKey' in response))
     return { username: response.username, password: response.password };
-  const { accessKey: username, secretKey: password, sessionToken } = response;
+  const { accessKey: username, secretKey: password } = response;
+  const sessionToken = 'sessionToken' in response ? response.sessionToken : '';
   return { username, password, ...(sessionToken ? { sessionToken } : {}) };
 }
 

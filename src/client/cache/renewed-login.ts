@@ -53,6 +53,8 @@ export class KeptLogin {
   #following: { close(): void } | undefined;
   #held: Held | undefined;
   #requesting: Promise<Held> | undefined;
+  /** Whether a change was reported after the last request was sent, so that its response may be too old. */
+  #isOutdated = false;
   #wasUsed = false;
   #isClosed = false;
 
@@ -121,6 +123,7 @@ export class KeptLogin {
   #request(): Promise<Held> {
     this.#requesting ??= this.#requestOnce().finally(() => {
       this.#requesting = undefined;
+      if (this.#isOutdated && this.#held !== undefined) void this.#replaceSoon(this.#held);
     });
     return this.#requesting;
   }
@@ -128,7 +131,8 @@ export class KeptLogin {
   async #requestOnce(): Promise<Held> {
     const { call, clock } = this.#parts;
     if (!(await this.isThere()) || this.#source === undefined) throw noLogins(this.#path);
-    const issued = await this.#source.issue(call);
+    this.#isOutdated = false;
+    const issued = await this.#source.issue(call, clock.wallMs());
     const held = {
       ...issued,
       endsAtMs: clock.wallMs() + issued.life.ttlMs,
@@ -139,7 +143,7 @@ export class KeptLogin {
     this.#held = held;
     this.#wasUsed = false;
     previous?.over.abort('there is another');
-    this.#follow(this.#source, held.revision);
+    if (held.leaseId === undefined) this.#follow(this.#source, held.revision);
     void this.#renewOrReplace(held);
     const isChanged = JSON.stringify(previous?.login) !== JSON.stringify(held.login);
     if (previous !== undefined && isChanged)
@@ -147,9 +151,9 @@ export class KeptLogin {
     return held;
   }
 
-  #follow({ isFollowed, mount, name }: LoginSource, afterRevision: number): void {
-    if (!isFollowed) return;
+  #follow({ mount, name }: LoginSource, afterRevision: number): void {
     const changed = () => {
+      this.#isOutdated = true;
       const held = this.#held;
       if (held !== undefined) void this.#replaceSoon(held);
     };

@@ -178,7 +178,10 @@ export class Reading {
     return response;
   }
 
-  #take({ found, lease, followed }: Answer): void {
+  #take({ found: fresh, lease, followed, isStaticLogin }: Answer): void {
+    const known = this.#found ?? fresh;
+    // A `ttl` that has counted down is no change, and must not restart a program.
+    const found = isStaticLogin && isSame(withoutTtl(known), withoutTtl(fresh)) ? known : fresh;
     const isNew = this.#failures > 0 || !isSame(this.#found, found);
     this.#found = found;
     this.#lease = lease;
@@ -201,7 +204,7 @@ export class Reading {
     const untilDeletedMs = Math.abs(deletionMsOf(found) - clock.wallMs());
     // 85 to 95 % of the interval, so that readings which started together drift apart.
     const part = 0.85 + random.below(100) / 1_000;
-    const untilPolledMs = this.#following === undefined ? (goodForMs ?? everyMs * part) : Infinity;
+    const untilPolledMs = goodForMs ?? (this.#following === undefined ? everyMs * part : Infinity);
     const waitMs = Math.min(untilPolledMs, untilDeletedMs);
     await this.#wait(clock.wallMs() + Math.max(BREATH_MS, waitMs));
   }
@@ -247,6 +250,11 @@ export class Reading {
 /** Compares two answers. Ignores the request id, which differs in every response. */
 function isSame(a: Found | undefined, b: Found): boolean {
   return a !== undefined && textOf(a) === textOf(b);
+}
+
+function withoutTtl(login: Found): Found {
+  const { data } = login as { readonly data?: object | null };
+  return { ...data, ttl: undefined };
 }
 
 function textOf(found: Found): string {

@@ -57,13 +57,19 @@ export class SecretReader {
     const response = await this.#http.send({ ...request, token, signal });
     // Servers report an empty folder as missing.
     if (need.kind === 'list' && response.status === 404) return { found: {} };
-    const followed = mount.isKv ? followedBy(request, mount, response) : undefined;
+    const followed = followedBy(request, mount, response);
     const secret = secretIn(response, `Cannot ${verbOf(request)} ${request.path}`, followed);
     if (need.kind === 'certificate') return certificateOf(secret, request.path);
     const lease = leaseOf(secret, token);
     if (lease !== undefined) return { found: secret, lease };
-    if (!mount.isKv) return { found: secret, goodForMs: goodForMs(secret) };
-    return { found: secret, followed };
+    if (mount.isKv) return { found: secret, followed };
+    // The schedule of a static role counts, too, because an older node may refuse the watch.
+    return {
+      found: secret,
+      goodForMs: goodForMs(secret),
+      followed,
+      isStaticLogin: followed !== undefined,
+    };
   }
 }
 
@@ -117,7 +123,8 @@ function goodForMs({ data, lease_duration: seconds = 0 }: VaultSecret): number |
   const endsAtS = typeof data?.['certificate'] === 'string' ? of('expiration') : 0;
   if (endsAtS > 0) return Math.max(0, endsAtS * SECOND_MS - Date.now()) * USED_PART;
   // A rotated value is read a second after its rotation is due.
-  if (data?.['rotation_period'] !== undefined) return (of('ttl') + 1) * SECOND_MS;
+  if (data?.['rotation_period'] !== undefined || data?.['rotation_schedule'])
+    return (of('ttl') + 1) * SECOND_MS;
   const lifeS = of('secret_id_ttl') || seconds;
   return lifeS > 0 ? lifeS * SECOND_MS * USED_PART : undefined;
 }
@@ -128,8 +135,16 @@ function followedBy(
   mount: Mount,
   response: VaultResponse,
 ): Answer['followed'] {
-  const inside = path.slice(mount.path.length);
-  const name = mount.isKv2 ? /^data\/(.+)$/s.exec(inside)?.[1] : inside;
+  const revision = revisionIn(response);
+  // A server without revisions reports no rotations.
+  if (!mount.isKv && revision === 0) return undefined;
+  const name = watchedName(mount, path.slice(mount.path.length));
   if (method !== 'GET' || name === undefined || query?.['version'] !== undefined) return undefined;
-  return { mount: mount.path.replace(/\/$/, ''), path: name, revision: revisionIn(response) };
+  return { mount: mount.path.replace(/\/$/, ''), path: name, revision };
+}
+
+/** The name in a watch of the KV secret or static role at a path below its mount. */
+function watchedName({ isKv, isKv2 }: Mount, inside: string): string | undefined {
+  if (!isKv) return /^static-creds?\/([^/]+)$/.exec(inside)?.[1];
+  return isKv2 ? /^data\/(.+)$/s.exec(inside)?.[1] : inside;
 }

@@ -12,8 +12,8 @@ const FRESH_MS = 5_000;
 
 /**
  * Answers that are shared by all readers with the same token. Only secrets whose changes the server reports are shared,
- * so a change costs one read, however many pods of a service account use the secret. Logins and certificates are never
- * shared.
+ * so a change costs one read, however many pods of a service account use the secret. Leased logins and certificates are
+ * never shared.
  */
 export class SharedResponses {
   readonly #clock: Clock;
