@@ -31,6 +31,7 @@ const fields = {
     type: 'string',
     max: 1_048_576,
     sensitive: true,
+    hasValues: true,
     isJson: true,
     isSpread: true,
     about: 'The fields for the plug-in, as a JSON object',
@@ -47,6 +48,7 @@ const answer = {
   data: {
     type: 'string',
     sensitive: true,
+    hasValues: true,
     isJson: true,
     about: 'What the plug-in returned, as a JSON object; empty: nothing',
   },

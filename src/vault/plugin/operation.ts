@@ -42,6 +42,8 @@ export interface FieldSpec {
   readonly optional?: boolean;
   /** The field is secret, so the audit log contains only its keyed hash. */
   readonly sensitive?: boolean;
+  /** For a sensitive field of a request or response that contains JSON: the audit log also has a hash of each value in it. */
+  readonly hasValues?: boolean;
   /** The audit log omits this response field, because the request already contains the same. */
   readonly unaudited?: boolean;
   /**

@@ -21,6 +21,7 @@ const path = {
 const secretPath = { mount, path } as const;
 export const data = {
   type: 'bytes',
+  hasValues: true,
   sensitive: true,
   max: DATA_BYTES_MAX,
   about: 'A JSON object: the secret itself',

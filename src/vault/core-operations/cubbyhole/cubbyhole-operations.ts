@@ -32,6 +32,7 @@ const path = {
 } as const;
 const data = {
   type: 'bytes',
+  hasValues: true,
   sensitive: true,
   max: DATA_BYTES_MAX,
   about: 'A JSON object: the secret itself',

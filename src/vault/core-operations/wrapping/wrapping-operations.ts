@@ -46,6 +46,7 @@ const path = {
 const body = {
   type: 'string',
   sensitive: true,
+  hasValues: true,
   max: BODY_BYTES_MAX,
   about: 'The response, as text',
 } as const;
