@@ -24,6 +24,7 @@ export {
   StepNotifier,
 } from './core-operations/approvals/step-events.ts';
 export type { AuditControls } from './core-operations/audit-api/audit-controls.ts';
+export { AUDIT_FILE_MODES } from './core-operations/audit-api/audit-messages.ts';
 export type { AuditNames, HashedFolder } from './core-operations/audit-api/audit-names.ts';
 export type {
   BackupControls,

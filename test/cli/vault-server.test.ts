@@ -139,6 +139,11 @@ describe('a configuration that was written for Vault', () => {
     expect(names()).toEqual([]);
   });
 
+  it('reports the options of an audit device that have no effect', () => {
+    const audit = 'audit "file" "a" { options { file_path = "/x/a.log" log_raw = "true" } }';
+    expect(translate(`${LISTENER}${INMEM}${audit}`).notes.join()).toMatch(/log_raw .* no effect/);
+  });
+
   it('lets an audit file turn its rotation off', () => {
     const audit = 'audit "file" "a" { options { file_path = "/x/a.log" rotate = "false" } }';
     expect(translate(`${LISTENER}${INMEM}${audit}`).config.audit.files).toMatchObject([

@@ -3,6 +3,7 @@ import type { messages, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
+import { readSecretText } from '../input/secret-text.ts';
 import type { CallOptions } from '../io.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
@@ -22,11 +23,23 @@ export async function searchAudits(cli: Cli, path = ''): Promise<void> {
     operation: options.text('operation') ?? '',
     remoteAddress: options.text('from') ?? '',
     only: options.text('only') ?? '',
+    ...(await hashesOfValue(cli)),
   });
   cli.print({
     document: { records: newest },
     table: () => (newest.length === 0 ? 'None.\n' : tableOf(newest)),
   });
+}
+
+/** Hashes the value of `--value`, also with a final line break, because it may have been stored from a file. */
+async function hashesOfValue(cli: Cli): Promise<RequestOf<'audit.search'>> {
+  const source = cli.options.text('value');
+  if (source === undefined) return {};
+  const text = await readSecretText(cli.io, source, 'value', '--value');
+  const hashes: string[] = [];
+  for (const end of ['', '\n', '\r\n'])
+    hashes.push((await cli.call('audit.hash', { value: text + end }, { hash: '' })).hash);
+  return { hashes };
 }
 
 /**
@@ -71,8 +84,9 @@ export async function searchMembers(cli: Cli, request: RequestOf<'audit.search'>
       }
     } catch (error) {
       if (cli.io.signal.aborted || !(error instanceof StrongroomError)) throw error;
-      // Nodes of earlier releases refuse a search for "secrets".
-      const isOlder = request.only === 'secrets' && error.code === 'request.invalid';
+      // Nodes of earlier releases refuse a search for "secrets" or for hashes.
+      const isNewSearch = request.only === 'secrets' || request.hashes !== undefined;
+      const isOlder = isNewSearch && error.code === 'request.invalid';
       if (error.traits.retry === 'never' && !isOlder) throw error;
       silent++;
       gaps.add(`node ${node} was not searched: ${error.message}`);

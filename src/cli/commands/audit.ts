@@ -94,6 +94,7 @@ export const auditCommands: CommandTable = {
     flags: {
       '--who <name>': 'a user or program, a login name, or a token accessor',
       '--id <id>': 'one request, by its correlation id or the id in a "permission denied" error',
+      '--value <source>': 'a value that was sent or returned: "-" (standard input) or @FILE',
       '--operation <name>': 'such as kv.get',
       '--from <address>': 'the client address of the request',
       '--only <kind>':

@@ -9,7 +9,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { FileSink, Shipper } from '../../plugins/audit-sinks/index.ts';
-import type { AuditControls } from '../../vault/index.ts';
+import { AUDIT_FILE_MODES, type AuditControls } from '../../vault/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
 type Devices = NonNullable<AuditControls['devices']>;
@@ -25,6 +25,7 @@ const devicesSchema = z.array(
     description: z.string(),
     sync: z.boolean().default(false),
     local: z.boolean().default(false),
+    mode: z.number().optional(),
   }),
 );
 type Device = z.infer<typeof devicesSchema>[number];
@@ -37,7 +38,7 @@ export interface AuditDevicesDeps {
   readonly sinks: FileSink[];
   /** Whether another part of the audit log has this name. */
   readonly isTaken: (name: string) => boolean;
-  readonly open: (file: Pick<Device, 'name' | 'path' | 'sync'>) => Promise<FileSink>;
+  readonly open: (file: Pick<Device, 'name' | 'path' | 'sync' | 'mode'>) => Promise<FileSink>;
   readonly openStdout: (name: string) => Promise<Shipper>;
   readonly forgetStdout: (name: string) => Promise<void>;
   readonly log: Logger;
@@ -66,10 +67,14 @@ export class AuditDevices implements Devices, AsyncDisposable {
     this.#deps = deps;
   }
 
-  /** The settings that are only stored and shown. */
-  notesOf(name: string): Pick<Device, 'description' | 'local'> {
+  /** The settings that a device's sink doesn't report. */
+  notesOf(name: string): Pick<Device, 'description' | 'local' | 'mode'> {
     const device = this.#wanted().find((candidate) => candidate.name === name);
-    return { description: device?.description ?? '', local: device?.local ?? false };
+    return {
+      description: device?.description ?? '',
+      local: device?.local ?? false,
+      mode: device?.mode ?? 0,
+    };
   }
 
   get sideDevices(): readonly SideDevice[] {
@@ -80,7 +85,9 @@ export class AuditDevices implements Devices, AsyncDisposable {
     return this.#mutex.run('', async () => {
       const { name, type, description, sync, local } = request;
       const path = isSide(request.path) ? request.path.toLowerCase() : request.path;
-      const device = { name, path, description, sync, local };
+      const device = { name, path, description, sync, local, mode: request.mode || undefined };
+      if (device.mode !== undefined && !AUDIT_FILE_MODES.includes(device.mode))
+        throw refused('its mode must be 0600, 0640, 0644, 0660 or 0664');
       if (type !== 'file')
         throw refused(`unknown backend type: ${JSON.stringify(type)}; only "file" is supported`);
       const { sinks, isTaken } = this.#deps;
@@ -129,10 +136,10 @@ export class AuditDevices implements Devices, AsyncDisposable {
     for (const name of this.#open.keys()) await this.#end(name);
   }
 
-  async #begin({ name, path, sync }: Device): Promise<void> {
+  async #begin({ name, path, sync, mode }: Device): Promise<void> {
     const opened = isSide(path)
       ? await this.#openSide(name, path)
-      : await this.#deps.open({ name, path, sync });
+      : await this.#deps.open({ name, path, sync, mode });
     this.#open.set(name, opened);
     if (isFile(opened)) this.#deps.sinks.push(opened);
     this.#deps.log.info({ sink: name }, 'An audit device was enabled');

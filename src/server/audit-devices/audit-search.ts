@@ -17,7 +17,9 @@ const ACCESSES: Readonly<Record<string, readonly string[]>> = {
 };
 
 type Hash = (value: string) => string;
-type SearchRequest = Omit<Parameters<AuditControls['search']>[1], 'everywhere'>;
+type SearchRequest = Omit<Parameters<AuditControls['search']>[1], 'everywhere' | 'hashes'> & {
+  readonly hashes?: readonly string[];
+};
 type Answer = Awaited<ReturnType<AuditControls['search']>>;
 
 /** Searches the files of one sink for records. Values that are recorded as hashes are found by their hash. */
@@ -31,7 +33,7 @@ export async function findRecords(
   const exact = request.path === '' ? undefined : namesOf(request.path, hash);
   const path = exact && request.below ? withBelow(exact, request.path, request.folder) : exact;
   const who = whoOf(request, hash);
-  const { correlationId, operation, remoteAddress, only } = request;
+  const { correlationId, operation, remoteAddress, only, hashes = [] } = request;
   const isAs = (record: FoundRecord, field: string, wanted: string) =>
     wanted === '' || record[field] === wanted;
   const seen = new Set<string>();
@@ -49,7 +51,10 @@ export async function findRecords(
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
     before: request.before,
     limit: Math.min(request.limit || FOUND_MAX, FOUND_MAX),
-    texts: textsOf(path, who, correlationId),
+    texts:
+      hashes.length > 0
+        ? hashes.map((one) => JSON.stringify(one))
+        : textsOf(path, who, correlationId),
     // Each request has two records. Only the second contains the result as well.
     matches: (record) =>
       (record['type'] === 'response' || (record['type'] === 'touched' && isBySecret)) &&
@@ -57,6 +62,8 @@ export async function findRecords(
       isAs(record, 'operation', operation) &&
       (only === '' || (only === 'refused' ? record['error'] !== undefined : mayHaveRun(record))) &&
       (remoteAddress === '' || isFrom(String(record['remoteAddress']), remoteAddress)) &&
+      // The request that has computed a hash contains it, too.
+      (hashes.length === 0 || operation !== '' || record['operation'] !== 'audit.hash') &&
       isAbout(record) &&
       (who === undefined || isOf(record, who)) &&
       (only !== 'secrets' || readsAnother(record, seen)),

@@ -41,7 +41,12 @@ export function isRotated(
 
 export async function openSink(
   { node, records, clock, log, metrics }: SinkDeps,
-  { name, path, sync }: NodeConfig['audit']['files'][number],
+  {
+    name,
+    path,
+    sync,
+    mode,
+  }: NodeConfig['audit']['files'][number] & { readonly mode?: number | undefined },
 ): Promise<FileSink> {
   await makeNamedFolder(dirname(path), `the folder of audit file "${name}",`);
   const found = await records.list(headsOfSink(node, name), HEADS_A_SINK_MAX);
@@ -50,6 +55,7 @@ export async function openSink(
     path,
     name,
     isSynced: sync,
+    mode,
     clock,
     // Clients that set log levels look for a logger with this name.
     log: log.child({ part: 'audit' }),

@@ -47,10 +47,7 @@ const lockout = {
   lockoutOff: { type: 'bool', about: 'Disable user lockout' },
 } as const;
 
-/**
- * The tuning settings that are lists. Only the last has an effect, because secrets are always hashed in the audit log.
- * The others are stored for tools that read them back.
- */
+/** The tuning settings that are lists. Those of headers are only stored, for tools that read them back. */
 export const listNames = [
   'auditNonHmacRequestKeys',
   'auditNonHmacResponseKeys',
@@ -78,8 +75,8 @@ const tuning = {
   lockoutMs: { ...lockout.lockoutMs, optional: true },
   lockoutForgottenMs: { ...lockout.lockoutForgottenMs, optional: true },
   lockoutOff: { ...lockout.lockoutOff, optional: true },
-  auditNonHmacRequestKeys: list,
-  auditNonHmacResponseKeys: list,
+  auditNonHmacRequestKeys: { ...list, about: 'Request fields that the audit log shows unhashed' },
+  auditNonHmacResponseKeys: { ...list, about: 'Response fields that the audit log shows unhashed' },
   passthroughRequestHeaders: list,
   allowedResponseHeaders: list,
   allowedManagedKeys,

@@ -63,15 +63,15 @@ export class Logins {
     this.#local ??= new LocalLogins(this.#deps, this.#guard);
     const response = await this.#local.decide(resolved, () => this.#mountOf(resolved));
     if (response === undefined) return undefined;
-    await this.#deps.auditor.of({ ...resolved, caller: undefined }).both(response);
+    await this.#auditOf(resolved).both(response);
     this.#count(resolved, 'let-in');
     return response;
   }
 
   async handle(resolved: ResolvedRequest): Promise<Payload> {
     const { operation, request } = resolved;
-    const { auditor, backend } = this.#deps;
-    const audit = auditor.of({ ...resolved, caller: undefined });
+    const { backend } = this.#deps;
+    const audit = this.#auditOf(resolved);
     let isAudited = false;
     const auditRequest = async () => {
       if (!isAudited) await audit.request();
@@ -97,6 +97,17 @@ export class Logins {
       if (mayMove(failure, operation, undefined)) return await this.#moved.move(request, failure);
       throw failure;
     }
+  }
+
+  #auditOf(resolved: ResolvedRequest): RequestAudit {
+    let mount: MountRef | undefined;
+    try {
+      mount = this.#mountOf(resolved);
+    } catch (error) {
+      // The login itself fails with the same error, and records it.
+      if (!(error instanceof StrongroomError)) throw error;
+    }
+    return this.#deps.auditor.of({ ...resolved, caller: undefined, mount });
   }
 
   #count({ operation }: ResolvedRequest, outcome: 'let-in' | 'refused'): void {

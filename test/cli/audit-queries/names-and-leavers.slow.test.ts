@@ -52,6 +52,16 @@ async function paths(path: string, variables = {}): Promise<readonly string[]> {
 }
 
 describe('audit search', { timeout: 120_000 }, () => {
+  it('finds the writes and reads of a value, also if it was stored with a line break', async () => {
+    await s.http('POST cubbyhole/leak', { key: 'leaked\n', other: 'x' });
+    await s.http('GET cubbyhole/leak');
+    const { out } = await s.run('audit search --value env:LEAK', { LEAK: 'leaked' });
+    expect(out.match(/(?<= )[a-z]+\.[a-z]+(?= )/g)?.sort()).toEqual([
+      'cubbyhole.get',
+      'cubbyhole.put',
+    ]);
+  });
+
   it('shows the names of the secrets that exist, while the log has only hashes', async () => {
     expect(await paths('')).toEqual([
       'secret/bank/wire',
@@ -183,7 +193,7 @@ describe('leaver', { timeout: 120_000 }, () => {
     const { out } = await s.run('leaver cleo');
     expect(out.match(/^\S+(?= .*change by hand$)/gm)).toEqual([
       'secret/shop/prod/mail',
-      'secret/shopping/',
+      'secret/shopping/cart',
       'team/old/plain/app/key',
     ]);
   });

@@ -1,4 +1,4 @@
-import { openSync, readFileSync } from 'node:fs';
+import { openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
@@ -43,6 +43,7 @@ test('clients can enable audit devices for standard output or for discarding, an
       type: 'file',
       description: '',
       sync: false,
+      mode: 0,
       local: name === 'none',
     });
   await enable('file', 'stdout');
@@ -60,4 +61,26 @@ test('clients can enable audit devices for standard output or for discarding, an
   await devices.disable(context, { name: 'file' });
   expect(devices.sideDevices.map(({ name }) => name)).toEqual(['none']);
   await own.close();
+});
+
+test('the file of a device gets its mode, but is never executable', async () => {
+  const folder = temporaryFolder();
+  await using v = await startVault();
+  await using devices = new AuditDevices({
+    folders: [folder],
+    records: new SystemRecords(v.store, (tx, signal) => v.backend.commit(tx, signal)),
+    sinks: [],
+    isTaken: () => false,
+    open: (file) =>
+      openFileSink({ ...file, clock: systemClock, log: quietLogger, metrics: quietMetrics }),
+    openStdout: () => Promise.reject(new Error('Only files are opened')),
+    forgetStdout: async () => {},
+    log: quietLogger,
+  });
+  const context = { signal: new AbortController().signal } as never;
+  const path = join(folder, 'shared.log');
+  const device = { name: 'shared', path, type: 'file', description: '', sync: false, local: false };
+  await expect(devices.enable(context, { ...device, mode: 0o755 })).rejects.toThrow('its mode');
+  await devices.enable(context, { ...device, mode: 0o640 });
+  expect(statSync(path).mode & 0o777).toBe(0o640);
 });

@@ -273,3 +273,23 @@ test('a read through a link counts as a read of its source', async () => {
   );
   expect(read.map((one) => one.path)).toEqual([hash('shop'), hash('shared/db')]);
 });
+
+test('a search returns large records of touched secrets in several pages', async () => {
+  const file = folder.path('touched.log');
+  const sink = await openFileSink(sinkOptions(file));
+  const touched = Array.from({ length: 700 }, (_, at) => ({
+    access: 'read',
+    engine: 'kv',
+    mount: 'secret',
+    path: `secret/${hash(`s${at}`)}`,
+  }));
+  const members = [
+    JSON.stringify({ time: new Date(1), operation: 'kv.copy', touched }).slice(1, -1),
+  ];
+  for (let count = 0; count < 30; count++) await sink.append({ type: 'touched', members });
+  await sink.close();
+  const { records = [], before = 0 } = await findRecords(file, { ...all, path: 'secret/s5' }, hash);
+  expect(records.length).toBeLessThan(30);
+  const rest = await findRecords(file, { ...all, path: 'secret/s5', before }, hash);
+  expect(rest.records).toHaveLength(30 - records.length);
+});

@@ -114,11 +114,6 @@ export const HARMLESS_FIELDS: readonly UnsupportedFields[] = [
     why: 'the scopes were chosen at the login',
   },
   {
-    at: /^sys\/audit\//,
-    names: 'options.log_raw options.hmac_accessor options.elide_list_responses options.mode',
-    why: 'secrets are always hashed, and only the node can read the file',
-  },
-  {
     at: /^sys\/(?:auth|mounts)\//,
     names: 'trim_request_trailing_slashes config.trim_request_trailing_slashes',
     why: 'the protocols that need it have routes of their own',

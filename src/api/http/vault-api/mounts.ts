@@ -166,7 +166,7 @@ function ignoredOptions({ type, options }: ReturnType<typeof newMount>): Reply |
     : onlyWarnings('namespace.mount', [`The options have no effect: ${type} has none`]);
 }
 
-async function tune(c: RouteCall, kind: MountKind): Promise<undefined> {
+async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
   const { path = '' } = c.path;
   refuseOthers(FIXED, c.fields);
   if (c.fields.value('seal_wrap') !== undefined) {
@@ -179,6 +179,11 @@ async function tune(c: RouteCall, kind: MountKind): Promise<undefined> {
     const text = `tune of path "${path}/" failed: no mount entry found`;
     throw invalidRequest(text);
   });
+  if (ownAt(kind, `${path}/`) === undefined) return undefined;
+  const headerWarnings = ['audit_non_hmac_request_keys', 'audit_non_hmac_response_keys']
+    .filter((name) => c.fields.changedList(name)?.some(Boolean))
+    .map((name) => `${name} has no effect on a built-in mount: its values are always hashed`);
+  return headerWarnings.length === 0 ? undefined : { headerWarnings };
 }
 
 /** As in Vault, the path may continue below the mount: Terraform names `auth/gcp/config` to change a description. */

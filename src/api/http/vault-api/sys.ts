@@ -7,6 +7,7 @@ import { timeText } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
 import { allSorted } from '../pages.ts';
 import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
+import { auditOptions } from './audit-options.ts';
 import { auditedHeaderRoutes } from './audited-headers.ts';
 import { clusterRoutes } from './cluster.ts';
 import { metricsAsJson } from './metrics-json.ts';
@@ -78,13 +79,17 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
   route('read', 'sys/audit', async (c) => {
     const { sinks } = await c.invoke('audit.list');
     const found = sinks ?? [];
-    const entries = found.map(({ name, kind, target, description, sync, local }) => [
+    const entries = found.map(({ name, kind, target, description, sync, local, mode }) => [
       `${String(name)}/`,
       {
         type: kind,
         description,
         local: local === true,
-        options: { file_path: target, ...(sync === true ? { sync: 'true' } : {}) },
+        options: {
+          file_path: target,
+          ...(sync === true ? { sync: 'true' } : {}),
+          ...(mode ? { mode: `0${mode.toString(8)}` } : {}),
+        },
         path: `${String(name)}/`,
       },
     ]);
@@ -92,6 +97,7 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
   }),
   route('write', 'sys/audit/{name}', async (c) => {
     const options = c.fields.inside('options', c.fields.map('options'));
+    const { mode, warnings } = auditOptions(options);
     await c.invoke('audit.enable', {
       name: c.path['name']?.replace(/\/$/, ''),
       type: c.fields.text('type') ?? '',
@@ -99,8 +105,9 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
       sync: options.flag('sync') ?? false,
       description: c.fields.text('description') ?? '',
       local: c.fields.flag('local') ?? false,
+      mode,
     });
-    return undefined;
+    return warnings.length === 0 ? undefined : { headerWarnings: warnings };
   }),
   route('delete', 'sys/audit/{name}', async (c) => {
     const name = c.path['name'] ?? '';

@@ -16,16 +16,18 @@ interface Device {
  *
  * @param folder where the server stores its data.
  * @param isForClients whether clients may add audit devices.
+ * @param notes receives a sentence for each option that has no effect.
  */
 export function auditOf(
   settings: Settings,
   folder: string,
   isForClients: boolean,
+  notes: string[],
 ): NonNullable<NodeConfigInput['audit']> {
   const devices = settings.kinds('audit').flatMap(({ kind, settings: named }) => {
     if (kind !== 'file')
       throw refused(`the audit device type "${kind}" is not supported here: use "file"`);
-    return named.names().map((name) => deviceOf(name, named));
+    return named.names().map((name) => deviceOf(name, named, notes));
   });
   const isNamed = (path: string) => (device: Device) => device.path.toLowerCase() === path;
   const files = devices
@@ -41,15 +43,19 @@ export function auditOf(
   return { files: [{ name: 'own', path: join(folder, 'own-audit.log') }], targets };
 }
 
-function deviceOf(name: string, named: Settings): Device {
+function deviceOf(name: string, named: Settings, notes: string[]): Device {
   const options = named.inner(name).inner('options');
   const path = options.text('file_path', 'path');
   if (path === undefined) throw refused(`audit "file" "${name}" has no file_path`);
   const rotate = options.flag('rotate');
+  const sync = options.flag('sync') ?? false;
+  notes.push(
+    ...options.unread.map((option) => `The setting ${option} is not supported and has no effect`),
+  );
   return {
     name,
     path,
-    sync: options.flag('sync') ?? false,
+    sync,
     ...(rotate === undefined ? {} : { rotate }),
   };
 }

@@ -66,7 +66,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     standalone: storage.kind !== 'raft',
     lifeTimes: lifeTimesOf(settings),
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
-    audit: auditOf(settings, storage.folder, isOpen),
+    audit: auditOf(settings, storage.folder, isOpen, notes),
     ...(plugins === undefined ? {} : { plugins: { folder: resolve(plugins) } }),
     log: {
       level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),

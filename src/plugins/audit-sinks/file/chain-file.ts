@@ -15,6 +15,7 @@ export interface ChainFileOptions {
   readonly path: string;
   /** Whether the file's records must survive a power cut. */
   readonly isSynced: boolean;
+  readonly mode?: number | undefined;
   /** Opens the file. The default is `open` of `node:fs/promises`. */
   readonly openFile?: OpenFile | undefined;
 }
@@ -38,7 +39,7 @@ export interface ChainFile {
 }
 
 /**
- * Opens or creates an audit file (mode 0600) and finds the end of its chain. Bytes after the last newline are cut off
+ * Opens or creates an audit file and finds the end of its chain. Bytes after the last newline are cut off
  * and reported: their record was never acknowledged.
  *
  * @throws StrongroomError `audit.chain-broken` if its last line is not an intact record, because the chain cannot
@@ -47,6 +48,7 @@ export interface ChainFile {
 export async function openChainFile({
   path,
   isSynced,
+  mode = 0o600,
   openFile = open,
 }: ChainFileOptions): Promise<ChainFile> {
   const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDWR } = constants;
@@ -55,7 +57,7 @@ export async function openChainFile({
   try {
     const stat = await handle.stat({ bigint: true });
     if (!stat.isFile()) throw new Error('It is not a regular file');
-    await handle.chmod(0o600);
+    await handle.chmod(mode);
     const size = Number(stat.size);
     const tail = await readTail(handle, size);
     const end = tail.lastIndexOf(NEWLINE) + 1;

@@ -36,6 +36,8 @@ const OF_SINK = 'sink';
 
 export interface FileSinkOptions {
   readonly path: string;
+  /** The file's permissions. Default: 0600. */
+  readonly mode?: number | undefined;
   readonly name: string;
   readonly clock: Clock;
   readonly log: Logger;

@@ -8,6 +8,8 @@ const NEWLINE = 0x0a;
 const CHUNK_BYTES = LINE_BYTES_MAX + 1;
 /** Records are stored in the order in which they were written, so their times may be out of order by this much. */
 const DISORDER_MS = 60_000;
+/** A search is interrupted once it has found this much, so that its response fits into a message. */
+const FOUND_CHARACTERS_MAX = 1536 * 1024;
 
 /** A record of an audit file, parsed. */
 export type FoundRecord = Payload & {
@@ -42,6 +44,7 @@ export interface AuditFinds {
 export async function searchAudit(path: string, query: AuditQuery): Promise<AuditFinds> {
   const records: FoundRecord[] = [];
   let { before } = query;
+  let characters = 0;
   let missingBeforeMs = 0;
   /** The oldest file that was searched so far, also by earlier calls. */
   let newer: ChainFile | undefined;
@@ -58,7 +61,9 @@ export async function searchAudit(path: string, query: AuditQuery): Promise<Audi
       newer = file;
       for (const record of foundIn(lines, query)) {
         records.push(record);
-        if (records.length === query.limit) return found(record.sequence);
+        characters += JSON.stringify(record).length;
+        if (records.length === query.limit || characters > FOUND_CHARACTERS_MAX)
+          return found(record.sequence);
       }
       const oldest = parsed(lines, 0);
       if (oldest === undefined) continue;

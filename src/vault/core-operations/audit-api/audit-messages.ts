@@ -17,6 +17,7 @@ const sink = message('AuditSink', {
   description: { type: 'string', about: 'The description that was given when it was enabled' },
   sync: { type: 'bool', about: 'Whether its records are on the disk before a response is sent' },
   local,
+  mode: { type: 'uint32', about: 'The permissions that it was enabled with; 0: none' },
 });
 
 export const auditListRequest = {} as const satisfies MessageSpec;
@@ -28,6 +29,9 @@ export const auditListResponse = {
 
 const name = { type: 'string', max: 64, about: 'Name of the sink' } as const;
 
+/** The node must be able to write an audit file. It is never executable, or writable by all users. */
+export const AUDIT_FILE_MODES: readonly number[] = [0o600, 0o640, 0o644, 0o660, 0o664];
+
 export const auditEnableRequest = {
   name,
   type: { type: 'string', max: 32, about: '"file"' },
@@ -35,6 +39,7 @@ export const auditEnableRequest = {
   description: { type: 'string', max: 1024, about: 'A description' },
   sync: { type: 'bool', about: 'Whether records must be on the disk before a response is sent' },
   local,
+  mode: { type: 'uint32', max: 0o777, about: 'Permissions of the file; 0: 0600' },
 } as const satisfies MessageSpec;
 
 export const auditDisableRequest = { name } as const satisfies MessageSpec;
@@ -87,6 +92,13 @@ export const auditSearchRequest = {
     type: 'bool',
     about:
       'Also everything below `path`. Inside a KV mount, that is the secrets that exist and that the caller may list',
+  },
+  hashes: {
+    type: { list: 'string' },
+    sensitive: true,
+    max: 16,
+    itemMax: 128,
+    about: 'Only records with one of these results of audit.hash',
   },
 } as const satisfies MessageSpec;
 

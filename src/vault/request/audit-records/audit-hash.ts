@@ -13,8 +13,14 @@ export type AuditHasher = (value: string | Uint8Array, isName?: boolean) => stri
  * useless to an auditor. Values of sensitive fields are hashed one by one, and bytes are always hashed. Fields with
  * their default value are omitted. So are undeclared fields, because they could be secret. The text is built directly
  * and not from an object, because this runs twice for every request.
+ * @param onValues called for a field with `hasValues`, with its content and the hash of that.
  */
-export function hashedJson(spec: MessageSpec, payload: Payload, hash: AuditHasher): string {
+export function hashedJson(
+  spec: MessageSpec,
+  payload: Payload,
+  hash: AuditHasher,
+  onValues?: (json: unknown, hashed: string) => void,
+): string {
   const fields = fieldsOf(spec);
   let members = '';
   for (const name in payload) {
@@ -27,6 +33,7 @@ export function hashedJson(spec: MessageSpec, payload: Payload, hash: AuditHashe
     const isHashed =
       field.isSensitive || (typeof value === 'string' && value.length > field.hashedAbove);
     let shown = isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
+    if (field.hasValues) onValues?.(value, shown);
     if (members.length + shown.length > RECORDED_BYTES_MAX) shown = `"${hash(shown)}"`;
     members = members === '' ? field.first + shown : members + field.next + shown;
   }
@@ -54,6 +61,7 @@ interface JsonField {
   readonly type: FieldSpec['type'];
   readonly isOptional: boolean;
   readonly isSensitive: boolean;
+  readonly hasValues: boolean;
   readonly hashedAbove: number;
   /** The name in JSON, for the first position and for later ones. */
   readonly first: string;
@@ -83,13 +91,14 @@ function jsonField(name: string, field: FieldSpec): JsonField {
     isSensitive:
       field.sensitive ??
       (field.hashedAbove === 0 || CONTAINS_CREDENTIALS.test(name) || QUOTES_NAMES.test(name)),
+    hasValues: field.hasValues === true,
     hashedAbove: field.hashedAbove ?? Number.POSITIVE_INFINITY,
     first: `{"${name}":`,
     next: `,"${name}":`,
   };
 }
 
-function isDefault(value: unknown): boolean {
+export function isDefault(value: unknown): boolean {
   if (value === '' || value === 0 || value === false) return true;
   return (value instanceof Uint8Array || Array.isArray(value)) && value.length === 0;
 }
@@ -141,7 +150,7 @@ function hashAll(value: unknown, hash: AuditHasher): string {
   return `"${hash(String(value))}"`;
 }
 
-function isRecord(value: unknown): value is Payload {
+export function isRecord(value: unknown): value is Payload {
   return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
 }
 

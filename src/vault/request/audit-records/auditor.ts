@@ -7,9 +7,11 @@ import { templateFor, templateParts } from '../../plugin/path-template.ts';
 import { failedCheck } from '../../plugin/wrong-credentials.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { KnownAiAgent, KnownIdentity } from '../../records/known-identity.ts';
+import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
-import { type AuditHasher, hashedJson, jsonText } from './audit-hash.ts';
+import { type AuditHasher, jsonText } from './audit-hash.ts';
+import { MessageMembers } from './message-members.ts';
 import type { TouchedSecrets } from './touched-secrets.ts';
 import { UnauthenticatedRefusals } from './unauthenticated-refusals.ts';
 import { hiddenWithoutMount } from './without-mount.ts';
@@ -34,6 +36,8 @@ export interface AuditedRequest {
   readonly payload: Payload;
   readonly request: AuditedCall;
   readonly nowMs: number;
+  /** Its tuning may exempt values from hashing. */
+  readonly mount?: MountRef | undefined;
   readonly touched?: TouchedSecrets | undefined;
 }
 
@@ -55,6 +59,7 @@ type MountFinder = (namespace: string, path: string) => { readonly mount: string
 /** Writes the audit records of requests. */
 export class Auditor {
   readonly hash: AuditHasher;
+  readonly messages: MessageMembers;
   readonly #sinks: readonly AuditSink[];
   readonly #trace: ((write: () => Promise<void>) => Promise<void>) | undefined;
   readonly #unauthenticated: UnauthenticatedRefusals;
@@ -81,6 +86,7 @@ export class Auditor {
     this.#sinks = sinks;
     this.#trace = deps.trace;
     this.hash = hash;
+    this.messages = new MessageMembers(hash);
     this.#clock = deps.clock;
     this.#mountOf = deps.mountOf;
     this.#unauthenticated = new UnauthenticatedRefusals((record) => this.append(record), deps);
@@ -188,7 +194,7 @@ export class Auditor {
     const { caller, operation } = about;
     const hash = remembering(this.hash);
     const path = pathOf(about, hash);
-    const request = hashedJson(operation.request, about.payload, hash);
+    const request = this.messages.of('request', about, about.payload, hash);
     const { auditedHeaders } = about.request;
     return (
       `"time":"${this.#timeOf(about.nowMs)}"` +
@@ -200,7 +206,7 @@ export class Auditor {
       `,"remoteAddress":${jsonText(about.request.remoteAddress)}` +
       (caller === undefined ? '' : this.#auth(caller, about.request.token)) +
       (auditedHeaders === undefined ? '' : `,"headers":${JSON.stringify(auditedHeaders)}`) +
-      `,"request":${request}`
+      request
     );
   }
 
@@ -275,10 +281,8 @@ export class RequestAudit {
   /** The record of a response that is about to go out. @throws StrongroomError `audit.sink-failed` */
   response(response: Payload | undefined, error?: unknown): Promise<void> {
     const members = [this.#sharedText(), errorMember(error)];
-    if (response !== undefined) {
-      const shown = hashedJson(this.#about.operation.response, response, this.#auditor.hash);
-      members.push(',"response":', shown);
-    }
+    if (response !== undefined)
+      members.push(this.#auditor.messages.of('response', this.#about, response));
     const { touched } = this.#about;
     if (touched !== undefined) return this.#responseWith(touched, members, error);
     return this.#auditor.append({ type: 'response', members });

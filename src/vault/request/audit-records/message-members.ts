@@ -1,0 +1,47 @@
+import type { Payload } from '../../../lib/index.ts';
+import type { OperationFace } from '../../plugin/operation.ts';
+import type { Caller } from '../../records/caller.ts';
+import type { MountRef } from '../../records/mount-record.ts';
+import { type AuditHasher, hashedJson } from './audit-hash.ts';
+import { plainValues } from './plain-values.ts';
+import { ValueHashes } from './value-hashes.ts';
+
+const PLAIN_KEYS = { request: 'auditNonHmacRequestKeys', response: 'auditNonHmacResponseKeys' };
+
+interface Recorded {
+  readonly operation: Pick<OperationFace, 'pathTemplate' | 'request' | 'response'>;
+  readonly caller: Caller | undefined;
+  readonly mount?: MountRef | undefined;
+}
+
+/** Formats the members `request`, `requestValues` and `requestPlain` of an audit record, or those of the response. */
+export class MessageMembers {
+  readonly #hash: AuditHasher;
+  readonly #values: ValueHashes;
+
+  constructor(hash: AuditHasher) {
+    this.#hash = hash;
+    this.#values = new ValueHashes(hash);
+  }
+
+  of(
+    side: 'request' | 'response',
+    { operation, caller, mount }: Recorded,
+    payload: Payload,
+    hash = this.#hash,
+  ): string {
+    const isRequest = side === 'request';
+    const spec = isRequest ? operation.request : operation.response;
+    let values = '';
+    let members = isRequest ? ',"request":' : ',"response":';
+    members += hashedJson(spec, payload, hash, (json, hashed) => {
+      // Unauthenticated clients must not be able to fill the log with hashes.
+      if (caller !== undefined || !isRequest) values = this.#values.of(json, hashed);
+    });
+    if (values !== '')
+      members += `${isRequest ? ',"requestValues":[' : ',"responseValues":['}${values}]`;
+    const keys = mount?.tuning?.lists?.[PLAIN_KEYS[side]];
+    const plain = keys && plainValues(spec, payload, keys, isRequest ? operation.pathTemplate : '');
+    return plain === undefined ? members : `${members},"${side}Plain":${plain}`;
+  }
+}

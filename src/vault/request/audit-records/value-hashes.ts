@@ -1,0 +1,48 @@
+import { RecentCache } from '../../../lib/index.ts';
+import type { AuditHasher } from './audit-hash.ts';
+import { jsonValues } from './json-values.ts';
+
+/** The most values of a message that are recorded. Those of a request and its response must fit into one line. */
+export const VALUES_MAX = 4_000;
+const HASH_CHARACTERS = 80;
+const ENTRY_BYTES = 160;
+/** Lists are cached by their length, so that long ones neither fill the memory nor push out many short ones. */
+const CACHES = [
+  { valuesMax: 4, sizeMax: 32_768 },
+  { valuesMax: 64, sizeMax: 4_096 },
+  { valuesMax: VALUES_MAX + 1, sizeMax: 32 },
+];
+
+/**
+ * Hashes each value of a secret, so that a leaked one can be found in the audit log. Parsing and hashing would slow down
+ * every read, so the result is cached by the keyed hash of the whole secret. The cache thus has no plaintext, and its
+ * entries are never found under another key.
+ */
+export class ValueHashes {
+  readonly #hash: AuditHasher;
+  readonly #caches = CACHES.map(({ valuesMax, sizeMax }) => ({
+    valuesMax,
+    lists: new RecentCache<string, string>({
+      sizeMax,
+      budget: { part: 'other', entryBytes: ENTRY_BYTES + (valuesMax * HASH_CHARACTERS) / 2 },
+    }),
+  }));
+
+  constructor(hash: AuditHasher) {
+    this.#hash = hash;
+  }
+
+  /** Returns the items of a JSON list. The last is "truncated" if there are too many. @param hashed the hash of `json`. */
+  of(json: unknown, hashed: string): string {
+    for (const { lists } of this.#caches) {
+      const cached = lists.get(hashed);
+      if (cached !== undefined) return cached;
+    }
+    const items = jsonValues(json, VALUES_MAX + 1).map(([, text], at) =>
+      at < VALUES_MAX ? `"${this.#hash(text)}"` : '"truncated"',
+    );
+    const list = items.join(',');
+    this.#caches.find(({ valuesMax }) => items.length <= valuesMax)?.lists.set(hashed, list);
+    return list;
+  }
+}
