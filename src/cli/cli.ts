@@ -131,9 +131,11 @@ export class Cli implements Invocation, AsyncDisposable {
   }
 
   /** Prints the warnings of a response to standard error. Formats for programs include them already. */
-  warn({ warnings }: { readonly warnings?: readonly string[] | null }): void {
+  warn({ warnings }: { readonly warnings?: readonly string[] | null }, about?: string): void {
     for (const warning of warnings ?? []) {
-      this.io.err(`Warning: ${safeForTerminal(warning)}\n`);
+      this.io.err(
+        `Warning: ${safeForTerminal(about === undefined ? warning : `${about}: ${warning}`)}\n`,
+      );
     }
   }
 

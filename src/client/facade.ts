@@ -20,12 +20,16 @@ export interface SecretRead {
 export interface KvFacade {
   /** Returns the same functions for another mount: `kv.in('apps/kv').get('web/session')`. */
   in(mount: string): KvFacade;
-  /** Writes a secret. @returns the new version. */
+  /** Writes a secret. @returns the new version, and warnings if there are any. */
   put(
     path: string,
     data: Payload,
     options?: CallOptions & { readonly mount?: string; readonly cas?: number },
-  ): Promise<{ readonly version: number; readonly revision: number }>;
+  ): Promise<{
+    readonly version: number;
+    readonly revision: number;
+    readonly warnings?: readonly string[];
+  }>;
   get(
     path: string,
     options?: CallOptions & { readonly mount?: string; readonly version?: number },
@@ -37,7 +41,11 @@ export function kvFacade(client: Client, home = 'secret'): KvFacade {
     in: (mount) => kvFacade(client, mount),
     async put(path, data, options = {}) {
       const { mount = home, cas, ...call } = options;
-      const { version, revision } = await client.call(
+      const {
+        version,
+        revision,
+        warnings = [],
+      } = await client.call(
         'kv.put',
         {
           mount,
@@ -47,7 +55,11 @@ export function kvFacade(client: Client, home = 'secret'): KvFacade {
         },
         call,
       );
-      return { version: version?.version ?? 0, revision };
+      return {
+        version: version?.version ?? 0,
+        revision,
+        ...(warnings.length === 0 ? {} : { warnings }),
+      };
     },
     async get(path, options = {}) {
       const { mount = home, version = 0, ...call } = options;

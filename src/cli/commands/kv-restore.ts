@@ -110,6 +110,7 @@ function legible(secret: messages.ClusterRestoredSecret): RestoredSecret {
 
 function print(cli: Cli, secrets: readonly RestoredSecret[]): number {
   cli.print({ document: { secrets }, table: () => tableOf(secrets) });
+  for (const secret of secrets) cli.warn(secret, secret.path);
   return secrets.some(({ reason }) => reason !== '') ? exitStatus.server : exitStatus.ok;
 }
 

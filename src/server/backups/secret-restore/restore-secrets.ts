@@ -215,7 +215,7 @@ async function takeOne(
     const content = decodeContent(data);
     const visible = request.show ? await dataIfReadable(input, one, content.data) : {};
     if (!request.write || state === 'same') return { ...response, ...visible };
-    const { version } = await callAsUser(input, 'kv.put', {
+    const { version, warnings } = await callAsUser(input, 'kv.put', {
       ...locationOf(request, one),
       data: content.data,
       // A version comes back with exactly its own links, and only if their sources allow them now.
@@ -223,7 +223,7 @@ async function takeOne(
       ...(one.present?.versions.at(-1)?.writtenAs === undefined ? {} : { replaceLinks: true }),
       ...(one.state === DAMAGED ? {} : { cas: one.present?.currentVersion ?? 0 }),
     });
-    return { ...response, ...visible, written: version?.version ?? 0 };
+    return { ...response, ...visible, written: version?.version ?? 0, warnings };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
     if (!hasCode(error, ...ABOUT_ONE)) throw error;

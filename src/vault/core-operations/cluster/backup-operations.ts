@@ -39,6 +39,7 @@ const secret = message('ClusterRestoredSecret', {
   written: { type: 'uint32', about: 'The new version; 0: none was written' },
   reason: { type: 'string', about: 'Why none was written' },
   data: { type: 'bytes', optional: true, sensitive: true, about: 'The data, if it was requested' },
+  warnings: { type: { list: 'string' }, about: 'Warnings of the write' },
 });
 
 const restoreSecretsRequest = {
