@@ -92,3 +92,10 @@ it('lists everything that expires soon', async () => {
     'what,path,name,owner,ends\r\nsecret,secret/db,,Ann,1970-01-04T00:00:00.000Z\r\n',
   );
 });
+
+it('says that a spreadsheet lacks further results', async () => {
+  const { err } = await run(['inventory', '--format', 'csv', '--limit', '1'], {
+    'inventory.list': { secrets: [secret], next: 'more' },
+  });
+  expect(err).toContain('There are more results');
+});

@@ -74,7 +74,8 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
     rows: () => rowsOf(secrets),
   });
   cli.warn(response);
-  if (cli.format !== 'table') return;
+  // The other formats have both facts in their document.
+  if (cli.format !== 'table' && cli.format !== 'csv') return;
   const sinceMs = response.readsKnownSinceMs;
   if (sinceMs > nowMs - 90 * DAY_MS) cli.io.err(`Reads are tracked since ${timeText(sinceMs)}\n`);
   if (response.next !== '') cli.io.err('There are more results: use --limit, --all, or a path\n');
