@@ -1,5 +1,6 @@
 import {
   collectFolder,
+  envWarnings,
   type FileSecret,
   formatOfName,
   membersOf,
@@ -34,7 +35,7 @@ export async function exportFile(cli: Cli, typed: string): Promise<void> {
     },
   );
   if (options.flag('show-policy')) return;
-  const text = fileText(name, secrets, format);
+  const text = fileText(cli, name, secrets, format);
   if (format === 'env' || format === 'shell') await warnOfRiskyNames(cli, secrets);
   if (to.kind === 'standard-output') return io.out(text);
   // A replaced file does not pass on its permissions, because others may have been able to read it.
@@ -55,13 +56,20 @@ export function printVariables(
   if (cli.options.has('field')) throw usageError(`Choose one of --field and --format ${format}`);
   const fields =
     data === undefined ? missing(path, version?.version ?? 0) : membersOf(utf8Text(data));
-  cli.io.out(fileText(path, [{ path: '', fields }], format));
+  cli.io.out(fileText(cli, path, [{ path: '', fields }], format));
 }
 
 /** @throws StrongroomError `cli.cannot-export` */
-function fileText(name: string, secrets: readonly FileSecret[], format: WriteFormat): string {
+function fileText(
+  cli: Cli,
+  name: string,
+  secrets: readonly FileSecret[],
+  format: WriteFormat,
+): string {
   try {
-    return secretFileText(secrets, format);
+    const text = secretFileText(secrets, format);
+    if (format === 'env') cli.warn({ warnings: envWarnings(secrets) });
+    return text;
   } catch (error) {
     throw explained(name, error);
   }

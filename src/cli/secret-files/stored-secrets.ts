@@ -78,9 +78,10 @@ export class StoredSecrets {
       throw named(error, `Cannot write ${this.nameOf(path)}`);
     };
     if (this.hasVersions) {
-      const { version } = await this.#cli
+      const { version, warnings } = await this.#cli
         .call('kv.put', { ...request, cas: before.version })
         .catch(failed);
+      this.#cli.warn({ warnings }, this.nameOf(path));
       return version?.version ?? 0;
     }
     // This engine has no check-and-set. Reading again at least notices a change while the preview was shown.

@@ -9,7 +9,7 @@ export { faultInJson, type JsonFault } from '../../lib/json-fault.ts';
 export { type CollectedFolder, collectFolder, inBatches, namedSome } from './collect-folder.ts';
 export { jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';
-export { readEnv } from './read-env.ts';
+export { readEnv, readingNotes } from './read-env.ts';
 export {
   detectFormat,
   type FileContent,
@@ -28,5 +28,5 @@ export {
   type StoredSecret,
   type WriteFormat,
 } from './secret-file.ts';
-export { envValue } from './write-env.ts';
+export { envValue, envWarnings } from './write-env.ts';
 export { secretFileText } from './write-file.ts';

@@ -1,6 +1,6 @@
 import { faultInJson } from '../../lib/json-fault.ts';
 import { compactJson, type Member, membersOf } from './members.ts';
-import { envEntries, withPlainLines } from './read-env.ts';
+import { envEntries, readingNotes, withPlainLines } from './read-env.ts';
 import {
   byteLength,
   FILE_BYTES_MAX,
@@ -103,6 +103,7 @@ export const RESPONSE_NOTE =
 function readVariables(text: string): FileContent {
   const found = new Map<string, { readonly line: number; readonly raw: string }>();
   const notes: string[] = [];
+  const readings = new Map<string, string | undefined>();
   let length = 0;
   for (const entry of envEntries(text)) {
     if (entry.kind === 'fault') throw new SecretFileError(`line ${entry.line} ${entry.why}`);
@@ -116,7 +117,9 @@ function readVariables(text: string): FileContent {
     length += raw.length + (before === undefined ? name.length : -before.raw.length);
     if (length > SECRET_BYTES_MAX) throw new SecretFileError('a secret can have at most 1 MiB');
     found.set(name, { line, raw });
+    readings.set(name, entry.note);
   }
+  notes.push(...readingNotes(readings));
   return { format: 'env', members: [...found].map(([name, { raw }]) => ({ name, raw })), notes };
 }
 

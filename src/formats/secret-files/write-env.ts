@@ -1,5 +1,6 @@
 import { type Member, plainValue } from './members.ts';
-import { SecretFileError } from './secret-file.ts';
+import { couldBeBase64, otherReading, readingNotes } from './read-env.ts';
+import { type FileSecret, SecretFileError } from './secret-file.ts';
 
 /**
  * Writes a `.env` file that dotenv, Node and shells all read alike. They agree on no escape, so a value that would need
@@ -17,9 +18,17 @@ export function envText(fields: readonly Member[]): string {
       throw unfit(field, `its value has a ' and also one of " \\ $ \``, 'shell, json or yaml');
     if (value.endsWith('\\'))
       throw unfit(field, 'its value ends with a backslash', 'shell, json or yaml');
-    return `${name}=${envValue(value)}\n`;
+    const line = `${name}=${envValue(value)}`;
+    return couldBeBase64(line) ? `${name}='${value}'\n` : `${line}\n`;
   });
   return lines.join('');
+}
+
+/** Warns of values that some library misreads in a `.env` file. No other quoting would suit all of them. */
+export function envWarnings(secrets: readonly FileSecret[]): readonly string[] {
+  const fields = secrets.flatMap((secret) => secret.fields);
+  // `envText` writes each value with a "$" or a backslash in single quotes.
+  return readingNotes(fields.map((field) => [field.name, otherReading(plainValue(field), "'")]));
 }
 
 /** Writes commands for a POSIX shell. @throws SecretFileError */

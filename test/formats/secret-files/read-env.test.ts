@@ -1,13 +1,19 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { readEnv } from '../../../src/formats/secret-files/index.ts';
+import {
+  envWarnings,
+  readEnv,
+  readSecretFile,
+  secretFileText,
+} from '../../../src/formats/secret-files/index.ts';
 
-const value = (name: string, text: string) => ({
-  kind: 'value',
-  line: expect.any(Number),
-  name,
-  value: text,
-});
+const value = (name: string, text: string) =>
+  expect.objectContaining({
+    kind: 'value',
+    line: expect.any(Number),
+    name,
+    value: text,
+  });
 
 it('a .env text is read as shells and their libraries read it', () => {
   const text = [
@@ -86,4 +92,39 @@ it('a .env text may have the line ends of any system', () => {
       value('A', '1'),
       value('B', '2'),
     ]);
+});
+
+it('a name without a value is told from the end of a text in base64', () => {
+  for (const name of ['Auth0ClientSecret', 'Auth0ClientSettings', 'S3BucketNameForLogs'])
+    expect(readEnv(`A=1\n${name}=\n`)[1]).toEqual(value(name, ''));
+  const end = 'q8Zk3JxP0aLm7TQw9Rs';
+  expect(readEnv(`KEY=${'aB3/'.repeat(16)}\n${end}=\n`)[1]?.kind).toBe('fault');
+  const exported = secretFileText([{ path: '', fields: [{ name: end, raw: '""' }] }], 'env');
+  expect(readEnv(exported)).toEqual([value(end, '')]);
+});
+
+it.each([
+  '${canary}',
+  "'${canary}'",
+  '$canary',
+  'x#canary',
+  '"C:\\tcanary"',
+  "'\\\\canary'",
+  '`canary`',
+])('an import notes that programs disagree about %s', async (text) => {
+  const { notes } = await readSecretFile(`A=${text}\nB='x#$y'\nC="1\\n2" # note`, 'env');
+  expect(notes).toEqual([expect.stringMatching(/^A may have another value/)]);
+  expect(notes.join()).not.toContain('canary');
+});
+
+it('an export warns of the values that python-dotenv misreads', () => {
+  const values = { A: '${HOME}', B: '\\\\server', C: 'C:\\temp $x #y' };
+  const fields = Object.entries(values).map(([name, text]) => ({
+    name,
+    raw: JSON.stringify(text),
+  }));
+  expect(envWarnings([{ path: '', fields }]).map((text) => text.slice(0, 5))).toEqual([
+    'A may',
+    'B may',
+  ]);
 });
