@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type CliSession, startCliSession } from '../harness/cli-session.ts';
+import { rootToken } from '../harness/development-node.ts';
 import { rule } from '../plugins/engines/kv/environments/shop.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'strongroom-links-'));
@@ -49,4 +50,12 @@ describe('leaked', { timeout: 120_000 }, () => {
     expect(err).toContain('strongroom leaked secret/blog/db');
     expect(out + err).not.toContain('canary');
   });
+});
+
+it('"vault kv rollback" warns that it turns a link into a copy', { timeout: 120_000 }, async () => {
+  await link('wiki');
+  await s.http('POST secret/data/wiki/api', { data: { port: 1 } });
+  const variables = { VAULT_ADDR: `http://${s.address}`, VAULT_TOKEN: rootToken };
+  const { status, err } = await s.run('vault kv rollback -version=1 secret/wiki/api', variables);
+  expect([status, err]).toEqual([0, expect.stringContaining('No longer linked: "password"')]);
 });

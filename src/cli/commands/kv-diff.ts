@@ -31,6 +31,16 @@ async function diff(cli: Cli, ...paths: string[]): Promise<number> {
     document: compared,
     table: () => tableOf(compared, options.flag('all')) + summaryOf(compared),
   });
+  for (const [at, path] of compared.paths.entries()) {
+    const broken = compared.secrets.filter(({ fields }) =>
+      fields.some(({ cells }) => cells[at] === 'broken'),
+    );
+    const warnings = broken.map(
+      ({ name }) =>
+        `${path}${name} cannot be read, because a link is broken: see "strongroom kv links"`,
+    );
+    cli.warn({ warnings });
+  }
   if (compared.complete) return compared.differs ? exitStatus.failedCheck : exitStatus.ok;
   for (const folder of compared.unlisted)
     io.err(`Not compared: you may not list ${safeForTerminal(folder)}\n`);

@@ -65,7 +65,7 @@ export const kvMetadataCommands: CommandTable = {
     }),
   },
   'kv metadata put': {
-    about: 'set metadata and settings; replaces all custom metadata',
+    about: 'set metadata and settings; replaces all custom metadata except environment_fields',
     args: secretArg,
     flags: changingFlags,
     operation: 'kv.putMetadata',

@@ -128,7 +128,8 @@ async function writeSecret(
   const { status, body } = await c.api.send(method, at, data);
   if (status === 404) throw noValue(c, at);
   if (body === undefined) return c.out.done(`Success! Data written to: ${at}`);
-  if (await c.out.field(body.data)) return;
+  if (await c.out.field(body.data)) return c.out.warn(body.warnings);
+  if (c.out.isTable) c.out.warn(body.warnings);
   const metadata = keyValues(sorted(body.data ?? {}));
   await c.out.sections(body, { 'Secret Path': `${at}\n`, Metadata: metadata });
 }
@@ -149,12 +150,13 @@ export async function writeMetadata(
   const at = pathIn(await locate(c), 'metadata');
   const { options } = c;
   const notes = { ...options.pairs('custom-metadata'), ...removalOf(dropped) };
-  await c.api.send(method, at, {
+  const { body } = await c.api.send(method, at, {
     max_versions: options.text('max-versions'),
     cas_required: options.value('cas-required'),
     delete_version_after: options.text('delete-version-after'),
     custom_metadata: Object.keys(notes).length === 0 ? undefined : notes,
   });
+  c.out.warn(body?.warnings);
   c.out.done(`Success! Data written to: ${at}`);
 }
 

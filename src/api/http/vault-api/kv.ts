@@ -91,7 +91,7 @@ async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Re
     ...(links === undefined ? {} : { links }),
     ...(replaces ? { replaceLinks: true } : {}),
   });
-  return { data: versionOf(response) };
+  return { data: versionOf(response), warnings: response.warnings ?? [] };
 }
 
 /** Reads `cas` from the options of a write. A negative value, which some clients send, matches no version. */
@@ -106,11 +106,12 @@ function casOf(options: string): number | undefined {
 async function onVersions(
   c: RouteCall,
   operation: 'kv.deleteVersions' | 'kv.undelete' | 'kv.destroy',
-): Promise<undefined> {
+): Promise<Reply | undefined> {
   const versions = (c.fields.list('versions') ?? []).map(Number);
   if (versions.length === 0 || !versions.every(Number.isSafeInteger))
     throw new StrongroomError('request.invalid', 'No version number provided');
-  await c.invoke(operation, { ...secretOf(c), versions });
+  const { warnings = [] } = await c.invoke(operation, { ...secretOf(c), versions });
+  return warnings.length === 0 ? undefined : { headerWarnings: warnings };
 }
 
 /** Lists secrets with their metadata. Those that the caller may not read appear only by name. */
@@ -172,7 +173,10 @@ async function writeMetadata(
     ...(operation === 'kv.patchMetadata' && resetsIn(c.fields)),
   });
   const warnings = response.warnings ?? [];
-  return warnings.length === 0 ? undefined : { warnings };
+  if (warnings.length === 0) return undefined;
+  // Vault has a body only for its own warning, and its clients expect the status 204 otherwise.
+  const hasBody = warnings.some((warning) => warning.startsWith('"cas_required"'));
+  return hasBody ? { warnings } : { headerWarnings: warnings };
 }
 
 /** Resets the fields that a merge patch has as null (RFC 7396). */

@@ -1,5 +1,9 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { namedSome } from '../../../formats/secret-files/index.ts';
+import { invalidRequest, utf8Text } from '../../../lib/index.ts';
 import type { WriteContext } from '../../../vault/index.ts';
+import { ENVIRONMENT_FIELDS, marksIn } from './field-marks.ts';
+import { workingData } from './links/read-linked.ts';
+import { fieldsOf } from './merge-patch.ts';
 import {
   checkCustomMetadata,
   DELETE_AFTER_MS_MAX,
@@ -48,6 +52,15 @@ export function changeMetadata(
   );
   for (const [key, value] of Object.entries(custom?.entries ?? {})) customMetadata.set(key, value);
   if (merges) for (const key of custom?.remove ?? []) customMetadata.delete(key);
+  // Marks protect values from promotions, so only a request that names them removes them.
+  const marks = before.customMetadata[ENVIRONMENT_FIELDS] ?? '';
+  const retainsMarks =
+    marks !== '' &&
+    !customMetadata.has(ENVIRONMENT_FIELDS) &&
+    !custom?.remove.includes(ENVIRONMENT_FIELDS);
+  if (retainsMarks) customMetadata.set(ENVIRONMENT_FIELDS, marks);
+  else if (marks !== '' && customMetadata.get(ENVIRONMENT_FIELDS) === '')
+    customMetadata.delete(ENVIRONMENT_FIELDS);
   const entries = Object.fromEntries(customMetadata);
   checkCustomMetadata(entries);
   writeRecord(storage, mount, secret, {
@@ -58,7 +71,41 @@ export function changeMetadata(
     changedVersions: [before.currentVersion],
   });
   const isOverruled = request.casRequired === false && storedConfig(storage, mount).casRequired;
-  return { warnings: isOverruled ? [CAS_OVERRULED] : [] };
+  return {
+    warnings: [
+      ...(isOverruled ? [CAS_OVERRULED] : []),
+      ...(retainsMarks ? [MARKS_RETAINED] : []),
+      ...(Object.keys(custom?.entries ?? {}).some(isMisspeltKey) ? [KEY_MISSPELT] : []),
+      ...markWarnings(context, request, before),
+    ],
+  };
+}
+
+const MARKS_RETAINED = `"${ENVIRONMENT_FIELDS}" was not removed, because it protects fields from promotions. To remove it, set it to ""`;
+const KEY_MISSPELT = `Only the key "${ENVIRONMENT_FIELDS}" protects fields from promotions, so check the spelling of yours`;
+
+function isMisspeltKey(key: string): boolean {
+  return key !== ENVIRONMENT_FIELDS && /^env[a-z]*[-_ ]?fields?$/i.test(key);
+}
+
+/** Warns of marks that match no field, if the caller may see the names of the fields. */
+function markWarnings(
+  c: WriteContext,
+  { path, customMetadata }: MetadataRequest,
+  record: SecretRecord,
+): readonly string[] {
+  const marks = marksIn(customMetadata?.entries[ENVIRONMENT_FIELDS]);
+  if (marks.length === 0) return [];
+  const location = { mount: c.mount, path };
+  if (!c.secrets.may(location) && !c.secrets.may(location, { as: 'getSubkeys' })) return [];
+  const content = new Secret(c.storage, c.mount, path).readable(record, c.nowMs);
+  if (content === undefined) return [];
+  const fields = fieldsOf(utf8Text(workingData(c, path, content)));
+  // A mark with "*" may be meant for later fields.
+  const unknown = marks.filter((mark) => !mark.endsWith('*') && !fields.has(mark));
+  if (unknown.length === 0) return [];
+  const names = namedSome(unknown.map((mark) => JSON.stringify(mark)));
+  return [`"${ENVIRONMENT_FIELDS}" names fields that the secret does not have: ${names}`];
 }
 
 /** The warning that a mount's `cas_required` overrules a secret's own setting, in Vault's words. */

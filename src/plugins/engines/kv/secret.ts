@@ -8,6 +8,7 @@ import {
   type StorageView,
   SWITCHED_OFF_MS,
 } from '../../../vault/index.ts';
+import { ENVIRONMENT_FIELDS } from './field-marks.ts';
 import {
   decodeSecret,
   encodeSecret,
@@ -51,6 +52,7 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CUSTOM_ENTRIES_MAX = 64;
 const CUSTOM_KEY_BYTES_MAX = 128;
 const CUSTOM_VALUE_BYTES_MAX = 512;
+const ENVIRONMENT_FIELDS_BYTES_MAX = 4096;
 
 export interface MountConfig {
   readonly maxVersions: number;
@@ -310,9 +312,9 @@ export function checkCustomMetadata(entries: Readonly<Record<string, string>>): 
     if (key === '' || utf8Bytes(key).length > CUSTOM_KEY_BYTES_MAX) {
       throw refuse(`a key is empty or over ${CUSTOM_KEY_BYTES_MAX} bytes`);
     }
-    if (utf8Bytes(value).length > CUSTOM_VALUE_BYTES_MAX) {
-      throw refuse(`a value is over ${CUSTOM_VALUE_BYTES_MAX} bytes`);
-    }
+    const bytesMax =
+      key === ENVIRONMENT_FIELDS ? ENVIRONMENT_FIELDS_BYTES_MAX : CUSTOM_VALUE_BYTES_MAX;
+    if (utf8Bytes(value).length > bytesMax) throw refuse(`a value is over ${bytesMax} bytes`);
   }
 }
 

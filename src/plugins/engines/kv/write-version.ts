@@ -5,9 +5,11 @@ import {
   type StorageTransaction,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { copyWarnings } from './links/copy-warnings.ts';
 import { WHOLE } from './links/declaration.ts';
 import { PLAIN_READ } from './links/permissions.ts';
 import { refreshLinking, usesChanged } from './links/refresh.ts';
+import type { WrittenContent } from './links/write-linked.ts';
 import { fieldsOf } from './merge-patch.ts';
 import {
   checkAndSet,
@@ -46,7 +48,7 @@ export function writeVersion(
   context: Pick<WriteContext, 'storage' | 'nowMs' | 'mount'> &
     Partial<Pick<WriteContext, 'caller' | 'secrets'>> & { readonly retainsAll?: boolean },
   path: string,
-  data: Uint8Array | ((linked: VersionContent | undefined) => VersionContent),
+  data: Uint8Array | ((linked: VersionContent | undefined) => WrittenContent),
   cas: number | undefined,
   isChanging = false,
 ) {
@@ -57,14 +59,24 @@ export function writeVersion(
   checkAndSet(before, config, cas);
   const linked = secret.linked(before, nowMs);
   const content = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
-  // This is read first, because the new version may take the place of the current one.
-  const matters =
-    before?.isSource === true && !before.isChanging && mayCompare(context, path)
-      ? usesChanged(secret.readable(before, nowMs), content)
-      : undefined;
   const base = before ?? newRecord(nowMs);
   const version = base.currentVersion + 1;
   const settings = settingsInForce(base, config);
+  const deletedAtMs = endOfVersion(settings, nowMs);
+  // Caches of linked values have to learn of an earlier expiry, even if no value changes.
+  const expiresSooner =
+    deletedAtMs !== 0 && deletedAtMs < (base.versions.at(-1)?.deletedAtMs || Infinity);
+  // Stored versions are read first, because the new one may take the place of one of them.
+  const matters =
+    base.isSource === true && !base.isChanging && !expiresSooner && mayCompare(context, path)
+      ? usesChanged(secret.readable(base, nowMs), content)
+      : undefined;
+  const mayEndLinks =
+    typeof data === 'function' && base.versions.some((one) => one.writtenAs !== undefined);
+  const warnings =
+    mayEndLinks && context.secrets !== undefined
+      ? copyWarnings({ storage, mount, nowMs, secrets: context.secrets }, path, base, content)
+      : [];
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
   const dropsMax = context.retainsAll === true ? 0 : PUT_DROPS_MAX;
   const dropped = base.versions.slice(0, Math.min(overMax, dropsMax));
@@ -72,7 +84,7 @@ export function writeVersion(
   const added = {
     version,
     createdAtMs: nowMs,
-    deletedAtMs: endOfVersion(settings, nowMs),
+    deletedAtMs,
     destroyed: false,
     place: replaced?.place ?? version,
     ...(content.links.size === 0 ? {} : { writtenAs: version }),
@@ -97,6 +109,7 @@ export function writeVersion(
   return {
     version: { ...added, writtenBy: writerOf(record, version) },
     customMetadata: record.customMetadata,
+    ...(warnings.length === 0 ? undefined : { warnings }),
   };
 }
 

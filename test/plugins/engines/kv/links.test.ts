@@ -325,3 +325,69 @@ it('a linked field cannot rotate, and a rotation of its source reaches it', asyn
   expect(await read('api')).toMatchObject({ password, host: 'db1' });
   expect(await numberOf('api')).toBeGreaterThan(before);
 });
+
+describe('a copy in place of a link', () => {
+  const warningsOf = async (data: object, links = {}) =>
+    String((await put('api', data, links)).warnings ?? '');
+  const copy = { name: 'shop', host: 'db1' };
+
+  it.each([
+    ['a put without the field', () => put('api', { name: 'shop' })],
+    ['a deletion', () => put('api', copy).then(() => v.call('kv.delete', at('api')))],
+    ['unlinking', () => put('api', copy, { host: '' })],
+  ])('is reported to a client of Vault that rolls back after %s', async (_, end) => {
+    await end();
+    const { data } = (await http.ask('GET /v1/secret/data/api?version=1')).json.data;
+    const { status, json: body } = await http.ask('POST /v1/secret/data/api', { data });
+    expect([status, String(body.warnings)]).toEqual([
+      200,
+      expect.stringContaining('No longer linked: "host"'),
+    ]);
+    expect(await warningsOf({ ...copy, more: 1 })).toBe('');
+  });
+
+  it('is reported for a renamed field, without its value', async () => {
+    const warnings = String((await patch('api', { host: null, server: 'db1' })).warnings);
+    expect(warnings).toContain('"server"');
+    expect(warnings).not.toContain('db1');
+  });
+
+  it('is reported for a rollback to a version from before the link', async () => {
+    await patch('api', { port: 1 });
+    await patch('api', {}, { port: 'db#port' });
+    expect(String((await v.call('kv.rollback', at('api'))).warnings)).toContain('"port"');
+  });
+
+  it('is reported if it hides the link to a whole secret', async () => {
+    await put('api', {}, { '*': 'db' });
+    await put('api', {});
+    expect(await warningsOf({ port: 5432 }, { '*': 'db' })).toContain('"port"');
+  });
+
+  it('is not reported if the link stays, or the request ends it by name', async () => {
+    expect(await warningsOf(copy)).toBe('');
+    expect(await warningsOf(copy, { host: '' })).toBe('');
+  });
+
+  it('is reported alike for right and wrong guesses of a caller who may not read', async () => {
+    const token = await v.tokenWith(rule('data/api', 'update'));
+    for (const guess of ['db1', 'db2']) {
+      await put('api', {}, { host: 'db#host' });
+      const { warnings } = await v.call(
+        'kv.put',
+        { ...at('api'), data: json({ guess }) },
+        { token },
+      );
+      expect(warnings).toEqual([expect.stringContaining('This write ends links')]);
+    }
+  });
+});
+
+it('a linking secret has the expiry of its source, and a new number if that gets earlier', async () => {
+  await v.call('kv.putMetadata', { ...at('db'), deleteVersionAfterMs: 60_000 });
+  const { version } = await patch('db', { admin: 'other' });
+  expect((await v.call('kv.get', at('api'))).version).toMatchObject({
+    version: 2,
+    deletedAtMs: version?.deletedAtMs,
+  });
+});

@@ -27,7 +27,7 @@ const comparedField = message('KvComparedField', {
   cells: {
     type: { list: 'string' },
     about:
-      'For each path: a letter that equal values of this field share, "missing", "present" (not compared) or "denied"',
+      'For each path: a letter that equal values of this field share, "missing", "broken" (a link), "present" (not compared) or "denied"',
   },
 });
 

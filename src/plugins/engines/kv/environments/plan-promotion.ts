@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { type ReadContext } from '../../../../vault/index.ts';
+import { comparableText } from '../comparable-text.ts';
 import { MAX_VERSIONS_MAX } from '../guarded/index.ts';
 import { WHOLE } from '../links/declaration.ts';
 import { byText, type Environment } from './environment.ts';
-import { accessTo, comparableText, readFields, type SecretFields } from './read-fields.ts';
+import { accessTo, readFields, type SecretFields } from './read-fields.ts';
 
 type Action = 'add' | 'change' | 'overwrite' | 'remove' | 'keep' | 'omit';
 

@@ -1,12 +1,10 @@
-import { parseExactly, stringifyExactly, utf8Text } from '../../../../lib/index.ts';
+import { parseExactly, utf8Text } from '../../../../lib/index.ts';
 import { type ReadContext } from '../../../../vault/index.ts';
+import { ENVIRONMENT_FIELDS, marksIn, matcherOf } from '../field-marks.ts';
 import { readSecret } from '../guarded/index.ts';
 import type { Resolution } from '../links/resolve.ts';
 import type { SecretRecord } from '../secret-record.ts';
-import { byText, type Environment } from './environment.ts';
-
-/** The key of the custom metadata that names the fields of one environment, separated by commas. */
-const ENVIRONMENT_FIELDS = 'environment_fields';
+import { type Environment } from './environment.ts';
 
 /** The current version of a secret. */
 export interface SecretFields {
@@ -47,8 +45,9 @@ export async function readFields(
     purpose,
   );
   if (record === undefined) return { ...nothing, state: 'missing' };
+  const isMarked = matcherOf(marksIn(record.customMetadata[ENVIRONMENT_FIELDS]));
   // A rotated password works only in the system where the rotation has set it.
-  const owns = ownership(record, rotated);
+  const owns = (field: string) => isMarked(field) || rotated.includes(field);
   if (record.versions.length === 0) return { ...nothing, state: 'missing', record, owns };
   if (content === undefined) return { ...nothing, state: 'deleted', record, owns };
   const parse = (json: string) => new Map(Object.entries(parseExactly(json) as object));
@@ -58,22 +57,4 @@ export async function readFields(
   const isOwn = (field: string) =>
     owns(field) || links.values.has(field) || links.problems.has(field);
   return { state: 'present', record, fields: parse(links.json()), owns: isOwn, links };
-}
-
-function ownership({ customMetadata }: SecretRecord, rotated: readonly string[]) {
-  const marks = (customMetadata[ENVIRONMENT_FIELDS] ?? '')
-    .split(',')
-    .map((mark) => mark.trim())
-    .filter((mark) => mark !== '');
-  const names = new Set([...marks, ...rotated]);
-  const prefixes = marks.filter((mark) => mark.endsWith('*')).map((mark) => mark.slice(0, -1));
-  return (field: string) => names.has(field) || prefixes.some((start) => field.startsWith(start));
-}
-
-/** A text that is the same for equal values, whatever their spacing, their escapes and the order of their keys. */
-export function comparableText(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return stringifyExactly(value);
-  if (Array.isArray(value)) return `[${value.map(comparableText).join()}]`;
-  const members = Object.entries(value).sort(([a], [b]) => byText(a, b));
-  return `{${members.map(([name, inner]) => `${JSON.stringify(name)}:${comparableText(inner)}`).join()}}`;
 }

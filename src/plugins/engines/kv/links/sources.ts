@@ -2,7 +2,7 @@ import { utf8Text } from '../../../../lib/index.ts';
 import { NEEDS_WRITE, type ReadContext } from '../../../../vault/index.ts';
 import { fieldsOf } from '../merge-patch.ts';
 import { versionFor } from '../rotation/version-for.ts';
-import { Secret } from '../secret.ts';
+import { Secret, versionOf } from '../secret.ts';
 import type { Links, VersionContent } from '../version-content.ts';
 import { type Permission, permissionsOf } from './permissions.ts';
 
@@ -27,6 +27,8 @@ export class Sources {
   readonly changing = new Set<string>();
   /** The shortest `offline_ttl` that a source has set for itself. */
   offlineTtlMs: number | undefined;
+  /** When the first of the versions that were read expires. */
+  expiresAtMs = Infinity;
   /** The bytes of all values that were read. */
   bytesRead = 0;
   readonly #c: SourceContext;
@@ -64,6 +66,10 @@ export class Sources {
     if (content === undefined) return undefined;
     if (record.offlineTtlMs !== undefined)
       this.offlineTtlMs = Math.min(record.offlineTtlMs, this.offlineTtlMs ?? Infinity);
+    this.expiresAtMs = Math.min(
+      this.expiresAtMs,
+      versionOf(record, wanted)?.deletedAtMs || Infinity,
+    );
     this.bytesRead += content.data.length;
     const version = openVersion(path, content);
     content.data.fill(0);

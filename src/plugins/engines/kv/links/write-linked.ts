@@ -24,6 +24,11 @@ export interface LinkedWrite {
   readonly replaceLinks?: boolean;
 }
 
+export interface WrittenContent extends VersionContent {
+  /** The links that the request ends by name, which needs no warning. */
+  readonly unlinked?: readonly string[];
+}
+
 export function hasLinks({ links }: Pick<LinkedWrite, 'links'>): boolean {
   return Object.keys(links).length > 0;
 }
@@ -41,7 +46,7 @@ export function contentToWrite(
   how: 'put' | 'patch',
   request: LinkedWrite,
   present: VersionContent | undefined,
-): VersionContent {
+): WrittenContent {
   const { path } = request;
   const named: Links = new Map(Object.entries(request.links));
   const location = { mount: c.mount, path };
@@ -72,7 +77,8 @@ export function contentToWrite(
     // A link that is already broken doesn't block other changes, and sizes would reveal the length of a value.
     return !resolved.problems.has(field) && (isReader || kind !== 'too-large');
   });
-  return { data: utf8Bytes(objectOf(own)), links };
+  const unlinked = [...named.keys()].filter((field) => !links.has(field));
+  return { data: utf8Bytes(objectOf(own)), links, unlinked };
 }
 
 /**

@@ -38,7 +38,7 @@ export const getSubkeys = defineOperation({
         valueOf(c, path, content),
         depth === 0 ? Number.POSITIVE_INFINITY : depth,
       );
-      return { ...metadata, data: utf8Bytes(JSON.stringify(form)) };
+      return { ...metadata, data: utf8Bytes(JSON.stringify(form ?? {})) };
     },
   },
 });

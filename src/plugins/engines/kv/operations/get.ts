@@ -87,5 +87,8 @@ function read(
     changing.add(source);
   }
   if (!skipBrokenLinks) requireWorking(resolved.resolution);
+  // No write announces the expiry of a source, so caches have to know it in advance.
+  const { expiresAtMs } = resolved.sources;
+  if (expiresAtMs < (written.deletedAtMs || Infinity)) written.deletedAtMs = expiresAtMs;
   return { ...response, ...linkedResponse(content, resolved, offlineTtlMs) };
 }

@@ -20,7 +20,9 @@ export const rollback = defineOperation({
     handle(c, { path, version, cas }) {
       const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
       const written = writeSecret(c, path, { content, cas });
-      return rotated.length === 0 ? written : { ...written, warnings: [ROTATED] };
+      return rotated.length === 0
+        ? written
+        : { ...written, warnings: [...(written.warnings ?? []), ROTATED] };
     },
   },
 });

@@ -62,6 +62,38 @@ describe('kv.diff', () => {
     expect(rows(await diff('own/'))).toEqual(['DB_URL A B missing missing']);
   });
 
+  it('requires a marked field everywhere, unless it is optional', async () => {
+    await put('only/dev', { DEBUG: 'on' });
+    await put('only/prod', {});
+    await mark('only/dev', 'DEBUG');
+    expect(rows(await diff('only/'))).toEqual(['DEBUG A missing missing']);
+    await v.call('kv.patchMetadata', {
+      ...at('only/dev'),
+      customMetadata: { entries: { optional_fields: 'DEB*' } },
+    });
+    expect(rows(await diff('only/'))).toEqual(['DEBUG A missing own']);
+  });
+
+  it.each([
+    ['PW', 'source#PW'],
+    ['*', 'source'],
+  ])('fails if the link of %s is lacking or broken', async (field, text) => {
+    const to = ['linked/dev', 'linked/prod'];
+    const link = (path: string) =>
+      v.call('kv.put', { ...at(path), data: utf8Bytes('{}'), links: { [field]: text } });
+    const check = () => diff('linked/', undefined, true);
+    await put('source', { PW: 'x' });
+    await v.call('kv.allowLink', { ...at('source'), to });
+    await link('linked/dev');
+    await put('linked/prod', {});
+    expect((await check()).differs).toBe(true);
+    await link('linked/prod');
+    expect((await check()).differs).toBe(false);
+    await v.call('kv.withdrawLink', { ...at('source'), to });
+    expect((await check()).differs).toBe(true);
+    expect(rows(await check())).toEqual([`${field} broken broken missing`]);
+  });
+
   it('counts a deleted secret as missing, also if the other has no fields', async () => {
     for (const name of ['a', 'b']) await put(`gone/${name}`, {});
     expect((await diff('gone/')).differs).toBe(false);

@@ -1,0 +1,16 @@
+/** The key of the custom metadata that lists the fields of one environment. */
+export const ENVIRONMENT_FIELDS = 'environment_fields';
+/** The key that lists the fields which other environments may lack. */
+export const OPTIONAL_FIELDS = 'optional_fields';
+
+/** Splits a list of marks at its commas. */
+export function marksIn(list = ''): readonly string[] {
+  return list.split(',').flatMap((mark) => mark.trim() || []);
+}
+
+/** Returns whether any of the marks names a field. A final "*" matches any ending. */
+export function matcherOf(marks: readonly string[]): (field: string) => boolean {
+  const names = new Set(marks);
+  const prefixes = marks.filter((mark) => mark.endsWith('*')).map((mark) => mark.slice(0, -1));
+  return (field) => names.has(field) || prefixes.some((start) => field.startsWith(start));
+}
