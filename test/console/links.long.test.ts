@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { policyFor } from '../../console/src/access/folder-policy.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { type ConsoleFixture, startConsole, timeout } from './browser.ts';
 
@@ -36,5 +37,72 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     expect((await vault.call('kv.get', { ...at('api'), skipBrokenLinks: true })).links).toEqual(
       links,
     );
+  });
+
+  it('are allowed, made, renamed, rolled back, withdrawn and ended by a team member', async () => {
+    const { vault } = fixture.tls;
+    await fixture.tls.ask('POST secret/data/shop/db', { data: { host: 'db1', admin: 'top' } });
+    await fixture.tls.ask('POST secret/data/shop/api', { data: { host: 'copy' } });
+    await vault.call('kv.putMetadata', { ...at('shop/api'), casRequired: true });
+    const folders = [{ path: 'secret/shop/', may: 'change', mayManage: true }] as const;
+    const visitor = await fixture.visitor(
+      await vault.tokenWith(policyFor({ folders }, [{ path: 'secret', type: 'kv' }])),
+    );
+    const { page } = visitor;
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const section = (name: string) => page.getByRole('heading', { name, exact: true }).click();
+    const links = async () =>
+      (await vault.call('kv.get', { ...at('shop/api'), skipBrokenLinks: true })).links ?? {};
+    const check = async (name: string) => {
+      expect(await visitor.faults()).toEqual([]);
+      const folder = process.env['SCREENSHOTS'];
+      if (folder !== undefined) await page.screenshot({ path: `${folder}/links-${name}.png` });
+    };
+
+    await visitor.open('/ui/secret/secret/shop/db');
+    await section('Secrets that may link to it');
+    await press('Allow a link');
+    await page.getByLabel('Linking secret').fill('secret/shop/api');
+    await page.getByRole('checkbox', { name: 'host' }).check();
+    await check('allow');
+    await press('Allow');
+    await page.getByRole('row', { name: 'shop/api host No' }).getByRole('link').click();
+    await page.getByRole('heading', { name: 'api' }).waitFor();
+    await section('Links to other secrets');
+    await press('Link a field');
+    await page.getByLabel('Source secret').fill('secret/shop/db');
+    await page.getByLabel('Source field').fill('admin');
+    await press('Link');
+    await page.getByText('does not allow').waitFor();
+    await check('refused');
+    await page.getByLabel('Source field').fill('host');
+    await press('Link');
+    await page.getByRole('row', { name: 'host shop/db#host Works' }).waitFor();
+    await check('linked');
+
+    await page.getByRole('link', { name: 'Edit' }).click();
+    await page.getByLabel('Name of host').fill('server');
+    await press('Save as version 3');
+    await section('Versions');
+    expect(await links()).toEqual({ server: 'shop/db#host' });
+    await press('Roll back version 1');
+    await press('Roll back');
+    await page.getByText('No longer linked: "host"').waitFor();
+    await check('warning');
+    await press('Dismiss');
+    await vault.call('kv.rollback', { ...at('shop/api'), version: 3, cas: 4 });
+
+    await visitor.open('/ui/secret/secret/shop/db');
+    await section('Secrets that may link to it');
+    await press('Withdraw the permission of shop/api');
+    await check('withdraw');
+    await press('Withdraw');
+    await page.getByText('1 secret links to this one').waitFor();
+    await visitor.open('/ui/secret/secret/shop/api');
+    await section('Links to other secrets');
+    await press('Unlink server');
+    await press('Unlink');
+    await page.getByText('No field is linked').waitFor();
+    expect(await links()).toEqual({});
   });
 });

@@ -13,6 +13,8 @@ export interface FolderAccess {
   readonly path: string;
   readonly may: AccessLevel;
   readonly approval?: Approval | undefined;
+  /** Whether the holder may also allow links, and move, copy and erase secrets. Only for the level "change". */
+  readonly mayManage?: boolean | undefined;
 }
 
 /** Who must approve each request. */
@@ -72,6 +74,7 @@ const APPROVE = `# Approve requests\n${[
   ),
 ].join('')}`;
 const FOLLOW = `# Follow the own requests for approval\n${rule('sys/control-group/request', ['update'])}`;
+const MANAGE = '# Allow links, move, copy and erase\n';
 const OWN_PASSWORD = '# Change the own password';
 
 /** A mounted engine that stores secrets or issues database credentials. */
@@ -81,12 +84,16 @@ interface Engine {
 }
 
 /** The policy for this access, with tests for each folder. Comments name the parts, so that `accessIn` can read it again. */
-export function policyFor(access: Access, mounts: readonly Engine[]): string {
+export function policyFor(
+  access: Access,
+  mounts: readonly Engine[],
+  metadataChanges = ['update', 'patch'],
+): string {
   const { folders, isAdministrator, mayApprove, passwordAt } = access;
   const asks = folders.some(({ approval }) => approval !== undefined);
   return [
     ...(isAdministrator === true ? [ADMINISTER] : []),
-    ...folders.map((folder) => blockFor(folder, mounts)),
+    ...folders.map((folder) => blockFor(folder, mounts, metadataChanges)),
     ...(mayApprove === true ? [APPROVE] : asks ? [FOLLOW] : []),
     ...(passwordAt === undefined
       ? []
@@ -102,7 +109,8 @@ export function accessIn(text: string, mounts: readonly Engine[]): Access | unde
     const may = LEVELS.find(([, one]) => one === label)?.[0];
     if (path === undefined || may === undefined) return [];
     const approval = approvalIn(block);
-    return [{ path, may, ...(approval === undefined ? {} : { approval }) }];
+    const managed = block.includes(`\n${MANAGE}`) ? { mayManage: true } : {};
+    return [{ path, may, ...managed, ...(approval === undefined ? {} : { approval }) }];
   });
   const access = {
     folders,
@@ -110,7 +118,9 @@ export function accessIn(text: string, mounts: readonly Engine[]): Access | unde
     mayApprove: includesApprover(text),
     passwordAt: /^path "(auth\/.+\/users\/[^"]+)\/password"/m.exec(text)?.[1],
   };
-  return policyFor(access, mounts).trim() === text.trim() ? access : undefined;
+  // Earlier releases granted no "patch" on metadata.
+  const written = [policyFor(access, mounts), policyFor(access, mounts, ['update'])];
+  return written.some((one) => one.trim() === text.trim()) ? access : undefined;
 }
 
 export function includesApprover(text: string): boolean {
@@ -159,7 +169,12 @@ export function isDatabaseRole(path: string, mounts: readonly Engine[]): boolean
   );
 }
 
-function blockFor({ path, may, approval }: FolderAccess, mounts: readonly Engine[]): string {
+function blockFor(
+  folder: FolderAccess,
+  mounts: readonly Engine[],
+  metadataChanges: readonly string[],
+): string {
+  const { path, may, approval } = folder;
   const mount = engineOf(path, mounts);
   const inside = mount === undefined ? path : path.slice(mount.path.length + 1);
   const isFolder = inside === '' || inside.endsWith('/');
@@ -167,7 +182,10 @@ function blockFor({ path, may, approval }: FolderAccess, mounts: readonly Engine
   const at = (kind: string) =>
     `${mount?.path ?? ''}/${isVersioned ? `${kind}/` : ''}${inside}${isFolder ? '*' : ''}`;
   const listed = isFolder ? ['list'] : [];
-  const changed = may === 'change' ? ['update'] : [];
+  const manages = may === 'change' && folder.mayManage === true;
+  // A move creates the metadata at its target, and deletes it at its source.
+  const changed =
+    may === 'change' ? [...metadataChanges, ...(manages ? ['create', 'delete'] : [])] : [];
   // Names and metadata can be read without approval. Each change needs it, because metadata can delete versions.
   const controlled: readonly string[] =
     approval === undefined ? [] : approval.isForChanges ? CHANGES : VALUES[may];
@@ -176,13 +194,14 @@ function blockFor({ path, may, approval }: FolderAccess, mounts: readonly Engine
       approval,
       capabilities.filter((capability) => controlled.includes(capability)),
     );
+  const update = (kind: string) => rule(at(kind), ['update'], control(['update']));
+  const links = rule(at('links'), ['read', 'update', 'delete'], control(['update', 'delete']));
   const rules = isVersioned
     ? [
         rule(at('data'), VALUES[may], control(VALUES[may])),
         rule(at('metadata'), [...listed, 'read', ...changed], control(changed)),
-        ...(may === 'change' ? ['delete', 'undelete'] : []).map((kind) =>
-          rule(at(kind), changed, control(changed)),
-        ),
+        ...(may === 'change' ? [update('delete'), update('undelete')] : []),
+        ...(manages ? [MANAGE, links, update('move'), update('copy')] : []),
       ]
     : [rule(at(''), [...listed, ...VALUES[may]], control(VALUES[may]))];
   const example = `${at('data').replace(/\*$/, '')}${isFolder ? 'example' : ''}`;

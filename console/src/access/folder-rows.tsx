@@ -1,10 +1,12 @@
 import { ComboField } from '../components/combo-field.tsx';
+import { CheckField } from '../components/field.tsx';
 import { Icon } from '../components/icon.tsx';
 import type { Mount } from '../secret/location.ts';
 import { ApprovalRule } from './approvers.tsx';
 import {
   accessLevel,
   accessLevels,
+  engineOf,
   type FolderAccess,
   isDatabaseRole,
   unnameable,
@@ -69,6 +71,15 @@ export function FolderRows(props: {
               >
                 <Icon name="close" />
               </button>
+              {folder.may === 'change' && engineOf(folder.path, mounts)?.type === 'kv' && (
+                <div class="subform" role="group" aria-label={`More rights for ${folder.path}`}>
+                  <CheckField
+                    label="Can also allow links, and move, copy and erase secrets"
+                    isChecked={folder.mayManage === true}
+                    onValue={(mayManage) => change({ ...folder, mayManage })}
+                  />
+                </div>
+              )}
               <ApprovalRule folder={folder} onValue={change} />
             </li>
           ))}

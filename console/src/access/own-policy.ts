@@ -53,7 +53,10 @@ export async function grant(holder: PolicyHolder, folder: FolderAccess): Promise
     const before = access.folders.find(({ path }) => path === folder.path);
     const others = access.folders.filter((other) => other !== before);
     const approval = folder.approval ?? before?.approval;
-    return { ...access, folders: [...others, withLevel({ ...folder, approval }, folder.may)] };
+    return {
+      ...access,
+      folders: [...others, withLevel({ ...before, ...folder, approval }, folder.may)],
+    };
   });
   await letApprove(folder.approval?.teams ?? []);
 }
@@ -61,7 +64,7 @@ export async function grant(holder: PolicyHolder, folder: FolderAccess): Promise
 /** The access at another level. An approval of changes ends when changes are no longer allowed. */
 export function withLevel(folder: FolderAccess, may: FolderAccess['may']): FolderAccess {
   const isVoid = may !== 'change' && folder.approval?.isForChanges === true;
-  return { path: folder.path, may, approval: isVoid ? undefined : folder.approval };
+  return { ...folder, may, approval: isVoid ? undefined : folder.approval };
 }
 
 /** Lets the teams that a policy newly names as approvers answer requests. */

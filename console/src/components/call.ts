@@ -4,6 +4,7 @@ import { namespaceHeaders } from './namespace-headers.ts';
 import { untilNodeAnswers } from './other-node.ts';
 import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
+import { showWarnings } from './toast.tsx';
 
 export interface CallOptions {
   /** Wraps the response: the vault stores it for this time, and returns a token that opens it once. */
@@ -40,6 +41,19 @@ export async function call(
   message: object = {},
   options: CallOptions = {},
 ): Promise<unknown> {
+  const response = await send(operation, message, options);
+  if (CHANGES_SECRET.test(operation)) {
+    const { warnings = [] } = response as { readonly warnings?: readonly string[] };
+    const about = 'path' in message ? `${String(message.path)}: ` : '';
+    showWarnings(warnings.map((warning) => about + warning));
+  }
+  return response;
+}
+
+/** Operations whose warnings are always shown, so that no form can drop them. */
+const CHANGES_SECRET = /^kv1?\.(?!get|list)/;
+
+async function send(operation: string, message: object, options: CallOptions): Promise<unknown> {
   const { wrapMs, afterRevision = 0 } = options;
   const path = `${afterRevision === 0 ? 'call' : 'next'}/${operation}`;
   const headers = {

@@ -20,6 +20,7 @@ const RESULTS: Readonly<Record<string, readonly [Parameters<typeof State>[0]['ki
 };
 const CELLS: Readonly<Record<string, string>> = {
   missing: 'Missing',
+  broken: 'Broken link',
   deleted: 'Deleted',
   present: 'Present',
   denied: 'No access',

@@ -1,8 +1,7 @@
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { locationOf } from '../secret/location.ts';
-
-const TAG = 'environment_fields';
+import { ENVIRONMENT_FIELDS } from '../secret/tags.tsx';
 
 /** Marks a field as belonging to its environment, in each of these secrets. */
 export function MarkDialog(props: {
@@ -22,7 +21,7 @@ export function MarkDialog(props: {
     >
       <p>
         Each environment keeps its own value, and promotions leave it alone. To undo this, edit the
-        tag <code>{TAG}</code> of {paths.join(', ')}.
+        tag <code>{ENVIRONMENT_FIELDS}</code> of {paths.join(', ')}.
       </p>
     </FormDialog>
   );
@@ -32,8 +31,10 @@ async function mark(path: string, field: string): Promise<void> {
   const { mount, inside } = await locationOf(path);
   const secret = { mount: mount.path, path: inside };
   const { customMetadata } = await call('kv.getMetadata', secret);
-  const marks = (customMetadata[TAG] ?? '').split(',').flatMap((one) => one.trim() || []);
+  const marks = (customMetadata[ENVIRONMENT_FIELDS] ?? '')
+    .split(',')
+    .flatMap((one) => one.trim() || []);
   if (marks.includes(field)) return;
-  const entries = { [TAG]: [...marks, field].join(',') };
+  const entries = { [ENVIRONMENT_FIELDS]: [...marks, field].join(',') };
   await call('kv.patchMetadata', { ...secret, customMetadata: { entries } });
 }

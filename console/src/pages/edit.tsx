@@ -7,7 +7,7 @@ import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { merged } from '../secret/changes.ts';
-import { Editor } from '../secret/editor.tsx';
+import { Editor, type Renamed } from '../secret/editor.tsx';
 import {
   type Content,
   isGone,
@@ -32,6 +32,7 @@ interface Work {
   readonly both?: readonly string[];
   readonly isBlind: boolean;
   readonly links?: readonly Link[];
+  readonly declarations?: Content['declarations'];
   readonly brokenLinks?: Content['brokenLinks'];
   /** The revision at which the secret was read. */
   readonly revision: number;
@@ -62,8 +63,8 @@ async function begin(path: string): Promise<Work> {
   const newest = metadata?.versions.find(({ version }) => version === metadata.currentVersion);
   const isEmpty = newest !== undefined && isGone(newest);
   if (rights.read && !isEmpty) {
-    const { members, brokenLinks, version, revision } = await readSecret(location, 0);
-    return { location, base: members, version, isBlind: false, links, brokenLinks, revision };
+    const { members, ...content } = await readSecret(location, 0);
+    return { ...content, location, base: members, isBlind: false, links };
   }
   const version = metadata?.currentVersion;
   return { location, base: [], version, isBlind: !isEmpty, revision: metadata?.revision ?? 0 };
@@ -84,14 +85,14 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
       if (current === undefined) showToast('Correct your input first');
       else setWork(onTopOf(work, current, await readSecret(location, 0)));
     });
-  const save = (members: readonly Member[]) =>
+  const save = (members: readonly Member[], renamed: Renamed) =>
     run(async () => {
       try {
         await writeSecret(
           location,
           jsonOf(members),
           isVersioned ? version : undefined,
-          work.brokenLinks,
+          linksToWrite(work, renamed),
         );
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
@@ -153,6 +154,18 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
   );
 }
 
+/** The links that would end unless the write names them: broken ones, and those of renamed fields. */
+function linksToWrite(
+  { declarations, brokenLinks }: Work,
+  renamed: Renamed,
+): Record<string, string> {
+  const moved = renamed.flatMap(({ from, to }) => {
+    const declaration = declarations?.get(from);
+    return declaration === undefined ? [] : [[to, declaration] as const];
+  });
+  return { ...brokenLinks, ...Object.fromEntries(moved) };
+}
+
 /** Rebases the user's changes on a version that somebody else has saved in the meantime. */
 function onTopOf(work: Work, mine: readonly Member[], theirs: Content): Work {
   const { members, both } = merged(work.base, mine, theirs.members);
@@ -162,6 +175,7 @@ function onTopOf(work: Work, mine: readonly Member[], theirs: Content): Work {
     version: theirs.version,
     start: members,
     both,
+    declarations: theirs.declarations,
     brokenLinks: theirs.brokenLinks,
   };
 }

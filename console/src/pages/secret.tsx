@@ -15,7 +15,8 @@ import { When } from '../components/when.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { DownloadButton, ImportButton } from '../secret/file-buttons.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
-import { LinkNotices, LinkPermissions } from '../secret/links.tsx';
+import { LinkPermissions } from '../secret/link-permissions.tsx';
+import { LinkNotices, Links } from '../secret/links.tsx';
 import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
 import { Tags } from '../secret/tags.tsx';
@@ -158,9 +159,14 @@ function Opened(props: {
             {() => <Programs path={path} hasSyncs={!rights.copies} />}
           </Section>
         )}
+        {rights.link && !isOld && version !== undefined && !isGone(version) && (
+          <Section title="Links to other secrets">
+            {() => <Links secret={secret} onChange={onChange} />}
+          </Section>
+        )}
         {rights.linkPermissions && (
           <Section title="Secrets that may link to it">
-            {() => <LinkPermissions location={location} />}
+            {() => <LinkPermissions secret={secret} />}
           </Section>
         )}
         {rights.copies && (

@@ -7,9 +7,9 @@ import { Icon } from '../components/icon.tsx';
 import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
-import type { Metadata } from './kv.ts';
 import type { ListedSecret } from './listed-secrets.ts';
 import { locationOf, type SecretLocation, splitPath } from './location.ts';
+import { replaceTags } from './tags.tsx';
 import { about } from './versions.tsx';
 
 interface Chosen extends SecretLocation {
@@ -170,10 +170,9 @@ const ACTIONS: Readonly<Record<Question, Action>> = {
       const { customMetadata: before } = await call('kv.getMetadata', about(secret));
       const { [typed('name')]: _, ...others } = before;
       const text = typed('text');
-      const put = (entries: Metadata['customMetadata']) =>
-        call('kv.putMetadata', { ...about(secret), customMetadata: { entries } });
-      await put(text === '' ? others : { ...others, [typed('name')]: text });
-      return () => put(before);
+      const after = text === '' ? others : { ...others, [typed('name')]: text };
+      await replaceTags(secret, before, after);
+      return () => replaceTags(secret, after, before);
     },
   },
   delete: {

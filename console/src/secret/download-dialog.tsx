@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   type CollectedFolder,
   collectFolder,
+  envWarnings,
   namedSome,
   SecretFileError,
   secretFileText,
@@ -12,7 +13,7 @@ import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, SelectField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
 import { saveFile } from '../components/save-file.ts';
-import { showToast } from '../components/toast.tsx';
+import { showToast, showWarnings } from '../components/toast.tsx';
 import { type SecretLocation, splitPath } from './location.ts';
 import { below, isFolder, nameOf, readStored, withFile } from './stored-secrets.ts';
 
@@ -39,6 +40,7 @@ export function DownloadDialog(props: {
     if (secrets.length === 0) throw new SecretFileError('it is empty or deleted');
     const file = `${splitPath(name)[1].replace(/\/$/, '')}.${format}`;
     saveFile(file, secretFileText(secrets, format));
+    if (format === 'env') showWarnings(envWarnings(secrets));
     const without = [...refused, ...deleted];
     showToast(`Downloaded ${name}${without.length > 0 ? ` without ${namedSome(without)}` : ''}`);
   };

@@ -23,14 +23,19 @@ import { PasswordDialog } from './password-dialog.tsx';
 interface Row {
   readonly key: number;
   readonly member: Member;
+  /** The field before it was edited. */
+  readonly original: Member;
   /** The typed value while it isn't valid JSON. */
   readonly typed?: string;
   /** The name as it was typed. Surrounding blanks aren't stored, because nobody would see them. */
   readonly typedName?: string;
 }
 
+/** The fields that have a new name and the same value. */
+export type Renamed = readonly { readonly from: string; readonly to: string }[];
+
 let keys = 0;
-const rowOf = (member: Member): Row => ({ key: ++keys, member });
+const rowOf = (member: Member): Row => ({ key: ++keys, member, original: member });
 
 /**
  * Edits the fields of a secret one by one, or its JSON. Unchanged values keep exactly the same characters.
@@ -48,7 +53,7 @@ export function Editor(props: {
   readonly isDoing: boolean;
   /** Called with the current input; undefined while it isn't valid. */
   readonly onDraft?: (members: readonly Member[] | undefined) => void;
-  readonly onSave: (members: readonly Member[]) => void;
+  readonly onSave: (members: readonly Member[], renamed: Renamed) => void;
 }) {
   const { base, start = base, button, back, isDoing, onDraft, onSave } = props;
   const [rows, setRows] = useState<readonly Row[]>(() =>
@@ -84,7 +89,8 @@ export function Editor(props: {
       autocomplete="off"
       onSubmit={(event) => {
         event.preventDefault();
-        if ('members' in read && changes.length > 0) onSave(read.members);
+        if ('members' in read && changes.length > 0)
+          onSave(read.members, renamedIn(json === undefined ? rows : []));
       }}
     >
       <div class="tools">
@@ -164,6 +170,12 @@ function readRows(rows: readonly Row[], json: string | undefined): Read {
     .filter(({ name, raw }) => name !== '' || raw !== EMPTY.raw);
   const fault = faultOf(members);
   return fault === undefined ? { members } : { fault };
+}
+
+function renamedIn(rows: readonly Row[]): Renamed {
+  return rows
+    .filter(({ member, original }) => member.name !== original.name && member.raw === original.raw)
+    .map(({ member, original }) => ({ from: original.name, to: member.name }));
 }
 
 function withMembers(present: readonly Member[], taken: readonly Member[]): readonly Member[] {

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { readEnv } from '../../../src/formats/secret-files/index.ts';
+import { readEnv, readingNotes } from '../../../src/formats/secret-files/index.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, SecretTextField } from '../components/field.tsx';
 import { Notice } from '../components/notice.tsx';
@@ -21,6 +21,9 @@ export function EnvDialog(props: {
     entries.flatMap((entry) =>
       entry.kind === 'value' ? [[entry.name, entry.value] as const] : [],
     ),
+  );
+  const notes = readingNotes(
+    entries.flatMap((entry) => (entry.kind === 'value' ? [[entry.name, entry.note] as const] : [])),
   );
   const taken = [...values].filter(([name]) => !left.has(name));
   const before = new Map(present.map((member) => [member.name, plainValue(member)]));
@@ -50,6 +53,11 @@ export function EnvDialog(props: {
       {faults.map(({ line, why }) => (
         <Notice key={line} kind="warning">
           Line {line} {why}, and is skipped.
+        </Notice>
+      ))}
+      {notes.map((note) => (
+        <Notice key={note} kind="fact">
+          {note}.
         </Notice>
       ))}
       {values.size > 0 && (

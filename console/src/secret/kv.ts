@@ -27,7 +27,10 @@ export interface Rights {
   readonly copies: boolean;
   readonly rotation: boolean;
   readonly rotate: boolean;
+  readonly link: boolean;
   readonly linkPermissions: boolean;
+  readonly allowLink: boolean;
+  readonly withdrawLink: boolean;
 }
 
 /** A secret as the page shows it, without reading its values. */
@@ -146,12 +149,17 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
     rotation: isVersioned && can(at('rotation'), 'read'),
     rotate: isVersioned && can(at('rotate'), 'update'),
     linkPermissions: isVersioned && can(at('links'), 'read'),
+    link: isVersioned && can(data, 'read') && can(data, 'patch'),
+    allowLink: can(at('links'), 'update') && can(data, 'read') && can(data, 'update'),
+    withdrawLink: can(at('links'), 'delete'),
   };
 }
 
 /** The values of a secret. In the audit log, this counts as reading it. */
 export interface Content {
   readonly members: readonly Member[];
+  /** The declarations of all links, by field. */
+  readonly declarations?: ReadonlyMap<string, string>;
   /** The declarations of links that don't work. Their fields are not among the members. */
   readonly brokenLinks?: Readonly<Record<string, string>>;
   readonly version: number;
@@ -183,7 +191,8 @@ export async function readSecret(
     Object.hasOwn(rest.brokenLinks, field),
   );
   const brokenLinks = Object.fromEntries(broken);
-  return { members: membersOf(textOf(data)), brokenLinks, version: read, revision };
+  const declarations = new Map(Object.entries(rest.links));
+  return { members: membersOf(textOf(data)), declarations, brokenLinks, version: read, revision };
 }
 
 /**

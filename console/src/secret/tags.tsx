@@ -44,6 +44,15 @@ export function Tags(props: {
   );
 }
 
+/** The tag that lists the fields of one environment. */
+export const ENVIRONMENT_FIELDS = 'environment_fields';
+
+/** Replaces all tags. The vault removes the marks of an environment only if they are set to "". @throws CallError */
+export function replaceTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
+  const entries = before[ENVIRONMENT_FIELDS] ? { [ENVIRONMENT_FIELDS]: '', ...after } : after;
+  return call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
+}
+
 function TagsDialog(props: {
   readonly tags: TagTexts;
   readonly location: SecretLocation;
@@ -51,7 +60,8 @@ function TagsDialog(props: {
   readonly onDone: () => void;
 }) {
   const { tags, location, onClose, onDone } = props;
-  const first = Object.entries(tags);
+  const [before] = useState(tags);
+  const first = Object.entries(before);
   const [rows, setRows] = useState<readonly (readonly [name: string, text: string])[]>(
     first.length === 0 ? [['owner', '']] : first,
   );
@@ -59,7 +69,7 @@ function TagsDialog(props: {
   const save = () => {
     const stored = rows.filter(([name, text]) => name.trim() !== '' && text.trim() !== '');
     const entries = Object.fromEntries(stored.map(([name, text]) => [name.trim(), text.trim()]));
-    return call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
+    return replaceTags(location, before, entries);
   };
   return (
     <FormDialog

@@ -111,6 +111,7 @@ export function Versions(props: {
           location={location}
           kind={question.kind}
           version={question.version.version}
+          newest={newest}
           onClose={close}
           onDone={() => {
             const { kind, version } = question;
@@ -210,8 +211,8 @@ const QUESTIONS = {
     text: 'Its values are saved as a new version, which programs read from now on. The current version stays in the history.',
     button: 'Roll back',
     isDangerous: false,
-    run: (location: SecretLocation, version: number) =>
-      call('kv.rollback', { ...about(location), version }),
+    run: (location: SecretLocation, version: number, cas: number) =>
+      call('kv.rollback', { ...about(location), version, cas }),
   },
 } as const;
 
@@ -219,10 +220,13 @@ function Confirm(props: {
   readonly location: SecretLocation;
   readonly kind: keyof typeof QUESTIONS;
   readonly version: number;
+  readonly newest: number;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
   const { location, kind, version, onClose, onDone } = props;
+  // A version that is saved while the dialog is open must not be replaced unseen.
+  const [cas] = useState(props.newest);
   const { title, text, button, isDangerous, run } = QUESTIONS[kind];
   return (
     <FormDialog
@@ -231,7 +235,7 @@ function Confirm(props: {
       isDangerous={isDangerous}
       onClose={onClose}
       onDone={onDone}
-      onSubmit={() => run(location, version)}
+      onSubmit={() => run(location, version, cas)}
     >
       <p>{text}</p>
     </FormDialog>

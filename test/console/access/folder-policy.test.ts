@@ -58,8 +58,11 @@ path "secret/metadata/team/*" {
 
 it('no change is possible without the approval that the form requires', () => {
   const approval = { teams: ['leads'], count: 1, isForChanges: true };
-  const policy = policyFor({ folders: [{ path: 'secret/a/', may: 'change', approval }] }, mounts);
-  for (const kind of ['data', 'metadata', 'delete', 'undelete', 'destroy'])
+  const policy = policyFor(
+    { folders: [{ path: 'secret/a/', may: 'change', approval, mayManage: true }] },
+    mounts,
+  );
+  for (const kind of ['data', 'metadata', 'delete', 'undelete', 'destroy', 'links', 'move', 'copy'])
     for (const capability of ['create', 'update', 'patch', 'delete'] as const)
       expect(testPolicy(policy, `secret/${kind}/a/x`, capability).allowed).toBe(false);
   expect(testPolicy(policy, 'secret/data/a/x', 'read').allowed).toBe(true);
@@ -85,4 +88,15 @@ it('an edited policy is no longer treated as one for chosen folders', () => {
   expect(accessIn(policy.replace('["read"]', '["read", "delete"]'), mounts)).toBeUndefined();
   for (const odd of ['x\n}\npath "*"', '${x}', 'x*', '+', '{{identity.entity.id}}'])
     expect(unnameable(`secret/${odd}/`)).toBeDefined();
+});
+
+it('"Read and change" is read back with its checkbox, and as earlier releases wrote it', () => {
+  const plain = { path: 'secret/a/', may: 'change' } as const;
+  const folders = [plain, { ...plain, path: 'secret/b/', mayManage: true }];
+  expect(accessIn(policyFor({ folders }, mounts), mounts)?.folders).toEqual(folders);
+  const earlier = policyFor({ folders: [plain] }, mounts).replace(
+    '"update", "patch"]',
+    '"update"]',
+  );
+  expect(accessIn(earlier, mounts)?.folders).toEqual([plain]);
 });
