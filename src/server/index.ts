@@ -22,6 +22,6 @@ export { MemoryKeeper } from './memory/memory-keeper.ts';
 export { type RunningNode, startNode } from './node.ts';
 export { PlannedRestart, shouldRestart } from './participation/kind-change.ts';
 export { plugins } from './plugins.ts';
-export { needsSudoAt, policyRuleFor } from './policies/policy-rule-for.ts';
+export { needsSudoAt, policyRuleFor, testedRequest } from './policies/policy-rule-for.ts';
 export { policyWarnings } from './policies/policy-warnings.ts';
 export { surviveLostConnections } from './process/lost-connections.ts';

@@ -76,6 +76,7 @@ export {
   pageFields,
   pageOf,
   revision,
+  secretAsBody,
   sensitivePageFields,
 } from './plugin/common-fields.ts';
 export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
@@ -120,6 +121,7 @@ export type { Recognised } from './plugin/recognised.ts';
 export { eachAlone } from './plugin/record-store.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
 export type { Synced } from './plugin/synced.ts';
+export { testedParameters } from './plugin/tested-parameters.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
 export { filledTemplate } from './policy/fill-templates.ts';

@@ -34,6 +34,7 @@ export async function checkExpectations(
   mounts: ReadonlyMap<string, string>,
 ): Promise<Checked> {
   const { testPolicy } = await import('../../vault/index.ts');
+  const { testedRequest } = await import('../../server/index.ts');
   const warningsOf = await policyWarningsOf(mounts);
   const misses: Miss[] = [];
   const pointless: string[] = [];
@@ -47,8 +48,8 @@ export async function checkExpectations(
     }
     const policies = new Map(expectation.as.map((name) => [name, textOf(name)]));
     for (const { path, capability, sudo } of await permissionsOf(expectation)) {
-      const parameters = expectation.with;
-      const verdict = testPolicy(policies, path, capability, { sudo, parameters });
+      const request = testedRequest(what, path, expectation.with, mounts);
+      const verdict = testPolicy(policies, path, capability, { sudo, ...request });
       if (verdict.allowed === expectation.isAllowed) continue;
       misses.push({ expectation, verdict, path, capability });
       break;

@@ -1,5 +1,7 @@
 import { revision, textList } from '../plugin/common-fields.ts';
+import { defaultHttpName } from '../plugin/http-names.ts';
 import { message } from '../plugin/message.ts';
+import type { MessageSpec } from '../plugin/operation.ts';
 import { TOKEN_LIFE_MAX_MS } from '../records/token-record.ts';
 
 const path = {
@@ -66,15 +68,28 @@ const list = {
   about: 'No effect; stored for tools that read it back',
 } as const;
 
+const lockoutRules = (name: string) => ({
+  names: [`user_lockout_${name}`],
+  sentAt: `user_lockout_config.lockout_${name}`,
+});
+
 const tuning = {
-  defaultTtlMs: { ...defaultTtlMs, optional: true },
-  maxTtlMs: { ...maxTtlMs, optional: true },
+  defaultTtlMs: { ...defaultTtlMs, optional: true, inRules: { names: ['default_lease_ttl'] } },
+  maxTtlMs: { ...maxTtlMs, optional: true, inRules: { names: ['max_lease_ttl'] } },
   listingVisibility: { ...listingVisibility, optional: true },
   tokenType: { ...tokenType, optional: true },
-  lockoutFailures: { ...lockout.lockoutFailures, optional: true },
-  lockoutMs: { ...lockout.lockoutMs, optional: true },
-  lockoutForgottenMs: { ...lockout.lockoutForgottenMs, optional: true },
-  lockoutOff: { ...lockout.lockoutOff, optional: true },
+  lockoutFailures: {
+    ...lockout.lockoutFailures,
+    optional: true,
+    inRules: lockoutRules('threshold'),
+  },
+  lockoutMs: { ...lockout.lockoutMs, optional: true, inRules: lockoutRules('duration') },
+  lockoutForgottenMs: {
+    ...lockout.lockoutForgottenMs,
+    optional: true,
+    inRules: lockoutRules('counter_reset_duration'),
+  },
+  lockoutOff: { ...lockout.lockoutOff, optional: true, inRules: lockoutRules('disable') },
   auditNonHmacRequestKeys: { ...list, about: 'Request fields that the audit log shows unhashed' },
   auditNonHmacResponseKeys: { ...list, about: 'Response fields that the audit log shows unhashed' },
   passthroughRequestHeaders: list,
@@ -93,13 +108,30 @@ const pluginVersion = {
   about: 'The version of an external plug-in',
 } as const;
 
+/** The KV engines by the names that Vault's clients have for them. */
+const KV_TYPES = new Map<unknown, readonly string[]>([
+  ['kv', ['kv1', 'kv']],
+  ['kv-v1', ['kv1']],
+  ['generic', ['kv1']],
+  ['kv-v2', ['kv']],
+]);
+
+/** Vault's clients send the settings of a new mount inside `config`. */
+function inConfig<Fields extends MessageSpec>(fields: Fields): Fields {
+  const nested = Object.entries(fields).map(([name, field]) => {
+    const { names = [], sentAt = names[0] ?? defaultHttpName(name) } = field.inRules ?? {};
+    return [name, { ...field, inRules: { names, sentAt: `config.${sentAt}` } }];
+  });
+  return Object.fromEntries(nested) as Fields;
+}
+
 export const mountRequest = message('MountRequest', {
   path,
-  type,
+  type: { ...type, inRules: { values: (written: unknown) => KV_TYPES.get(written) ?? [written] } },
   description,
   options,
   sealWrap,
-  ...tuning,
+  ...inConfig(tuning),
   pluginVersion,
 });
 export const tuneRequest = message('MountTuneRequest', {

@@ -17,8 +17,23 @@ const LOCK = 'sys/namespaces/api-lock';
 const changeRequest = {
   ...stored.request,
   customMetadata: { ...stored.customMetadata, about: 'The metadata to set; the rest stays' },
-  remove: { type: { list: 'string' }, max: 64, about: 'Names to remove' },
-  removeAll: { type: 'bool', about: 'Remove all stored names first' },
+  remove: {
+    type: { list: 'string' },
+    max: 64,
+    inRules: {
+      sentAt: 'custom_metadata',
+      sentValue: (names: readonly string[]) => (names.length > 0 ? null : undefined),
+    },
+    about: 'Names to remove',
+  },
+  removeAll: {
+    type: 'bool',
+    inRules: {
+      sentAt: 'custom_metadata',
+      sentValue: (isSet: boolean) => (isSet ? null : undefined),
+    },
+    about: 'Remove all stored names first',
+  },
 } as const satisfies MessageSpec;
 const path = {
   ...stored.request.path,

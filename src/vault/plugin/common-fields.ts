@@ -67,3 +67,6 @@ export function pageOf(request: {
   const page = request.after === '' ? { limit } : { after: request.after, limit };
   return request.anyOrder === true ? { ...page, anyOrder: true } : page;
 }
+
+/** For a secret that is the whole body of a request. Rules see its fields, and can still deny it as a whole. */
+export const secretAsBody = { isSpread: true, inRules: { scope: 'if-denied' } } as const;

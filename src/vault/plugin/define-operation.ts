@@ -1,6 +1,6 @@
 import type { ErrorCode, Payload } from '../../lib/index.ts';
 import { invariant, StrongroomError } from '../../lib/index.ts';
-import type { ParameterFields } from '../policy/parameter-fields.ts';
+import { ParameterFields } from '../policy/parameter-fields.ts';
 import { type Capability, folderPath, isOfFolder } from '../policy/policy-rule.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
@@ -13,7 +13,11 @@ import type { MessageSpec, OperationFace } from './operation.ts';
 import type { BoundRun, OperationRun, UndeclaredFields } from './operation-run.ts';
 import { type OtherPathFinder, otherPathFinder, type RequestScope } from './other-paths.ts';
 import { authMountPath, pathFinder, templateParts, templatesOf } from './path-template.ts';
-import { parameterFields, policyName, providedParameters } from './request-parameters.ts';
+import {
+  declaredParameters,
+  type GuardedParameters,
+  providedParameters,
+} from './request-parameters.ts';
 
 export interface OperationOptions<
   Request extends MessageSpec,
@@ -68,6 +72,7 @@ export interface OperationOptions<
   readonly filtersNames?: true;
   /** Fields that are part of the path, in addition to those of the template. */
   readonly alsoInPath?: readonly (keyof Request & string)[];
+  readonly guardedParameters?: GuardedParameters<keyof Request & string>;
   /** For `create-or-update`: whether the request's target exists already. */
   exists?(
     storage: StorageView,
@@ -235,6 +240,11 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     const found = options.policyPath?.(typed(request)) ?? fromTemplate(request);
     return isOfFolder(options.capability) ? folderPath(found) : found;
   };
+  const inPath = new Set(
+    templatesOf(path)
+      .flatMap((template) => templateParts(template).filter((_, at) => at % 2 === 1))
+      .concat(options.alsoInPath ?? []),
+  );
   return {
     name: options.name,
     summary: options.summary,
@@ -259,15 +269,10 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       ((request, scope) => options.alsoNeeds?.(typed(request), scope) ?? { access: [] }),
     byFields: options.byFields as Operation['byFields'],
     filtersNames: options.filtersNames ?? false,
-    parameters: (request) => providedParameters(options.request, request),
-    parameterFields: parameterFields(
-      options.request,
-      new Set(
-        templatesOf(path)
-          .flatMap((template) => templateParts(template).filter((_, at) => at % 2 === 1))
-          .concat(options.alsoInPath ?? [])
-          .map(policyName),
-      ),
+    parameters: (request) => providedParameters(options.request, inPath, request),
+    parameterFields: new ParameterFields(
+      () => declaredParameters(options.request, inPath, options.guardedParameters?.own),
+      options.guardedParameters?.supplied,
     ),
     // The vault's own operations have no mount, and don't look at it.
     exists: (storage, mount, request, namespace) =>

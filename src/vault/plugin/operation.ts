@@ -1,5 +1,6 @@
 import type { Cancellation, Payload } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
+import type { ParameterScope } from '../policy/parameter-fields.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
@@ -22,8 +23,9 @@ export interface FieldSpec {
     | { readonly message: Readonly<Record<string, FieldSpec>> };
   /** For a string that contains JSON: over HTTP it is sent as JSON, not as text. */
   readonly isJson?: boolean;
-  /** For a JSON object with fields that only an external plug-in knows: policies see each of them as a parameter. */
+  /** For a JSON object whose fields clients send at the top of the body: policies see each of them as a parameter. */
   readonly isSpread?: boolean;
+  readonly inRules?: RuleForm;
   /** For a name in a path that has no blanks or slashes: as in Vault, the HTTP API has no path for other names. */
   readonly isName?: boolean;
   /** For names that can be spelled in several ways: returns the spelling that policies use. */
@@ -78,6 +80,24 @@ export interface FieldSpec {
   /** How a response over Vault's API shows that the field is not set; by default as an empty value. */
   readonly httpUnset?: 'left-out' | 'null';
   readonly about: string;
+}
+
+/** How rules about parameters see a field that a hand-written route renames, nests, converts or adds. */
+interface RuleForm {
+  /** Further names by which the route reads it. Refusals use the first. */
+  readonly names?: readonly string[];
+  /** The other parameter that clients send for it, or its location inside one, such as "options.cas". */
+  readonly sentAt?: string;
+  /** Returns what they send there, also for the field's default value; undefined for nothing. */
+  readonly sentValue?: (value: never, request: Payload) => unknown;
+  /** Returns the field's values that a rule's value stands for; undefined if that is unknown. */
+  readonly values?: (written: unknown) => readonly unknown[] | undefined;
+  /** For bytes that clients send as JSON. */
+  readonly isJson?: boolean;
+  /** For `isSpread`: returns the fields, if they aren't simply the members of the value. */
+  readonly members?: (request: Payload) => Payload;
+  /** Which rules apply to the field itself. By default all do, or none with `isSpread`. */
+  readonly scope?: ParameterScope | 'none';
 }
 
 export type MessageSpec = Readonly<Record<string, FieldSpec>>;

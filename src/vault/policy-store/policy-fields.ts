@@ -8,6 +8,7 @@ export const name = {
 } as const;
 export const policy = {
   type: 'string',
+  inRules: { names: ['policy', 'rules'] },
   // Policies contain paths of secrets.
   sensitive: true,
   approversRead: true,

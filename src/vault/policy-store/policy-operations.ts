@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { passwordErrors, passwordOperations } from '../password-policies/password-operations.ts';
 import { revision } from '../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
@@ -100,12 +100,19 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         policy,
         cas: {
           type: 'uint32',
+          httpOff: 0,
           optional: true,
           about: "Only write if this is the current version; 0: only if the policy doesn't exist",
         },
         casRequired: {
           ...casRequired,
           optional: true,
+          // Over HTTP, `cas` alone means `cas_required = false`. Rules for the values of `cas` accept an empty list.
+          inRules: {
+            sentAt: 'cas',
+            sentValue: (isSet: boolean, { cas }: Payload) =>
+              isSet || cas === undefined ? undefined : [],
+          },
           about: 'Whether this write and later ones must have `cas`; absent: as before',
         },
       },

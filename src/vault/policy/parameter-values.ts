@@ -1,5 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
 import { readDuration } from '../../formats/hcl/index.ts';
+import { isPayload } from '../../lib/index.ts';
 import type { ParameterField } from './parameter-fields.ts';
 
 /**
@@ -10,29 +10,32 @@ import type { ParameterField } from './parameter-fields.ts';
 export class ParameterValues {
   readonly #patterns: readonly unknown[];
   readonly #fold: (text: string) => string;
-  /** Set if the rule has durations: in milliseconds, and undefined for one that can't be read. */
-  readonly #durations: readonly (number | undefined)[] | undefined;
+  readonly #asJson: ParameterField['asJson'];
+  readonly #isAny: boolean;
+  readonly #hasUnreadable: boolean;
 
-  constructor(patterns: readonly unknown[], { isDuration, folded = unchanged }: ParameterField) {
-    this.#patterns = patterns;
+  constructor(written: readonly unknown[], { values, asJson, folded = unchanged }: ParameterField) {
+    const read = written.map((one) => (values === undefined ? [one] : values(one)));
+    this.#patterns = read.flatMap((some) => some ?? []);
     this.#fold = folded;
-    this.#durations = isDuration ? patterns.map(readDuration) : undefined;
+    this.#asJson = asJson;
+    this.#isAny = written.length === 0;
+    this.#hasUnreadable = read.includes(undefined);
   }
 
   allow(value: unknown): boolean {
-    if (this.#patterns.length === 0) return true;
-    if (this.#durations !== undefined)
-      return this.#durations.some((ms) => ms !== undefined && ms === value);
-    const items = itemsOf(value);
-    return this.#matches(value) || (items?.every((item) => this.#matches(item)) ?? false);
+    return this.#isAny || this.#lists(value, 'every');
   }
 
   deny(value: unknown): boolean {
-    if (this.#patterns.length === 0) return true;
-    // A duration that can't be read denies all values, because it isn't known which one was meant.
-    if (this.#durations !== undefined)
-      return this.#durations.some((ms) => ms === undefined || ms === value);
-    return this.#matches(value) || (itemsOf(value)?.some((item) => this.#matches(item)) ?? false);
+    // A value that can't be read denies all values, because it isn't known which one was meant.
+    return this.#isAny || this.#hasUnreadable || this.#lists(value, 'some');
+  }
+
+  #lists(value: unknown, items: 'every' | 'some'): boolean {
+    return [...new Set([value, this.#asJson?.(value) ?? value])].some(
+      (form) => this.#matches(form) || itemsOf(form)?.[items]((item) => this.#matches(item)),
+    );
   }
 
   #matches(value: unknown): boolean {
@@ -40,25 +43,40 @@ export class ParameterValues {
   }
 
   #isMatch(pattern: unknown, value: unknown): boolean {
-    if (Array.isArray(value)) {
-      const whole: readonly unknown[] = value;
-      // Clients may send the list as "a,b", which is how older rules name it as a whole.
-      const items: unknown = typeof pattern === 'string' ? commaSeparated(pattern) : pattern;
-      return (
-        Array.isArray(items) &&
-        items.length === whole.length &&
-        whole.every((item, at) => this.#isSame(items[at], item))
-      );
-    }
-    if (!isScalar(pattern) || !isScalar(value))
-      return isDeepStrictEqual(plain(pattern), plain(value));
-    return isGlobMatch(this.#fold(String(pattern)), this.#fold(String(value)));
+    if (isScalar(pattern) && isScalar(value))
+      return isGlobMatch(this.#fold(String(pattern)), this.#fold(String(value)));
+    // Clients may send a list as "a,b", which is how older rules name it as a whole.
+    return this.#isSame(typeof pattern === 'string' ? commaSeparated(pattern) : pattern, value);
   }
 
-  #isSame(one: unknown, other: unknown): boolean {
-    return isScalar(one) && isScalar(other)
-      ? this.#fold(String(one)) === this.#fold(String(other))
-      : isDeepStrictEqual(plain(one), plain(other));
+  /** The recursion follows the rule, because a request's value can have any depth. */
+  #isSame(pattern: unknown, value: unknown): boolean {
+    if (value instanceof NestedDuration) return readDuration(pattern) === value.ms;
+    if (isScalar(pattern))
+      return isScalar(value) && this.#fold(String(pattern)) === this.#fold(String(value));
+    if (Array.isArray(pattern))
+      return (
+        Array.isArray(value) &&
+        pattern.length === value.length &&
+        pattern.every((item, at) => this.#isSame(item, value[at]))
+      );
+    if (!isPayload(pattern) || !isPayload(value) || value instanceof Uint8Array)
+      return pattern === value;
+    const names = Object.keys(pattern);
+    return (
+      names.every(
+        (name) => Object.hasOwn(value, name) && this.#isSame(pattern[name], value[name]),
+      ) && names.length === Object.keys(value).length
+    );
+  }
+}
+
+/** A duration inside a parameter's value, which a rule may write as "1h" or as 3600. */
+export class NestedDuration {
+  readonly ms: number;
+
+  constructor(ms: number) {
+    this.ms = ms;
   }
 }
 
@@ -91,9 +109,4 @@ function isGlobMatch(pattern: string, value: string): boolean {
   if (head && tail) return value.includes(text);
   if (head) return value.endsWith(text);
   return tail ? value.startsWith(text) : value === text;
-}
-
-/** Makes maps comparable, because those of requests have no prototype and those of policies have one. */
-function plain(value: unknown): unknown {
-  return typeof value === 'object' && value !== null ? structuredClone(value) : value;
 }

@@ -14,7 +14,7 @@ export interface ParameterLimits {
 export interface ParameterFaults {
   /** Missing fields, as the rule names them. */
   readonly lacking: readonly string[];
-  /** Fields that the request may not have, or not with this value, under their canonical names. */
+  /** Fields that the request may not have, or not with this value, as clients name them. */
   readonly refused: readonly string[];
   /** The names in `denied` that refer to refused fields. */
   readonly deniedAs: readonly string[];
@@ -74,7 +74,7 @@ type ValuesByName = ReadonlyMap<string, readonly ParameterValues[]>;
 /** The limits with the canonical names of one operation. */
 class CompiledLimits {
   readonly #fields: ParameterFields;
-  readonly #required: ReadonlyMap<string, string>;
+  readonly #required: ReadonlyMap<string, readonly string[]>;
   readonly #denied: ValuesByName;
   readonly #deniedNames: readonly string[];
   readonly #allowed: ValuesByName | undefined;
@@ -83,7 +83,13 @@ class CompiledLimits {
 
   constructor({ required, denied, allowed }: ParameterLimits, fields: ParameterFields) {
     this.#fields = fields;
-    this.#required = new Map(required.map((written) => [written, fields.find(written).name]));
+    const namesOf = (written: string) =>
+      fields
+        .find(written)
+        .map(({ name }) => name)
+        .filter((name) => fields.traitsOf(name).scope !== 'if-denied');
+    const expected = required.filter((written) => !fields.supplied.includes(written));
+    this.#required = new Map(expected.map((written) => [written, namesOf(written)]));
     this.#denied = valuesByName(denied, fields);
     this.#deniedNames = Object.keys(denied);
     this.#deniesAll = denied['*'] !== undefined;
@@ -92,44 +98,53 @@ class CompiledLimits {
   }
 
   allow(parameters: Payload): boolean {
-    for (const name of this.#required.values()) if (!Object.hasOwn(parameters, name)) return false;
-    for (const name in parameters) if (this.#refuses(name, parameters[name])) return false;
+    for (const names of this.#required.values()) if (!hasAny(parameters, names)) return false;
+    for (const name in parameters) if (this.#refuses(name, parameters)) return false;
     return true;
   }
 
   faultsOf(parameters: Payload): ParameterFaults {
-    const lacking = [...this.#required].filter(([, name]) => !Object.hasOwn(parameters, name));
-    const refused = Object.keys(parameters).filter((name) => this.#refuses(name, parameters[name]));
+    const lacking = [...this.#required].filter(([, names]) => !hasAny(parameters, names));
+    const refused = new Set(
+      Object.keys(parameters).filter((name) => this.#refuses(name, parameters)),
+    );
+    const labels = [...refused].map((name) => this.#fields.traitsOf(name).label);
     return {
       lacking: lacking.map(([written]) => written),
-      refused,
+      refused: [...new Set(labels.map((label) => (PRINTABLE_NAME.test(label) ? label : '...')))],
       deniedAs: this.#deniedNames.filter((written) =>
-        refused.includes(this.#fields.find(written).name),
+        this.#fields.find(written).some(({ name }) => refused.has(name)),
       ),
     };
   }
 
-  #refuses(name: string, value: unknown): boolean {
-    const isInPath = this.#fields.isInPath(name);
-    if (this.#deniesAll && !isInPath) return true;
+  #refuses(name: string, parameters: Payload): boolean {
+    const value = parameters[name];
+    const { scope, partOf } = this.#fields.traitsOf(name);
+    if (this.#deniesAll && scope !== 'if-named') return true;
     if (this.#denied.get(name)?.some((values) => values.deny(value)) === true) return true;
-    if (this.#allowed === undefined) return false;
+    if (this.#allowed === undefined || scope === 'if-denied') return false;
     const allowed = this.#allowed.get(name);
-    return allowed === undefined
-      ? !this.#allowsOthers && !isInPath
-      : !allowed.some((values) => values.allow(value));
+    if (allowed !== undefined) return !allowed.some((values) => values.allow(value));
+    if (this.#allowsOthers || scope !== undefined) return false;
+    return partOf === undefined || !this.#allowed.has(partOf) || !Object.hasOwn(parameters, partOf);
   }
 }
 
+/** Callers choose the names of undeclared fields, and refusals are stored and printed. */
+const PRINTABLE_NAME = /^\P{C}{0,128}$/u;
+
+function hasAny(parameters: Payload, names: readonly string[]): boolean {
+  return names.some((name) => Object.hasOwn(parameters, name));
+}
+
 function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByName {
-  const byName = new Map<string, ParameterValues[]>();
-  for (const [written, patterns] of Object.entries(rules)) {
-    const field = fields.find(written);
-    const values = new ParameterValues(patterns, field);
-    const others = byName.get(field.name);
-    if (others === undefined) byName.set(field.name, [values]);
-    else others.push(values);
-  }
+  const byName = new Map<string, readonly ParameterValues[]>();
+  for (const [written, patterns] of Object.entries(rules))
+    for (const field of fields.find(written)) {
+      const others = byName.get(field.name) ?? [];
+      byName.set(field.name, [...others, new ParameterValues(patterns, field)]);
+    }
   return byName;
 }
 

@@ -1,6 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import { Acl } from './acl.ts';
 import { ROOT_POLICY_NAME } from './default-policies.ts';
+import type { ParameterFields } from './parameter-fields.ts';
 import { parsePolicy } from './parse-policy.ts';
 import { type Capability, folderPath, isOfFolder } from './policy-rule.ts';
 import { refusedQuestion } from './refused-question.ts';
@@ -31,7 +32,7 @@ export function testPolicy(
   policies: string | ReadonlyMap<string, string>,
   path: string,
   capability: Capability,
-  { sudo = false, parameters = {} }: TestedRequest = {},
+  { sudo = false, parameters = {}, fields }: TestedRequest = {},
 ): PolicyVerdict {
   const texts = typeof policies === 'string' ? new Map([['', policies]]) : policies;
   const rules = [...texts.values()].map(parsePolicy);
@@ -46,6 +47,7 @@ export function testPolicy(
     sudo,
     isPartEnough: true,
     parameters: () => parameters,
+    ...(fields && { fields }),
   };
   const refused = refusedQuestion(acl, question);
   const deciding = acl.decidingGrant(requestedPath, capability);
@@ -64,4 +66,5 @@ export function testPolicy(
 interface TestedRequest {
   readonly sudo?: boolean;
   readonly parameters?: Payload;
+  readonly fields?: ParameterFields;
 }

@@ -136,6 +136,7 @@ export const putSettingsRequest = {
     type: 'bool',
     httpName: exempt.httpName,
     fromHttp: () => true,
+    inRules: { sentAt: exempt.httpName, sentValue: (isSet: boolean) => (isSet ? [] : undefined) },
     about: 'Use `exempt` as the list of paths, even if it is empty',
   },
 } as const satisfies MessageSpec;

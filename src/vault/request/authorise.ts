@@ -85,7 +85,11 @@ export function policyQuestion(options: Checked): (exists: boolean) => AclQuesti
   const wrapMs = approved === undefined ? options.wrapMs : 'any';
   const { path, alsoAllowedAt, alsoLimitedAt } = pathsOf(options);
   const sudo = operation.needsSudo(request);
-  const parameters = () => operation.parameters(request);
+  let provided: Payload | undefined;
+  const parameters = () => {
+    provided ??= operation.parameters(request);
+    return provided;
+  };
   return (exists) => ({
     path,
     alsoAllowedAt,

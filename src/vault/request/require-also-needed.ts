@@ -12,7 +12,7 @@ import type { ResolvedRequest } from './resolved-request.ts';
  * @throws StrongroomError `auth.permission-denied`, `auth.approval-needed`
  */
 export function requireAlsoNeeded(
-  { request, namespace, policyPath }: ResolvedRequest,
+  { request, operation, namespace, policyPath }: ResolvedRequest,
   caller: Caller,
   { access, approval }: AlsoNeeded,
 ): void {
@@ -26,7 +26,9 @@ export function requireAlsoNeeded(
         // The wrapping limits of these paths don't apply, because the response doesn't contain their data.
         wrapMs: 'any',
         isUse: true,
+        // A read has no parameters. Those of a write are checked by the secret guard, once the handler knows them.
         parameters: () => ({}),
+        ...(capability === 'read' ? {} : { fields: operation.parameterFields }),
       }),
     );
     // An agent may use what its person can read.

@@ -1,5 +1,6 @@
 import {
   anyOrder,
+  type MessageOf,
   type MessageSpec,
   message,
   moreField,
@@ -24,11 +25,13 @@ export const data = {
   hasValues: true,
   sensitive: true,
   max: DATA_BYTES_MAX,
+  inRules: { isJson: true },
   about: 'A JSON object: the secret itself',
 } as const;
 const cas = {
   type: 'uint32',
   optional: true,
+  inRules: { sentAt: 'options.cas' },
   about: 'Check-and-set: the version that must be current; 0: the secret must not exist',
 } as const;
 const customMetadata = {
@@ -93,6 +96,7 @@ export const readRequest = {
   allFields: {
     type: 'bool',
     optional: true,
+    inRules: { scope: 'if-named' },
     about: 'Refuse the request if the caller may read only some fields',
   },
 } as const satisfies MessageSpec;
@@ -229,6 +233,10 @@ const settings = {
   offlineTtlMs: { ...offlineTtlMs, about: 'As in a read; absent: unchanged' },
   resetOfflineTtl: {
     type: 'bool',
+    inRules: {
+      sentAt: 'offline_ttl',
+      sentValue: (resets: boolean) => (resets ? 'default' : undefined),
+    },
     about: "Reset it to the mount's value; for a mount, to the default of one day, only in memory",
   },
 } as const satisfies MessageSpec;
@@ -236,7 +244,16 @@ const settings = {
 export const putMetadataRequest = message('KvPutMetadataRequest', {
   ...secretPath,
   ...settings,
-  customMetadata: { type: { message: custom }, optional: true, about: 'Absent: unchanged' },
+  customMetadata: {
+    type: { message: custom },
+    optional: true,
+    inRules: {
+      sentAt: 'custom_metadata',
+      sentValue: ({ remove = [], removeAll }: Partial<MessageOf<typeof custom>>) =>
+        removeAll === true || remove.length > 0 ? null : undefined,
+    },
+    about: 'Absent: unchanged',
+  },
 });
 
 export const getConfigRequest = { mount } as const satisfies MessageSpec;

@@ -5,6 +5,7 @@ import {
   type Importer,
   pathSegments,
   revision,
+  secretAsBody,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { Origins } from '../kv/import/origins.ts';
@@ -26,6 +27,7 @@ export const importPlain = defineOperation({
     ...pathRequest,
     data: {
       ...putRequest.data,
+      ...secretAsBody,
       optional: true,
       about: 'Absent: it was deleted in the source, so delete it here',
     },

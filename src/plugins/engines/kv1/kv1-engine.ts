@@ -12,6 +12,7 @@ import {
   revision,
   type StorageView,
   scanBelow,
+  secretAsBody,
   sensitivePageFields,
 } from '../../../vault/index.ts';
 import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
@@ -114,7 +115,7 @@ function put(): Operation {
     addsData: true,
     exists: (storage, at, request) =>
       storage.has(at.area(SECRET), pathSegments(request.path, 'path')),
-    request: { ...pathFields, data },
+    request: { ...pathFields, data: { ...data, ...secretAsBody } },
     response: { revision },
     run: {
       kind: 'write',

@@ -125,7 +125,15 @@ export const locateResponse = {
 } as const satisfies MessageSpec;
 
 export const memberRequest = message('ClusterMemberRequest', {
-  node: { type: 'uint64', about: 'Node id' },
+  node: {
+    type: 'uint64',
+    inRules: {
+      names: ['server_id'],
+      // Requests have only the number of a node, so a rule can't recognise its name.
+      values: (written: unknown) => (/^[\d*]+$/.test(String(written)) ? [written] : undefined),
+    },
+    about: 'Node id',
+  },
 });
 
 export const changeResponse = message('ClusterChangeResponse', { revision, warnings });

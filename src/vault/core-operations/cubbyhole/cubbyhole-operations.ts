@@ -6,6 +6,7 @@ import {
   moreField,
   pageOf,
   revision,
+  secretAsBody,
   sensitivePageFields,
 } from '../../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
@@ -110,7 +111,7 @@ function put(): Operation {
     pathTemplate: PATH,
     capability: 'update',
     addsData: true,
-    request: { path, data },
+    request: { path, data: { ...data, ...secretAsBody } },
     response: changed,
     run: {
       kind: 'write',

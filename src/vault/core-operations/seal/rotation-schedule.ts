@@ -61,7 +61,12 @@ export function scheduleOperations(): readonly Operation[] {
       name: 'seal.putRotationSchedule',
       summary: 'Sets how often the keyring is rotated automatically',
       capability: 'update',
-      request: { intervalMs },
+      request: {
+        intervalMs: {
+          ...intervalMs,
+          inRules: { sentAt: 'enabled', sentValue: (ms: number) => (ms === 0 ? false : undefined) },
+        },
+      },
       response: { revision },
       run: {
         kind: 'write',

@@ -1,5 +1,12 @@
 import type { Barrier, Uuid } from '../../../barrier/index.ts';
-import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import {
+  hasCode,
+  invalidRequest,
+  isPayload,
+  jsonObjectIn,
+  type Payload,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import { revision } from '../../plugin/common-fields.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
@@ -131,7 +138,11 @@ function wrap({ newToken }: WrappingDeps): Operation {
     pathTemplate: 'sys/wrapping/wrap',
     capability: 'update',
     addsData: true,
-    request: { body, ttlMs, path },
+    request: {
+      body: { ...body, isSpread: true, inRules: { scope: 'unlisted', members: ownData } },
+      ttlMs: { ...ttlMs, inRules: { scope: 'unlisted' } },
+      path: { ...path, inRules: { scope: 'none' } },
+    },
     response: lookupResponse,
     run: {
       kind: 'write',
@@ -142,6 +153,13 @@ function wrap({ newToken }: WrappingDeps): Operation {
       },
     },
   });
+}
+
+/** The fields that a client wraps itself. Those of a wrapped response are no parameters. */
+function ownData(request: Payload): Payload {
+  if (request['path'] !== 'sys/wrapping/wrap') return {};
+  const wrapped = jsonObjectIn(String(request['body'])) ?? { body: request['body'] };
+  return isPayload(wrapped['data']) ? wrapped['data'] : wrapped;
 }
 
 interface Opened {
