@@ -3,6 +3,7 @@ import { message } from '../plugin/message.ts';
 
 const leaseId = {
   type: 'string',
+  inRules: { names: ['lease_id', 'url_lease_id'] },
   sensitive: true,
   approversRead: true,
   max: 4096,
@@ -58,6 +59,7 @@ export const renewResponse = {
 
 const inBackground = {
   type: 'bool',
+  inRules: { sentAt: 'sync', sentValue: (isSet: boolean) => (isSet ? false : undefined) },
   about: 'Respond once the revocation is certain, without waiting until it is finished',
 } as const;
 export const revokeRequest = { leaseId, inBackground } as const;
@@ -77,7 +79,11 @@ const count = message('LeaseCount', {
   leases: { type: 'uint64', about: 'Number of leases' },
 });
 export const countRequest = {
-  stuck: { type: 'bool', about: "Only leases that couldn't be revoked after many attempts" },
+  stuck: {
+    type: 'bool',
+    inRules: { sentAt: 'type', sentValue: (isSet: boolean) => (isSet ? 'irrevocable' : undefined) },
+    about: "Only leases that couldn't be revoked after many attempts",
+  },
 } as const;
 export const countResponse = {
   revision,

@@ -111,7 +111,13 @@ export const listAccessorsResponse = {
 } as const satisfies MessageSpec;
 
 export const capabilitiesRequest = {
-  paths: { type: { list: 'string' }, sensitive: true, max: 256, about: 'Paths, as in policies' },
+  paths: {
+    type: { list: 'string' },
+    sensitive: true,
+    max: 256,
+    inRules: { names: ['paths', 'path'] },
+    about: 'Paths, as in policies',
+  },
   token: { ...token, about: 'The token; empty: the calling one' },
   accessor: { ...accessor, sensitive: true },
 } as const satisfies MessageSpec;

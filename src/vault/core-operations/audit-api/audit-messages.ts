@@ -35,9 +35,18 @@ export const AUDIT_FILE_MODES: readonly number[] = [0o600, 0o640, 0o644, 0o660, 
 export const auditEnableRequest = {
   name,
   type: { type: 'string', max: 32, about: '"file"' },
-  path: { type: 'string', max: 4096, about: 'Path of the file, in an allowed folder' },
+  path: {
+    type: 'string',
+    max: 4096,
+    inRules: { sentAt: 'options.file_path' },
+    about: 'Path of the file, in an allowed folder',
+  },
   description: { type: 'string', max: 1024, about: 'A description' },
-  sync: { type: 'bool', about: 'Whether records must be on the disk before a response is sent' },
+  sync: {
+    type: 'bool',
+    inRules: { sentAt: 'options.sync' },
+    about: 'Whether records must be on the disk before a response is sent',
+  },
   local,
   mode: { type: 'uint32', max: 0o777, about: 'Permissions of the file; 0: 0600' },
 } as const satisfies MessageSpec;

@@ -84,6 +84,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
       name: 'audit.hash',
       summary: 'Returns the keyed hash that replaces a value in the audit log',
       pathTemplate: 'sys/audit-hash',
+      alsoInPath: ['sink'],
       policyPath: ({ sink }) => (sink === '' ? 'sys/audit-hash' : `sys/audit-hash/${sink}`),
       capability: 'update',
       rootNamespaceOnly: true,

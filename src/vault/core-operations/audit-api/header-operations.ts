@@ -33,6 +33,7 @@ export function headerOperations(): readonly Operation[] {
       pathTemplate: PATH,
       policyPath: (request) => (request.name === '' ? PATH : `${PATH}/${request.name}`),
       alsoAt: [`${PATH}/{name}`],
+      alsoInPath: ['name'],
       capability: 'read',
       request: { name: { ...name, about: 'Name of a single header; empty: all' } },
       response: listResponse,
