@@ -111,6 +111,7 @@ function carryOperation(
   return defineOperation({
     ...declared,
     addsData: true,
+    guardedParameters: { own: declared.engine === 'kv1' ? ['to', 'after'] : ['after'] },
     request: carryRequest,
     response: carryResponse,
     run: {
