@@ -52,6 +52,7 @@ export const promote = defineOperation({
       return needed.map((anyOf) => ({ path: `${request.mount}/data/${inside}`, anyOf }));
     }),
   }),
+  guardedParameters: { own: ['from', 'secrets'], supplied: ['data', 'cas', 'options'] },
   request: promoteRequest,
   response: promoteResponse,
   run: {
