@@ -24,6 +24,7 @@ export function withImpliedRights(request: RehearsedRequest): readonly Needed[] 
   const there = everySecretAt(payload.to ?? '');
   return [
     { operation, payload: from },
+    ...(from.path.endsWith('*') ? [{ operation: 'kv.list', payload: from }] : []),
     { operation: 'kv.get', payload: from },
     ...(operation === 'kv.move' ? [{ operation: 'kv.deleteMetadata', payload: from }] : []),
     { operation: 'kv.put', payload: there, only: 'create' },

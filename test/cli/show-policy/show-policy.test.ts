@@ -73,6 +73,7 @@ describe('--show-policy', () => {
     ]);
     expect(await rights('kv copy secret/x/ secret/y/')).toEqual([
       'secret/copy/x/* update',
+      'secret/metadata/x/* list',
       'secret/data/x/* read',
       'secret/data/y/* create',
       'secret/metadata/y/* create',
