@@ -397,8 +397,8 @@ forbidden.push({
   },
   to: {
     path: opensSecrets,
-    pathNot: `${kv}(guarded/index|links/declaration)\\.ts$`,
-    dependencyTypesNot: ['type-only'],
+    // These two files of links/ open no records themselves.
+    pathNot: `${kv}(guarded/index|links/(declaration|resolve))\\.ts$`,
   },
 });
 

@@ -25,9 +25,11 @@ const VALUE_READS: ReadonlySet<string> = new Set([
 /** Errors after which a request has had no effect. The copy of a folder skips such a secret, and doesn't fail. */
 const REFUSALS: ReadonlySet<string> = new Set([
   'auth.permission-denied',
+  'kv.changed-here',
   'kv.changed-since-preview',
   'kv.check-and-set-mismatch',
   'kv.check-and-set-required',
+  'kv.field-is-linked',
   'kv.hidden-fields',
   'kv.link-broken',
   'kv.link-not-allowed',

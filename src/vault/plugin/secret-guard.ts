@@ -29,6 +29,8 @@ export interface SecretGuard {
    * count as a use of the rule.
    */
   could(secret: SecretRef, plain?: PlainRequest): boolean;
+  /** Whether a rule denies a plain request, which is stronger than having no rule that allows it. */
+  forbids(secret: SecretRef, plain: PlainRequest): boolean;
   /** Whether a plain list of its folder would show the secret's name. */
   isListed(secret: SecretRef): boolean;
   /** Whether a rule limits the caller to some fields of the secret. */

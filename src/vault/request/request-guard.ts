@@ -92,6 +92,11 @@ export class RequestGuard implements SecretGuard {
     });
   }
 
+  forbids(secret: SecretRef, plain: PlainRequest): boolean {
+    const question = { ...this.#plain(secret, plain).question, isUse: false };
+    return this.#allowed.caller.acl.sides.some(({ acl }) => acl.judge(question) === 'deny');
+  }
+
   isListed(secret: SecretRef): boolean {
     const start = secret.path.lastIndexOf('/') + 1;
     const listed = this.#listed({ ...secret, path: secret.path.slice(0, start) });

@@ -15,7 +15,7 @@ import { ORIGIN, requireOpen, SECRET } from './plain-secret.ts';
 
 export const origins = new Origins(ORIGIN);
 
-/** Imports a secret without versions. The right to write is enough, because there is no history to forge. */
+/** Imports a secret without versions. It needs no `sudo`, because there is no history to forge. */
 export const importPlain = defineOperation({
   name: 'kv1.import',
   summary: 'Imports a secret from another vault',
@@ -37,6 +37,11 @@ export const importPlain = defineOperation({
   run: {
     kind: 'write',
     handle(context, { path, data, overwrite }) {
+      const { storage, mount, secrets } = context;
+      const creates = !storage.has(mount.area(SECRET), pathSegments(path, 'path'));
+      if (data !== undefined)
+        secrets.write({ mount, path }, { as: 'put', creates, fields: { data } });
+      else if (!creates) secrets.write({ mount, path }, { as: 'deleteMetadata' });
       store(context, path, data, overwrite);
       return {};
     },

@@ -4,6 +4,7 @@ import { moveLeak, moveSyncs } from '../../../features/index.ts';
 import {
   type Carry,
   completeCarrying,
+  mayCompare,
   recordToCarry,
   requireCarriedValue,
 } from '../guarded/carry-rights.ts';
@@ -75,20 +76,21 @@ function finish(
   const stored = source.requireRecord();
   const record = recordToCarry(request, stored);
   if (target.isThere()) {
-    if (how !== 'copy' || !isCopy(target, source, record)) throw alreadyThere();
+    if (how !== 'copy' || !mayCompare(request, record) || !isCopy(target, source, record))
+      throw alreadyThere();
     // The target already is this copy, so the request is a retry and succeeds.
     completeCarrying(request, record);
     return record !== stored;
   }
-  if (record.versions.every(({ destroyed }) => destroyed)) requireCarriedValue(request, undefined);
+  if (record.versions.every(({ destroyed }) => destroyed)) requireCarriedValue(request, {});
   if (staged.size > 0) requireOwnStage(storage, to, id);
   const missing = record.versions.filter(
     (candidate) => !isStaged(target, storage, to, candidate, staged),
   );
   const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
-  completeCarrying(request, record);
   carryOwnLinks(storage, request);
+  completeCarrying(request, record);
   writeRecord(storage, to.mount, target, {
     ...record,
     isSource: how === 'move' && moveSource(storage, request),
@@ -149,7 +151,7 @@ function stageWithin(
       return done;
     }
     if (data !== undefined) {
-      requireCarriedValue(request, decodeContent(data).data);
+      requireCarriedValue(request, decodeContent(data));
       storage.put(to.mount.area(kinds.data), target.dataPath(version), data);
       data.fill(0);
     }

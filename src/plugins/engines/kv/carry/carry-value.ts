@@ -36,8 +36,9 @@ export function carryValue(storage: StorageTransaction, carry: Carry): void {
   }
   const data = isVersioned(from) ? currentOf(storage, from, how, nowMs) : plainOf(storage, from);
   try {
-    requireCarriedValue(carry, data);
+    // This comes first, so that an existing target isn't recorded as written. A refusal discards the transaction.
     put(storage, to, data, nowMs);
+    requireCarriedValue(carry, { data });
     completeCarrying(carry);
   } finally {
     data.fill(0);

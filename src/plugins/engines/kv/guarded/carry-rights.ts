@@ -2,6 +2,7 @@ import { StrongroomError } from '../../../../lib/index.ts';
 import type { PlainRequest, SecretGuard, SecretRef } from '../../../../vault/index.ts';
 import { isDeleted } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
+import type { VersionContent } from '../version-content.ts';
 import { requireWrite } from './write-secret.ts';
 
 export type Carrying = 'move' | 'copy';
@@ -48,15 +49,8 @@ export function requireCarrying({ secrets, how, from, to }: Carry): void {
  * @throws StrongroomError `auth.permission-denied`
  */
 export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord {
-  const { secrets, how, from, to, nowMs } = carry;
-  const gets = (check: 'may' | 'could', secret: SecretRef, stored: StoredVersion) => {
-    const { version } = stored;
-    const allows = (plain: PlainRequest) => secrets[check](secret, plain);
-    if (isDeleted(stored, nowMs) && !allows({ as: 'undelete', fields: { versions: [version] } }))
-      return false;
-    const isCurrent = version === record.currentVersion;
-    return (isCurrent && allows({ as: 'get' })) || allows({ as: 'get', fields: { version } });
-  };
+  const { secrets, how, from, to } = carry;
+  const gets = versionCheck(carry, record);
   const hidden = new Set(
     record.versions.filter((one) => !one.destroyed && !gets('may', from, one)),
   );
@@ -67,16 +61,31 @@ export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord 
     );
     return { ...record, versions };
   }
-  if ([...hidden].some((one) => gets('could', to, one)))
+  const isRevealed = (one: StoredVersion) =>
+    gets('could', to, one) ||
+    (gets('could', to, one, 'getSubkeys') && !gets('may', from, one, 'getSubkeys'));
+  if ([...hidden].some(isRevealed))
     throw wouldReveal(how, 'some old or deleted versions, but could read them at the target');
   secrets.granted('carry-unread', from, 'inspect');
   return record;
 }
 
+/** Whether the caller may learn that the target has the same values as the source, which would confirm a guess. */
+export function mayCompare(carry: Carry, record: SecretRecord): boolean {
+  const gets = versionCheck(carry, record);
+  return record.versions.every(
+    (one) => one.destroyed || (gets('may', carry.from, one) && gets('may', carry.to, one)),
+  );
+}
+
 /** Requires a plain put of a carried value at the target. @throws StrongroomError `auth.permission-denied` */
-export function requireCarriedValue({ secrets, to }: Carry, data: Uint8Array | undefined): void {
+export function requireCarriedValue(
+  { secrets, to }: Carry,
+  { data, links }: Partial<VersionContent>,
+): void {
   const cas = to.mount.type === 'kv' ? 0 : undefined;
-  requireWrite(secrets, to, { as: 'put', creates: true, fields: data ? { data } : {} }, cas);
+  const fields = { ...(data && { data }), ...(links && { links: Object.fromEntries(links) }) };
+  requireWrite(secrets, to, { as: 'put', creates: true, fields }, cas);
 }
 
 /**
@@ -95,8 +104,25 @@ export function completeCarrying({ secrets, how, from, to }: Carry, record?: Sec
   };
   if (to.mount.type === 'kv') secrets.write(to, { as: 'putMetadata', creates: true, fields });
   if (how === 'move') secrets.write(from, { as: 'deleteMetadata' });
-  if (secrets.may(from)) secrets.read(from, how === 'copy' ? 'read' : 'inspect');
+  // A move counts as a read too, because the caller could read the secret at the new path and move it back.
+  if (secrets.may(from)) secrets.read(from, 'read');
   else secrets.granted('carry-unread', from, 'inspect');
+}
+
+/** Returns a function that says whether plain requests get a version, if necessary after undeleting it. */
+function versionCheck({ secrets, nowMs }: Carry, { currentVersion }: SecretRecord) {
+  return (
+    check: 'may' | 'could',
+    secret: SecretRef,
+    stored: StoredVersion,
+    as: 'get' | 'getSubkeys' = 'get',
+  ) => {
+    const { version } = stored;
+    const allows = (plain: PlainRequest) => secrets[check](secret, plain);
+    if (isDeleted(stored, nowMs) && !allows({ as: 'undelete', fields: { versions: [version] } }))
+      return false;
+    return (version === currentVersion && allows({ as })) || allows({ as, fields: { version } });
+  };
 }
 
 function wouldReveal(how: Carrying, what: string): StrongroomError {

@@ -64,7 +64,8 @@ export function versionToRestore(
       'Cannot roll back: the secret has no previous version',
     );
   }
-  for (const as of ['get', 'getSubkeys'] as const) {
+  const isReadable = secrets.may(location, { as: 'get', fields: { version } });
+  for (const as of isReadable ? [] : (['get', 'getSubkeys'] as const)) {
     const plain = { as, fields: { version } };
     const afterwards = [{ as }, { as, fields: { version: record.currentVersion + 1 } }];
     if (afterwards.some((one) => secrets.could(location, one)) && !secrets.could(location, plain))

@@ -266,7 +266,11 @@ const listRotations = (deps: RotationDeps): Operation =>
       async handle(c, request) {
         const folder = folderSegments(request.path, 'path');
         const area = c.mount.area(kinds.rotation);
-        const { names, more } = await c.storage.list(area, folder, pageOf(request));
+        // The right to this path is enough, but names that a rule hides from a plain list stay hidden.
+        const listed = { mount: c.mount, path: request.path };
+        if (c.secrets.forbids(listed, { as: 'list' })) c.secrets.require(listed, { as: 'list' });
+        const page = { ...pageOf(request), ...c.secrets.list(listed) };
+        const { names, more } = await c.storage.list(area, folder, page);
         const items = names.map(async (key) =>
           key.endsWith('/')
             ? { key }
