@@ -14,6 +14,9 @@ import { PLAIN, PlainCaller, WRAPPED } from './plain-caller.ts';
 import { LINK, marksIn, RandomCase, textOf } from './random-case.ts';
 import { reset, type Stored, storedSecrets } from './stored-secrets.ts';
 
+const CASES = cases(20, 400);
+/** More cases are tried while an outcome has not occurred, so that no seed fails by bad luck. */
+const EXTRA_CASES_MAX = 100;
 /** The named cases in which the right to the operation's own path is enough for a change. */
 const GRANTED_CHANGES = ['kv.import', 'kv.runRotation'];
 /** It needs a rotation that only some consumers have got, which no case has. */
@@ -51,12 +54,18 @@ beforeAll(async () => {
 afterAll(() => v[Symbol.asyncDispose]());
 
 test('no operation exceeds the plain requests of its caller, or touches a secret without a trace', async () => {
-  for (const [at, seed] of fc.sample(fc.noBias(fc.nat()), cases(24, 400)).entries()) {
+  for (const [at, seed] of fc.sample(fc.noBias(fc.nat()), CASES + EXTRA_CASES_MAX).entries()) {
+    if (at >= CASES && notSeen().length === 0) break;
     const random = new RandomCase(seed);
     const faults = await faultsOf(random, folder.path(`${at}.log`));
     expect(faults, `case ${at + 1}, seed ${seed}:\n${random.policy}\n`).toEqual([]);
   }
   // If a new operation never succeeds, teach `RandomCase.request` its fields.
+  expect(notSeen()).toEqual([]);
+});
+
+/** What must still happen for the test to mean something. */
+function notSeen(): readonly string[] {
   const ofKv = operations.map(({ name }) => name).filter(isOfKv);
   const writers = ['kv.move', 'kv.copy', 'kv.rollback', 'kv.promote', 'kv1.move', 'kv1.copy'];
   const readers = ['kv.diff', 'search.find', 'search.findFields', 'inventory.list', 'leak.list'];
@@ -67,8 +76,8 @@ test('no operation exceeds the plain requests of its caller, or touches a secret
     ...['name', 'field', 'value', 'tag'].map((kind) => `hidden ${kind}`),
     'kv.rollback kv.hidden-fields',
   ];
-  expect(wanted.filter((one) => !seen.has(one))).toEqual([]);
-});
+  return wanted.filter((one) => !seen.has(one));
+}
 
 async function faultsOf(random: RandomCase, auditFile: string): Promise<readonly string[]> {
   const { secrets, policy } = random;
