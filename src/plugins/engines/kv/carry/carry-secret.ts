@@ -82,7 +82,8 @@ function finish(
     completeCarrying(request, record);
     return record !== stored;
   }
-  if (record.versions.every(({ destroyed }) => destroyed)) requireCarriedValue(request, {});
+  if (record.versions.every(({ destroyed }) => destroyed))
+    requireCarriedValue(request, { data: utf8Bytes('{}') });
   if (staged.size > 0) requireOwnStage(storage, to, id);
   const missing = record.versions.filter(
     (candidate) => !isStaged(target, storage, to, candidate, staged),

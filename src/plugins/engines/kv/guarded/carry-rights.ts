@@ -2,7 +2,7 @@ import { StrongroomError } from '../../../../lib/index.ts';
 import type { PlainRequest, SecretGuard, SecretRef } from '../../../../vault/index.ts';
 import { isDeleted } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
-import type { VersionContent } from '../version-content.ts';
+import type { Links } from '../version-content.ts';
 import { requireWrite } from './write-secret.ts';
 
 export type Carrying = 'move' | 'copy';
@@ -81,10 +81,10 @@ export function mayCompare(carry: Carry, record: SecretRecord): boolean {
 /** Requires a plain put of a carried value at the target. @throws StrongroomError `auth.permission-denied` */
 export function requireCarriedValue(
   { secrets, to }: Carry,
-  { data, links }: Partial<VersionContent>,
+  { data, links }: { readonly data: Uint8Array; readonly links?: Links },
 ): void {
   const cas = to.mount.type === 'kv' ? 0 : undefined;
-  const fields = { ...(data && { data }), ...(links && { links: Object.fromEntries(links) }) };
+  const fields = { data, ...(links && { links: Object.fromEntries(links) }) };
   requireWrite(secrets, to, { as: 'put', creates: true, fields }, cas);
 }
 

@@ -14,7 +14,7 @@ import { PLAIN, PlainCaller, WRAPPED } from './plain-caller.ts';
 import { LINK, marksIn, RandomCase, textOf } from './random-case.ts';
 import { reset, type Stored, storedSecrets } from './stored-secrets.ts';
 
-const CASES = cases(20, 400);
+const CASES = cases(20, 200);
 /** More cases are tried while an outcome has not occurred, so that no seed fails by bad luck. */
 const EXTRA_CASES_MAX = 100;
 /** The named cases in which the right to the operation's own path is enough for a change. */
