@@ -51,7 +51,9 @@ export function importSecret(context: WriteContext, request: ImportedSecret): vo
   const before = secret.record();
   if (!request.overwrite || before?.isChanging === true) requireUntouched(context, path, before);
   const places = new Places(before, versions);
-  const stored = versions.map(({ data, ...imported }) => {
+  const stored = versions.map(({ data, version, createdAtMs, deletedAtMs, destroyed }) => {
+    // The request's `writtenAs` is ignored, because imported data has no links.
+    const imported = { version, createdAtMs, deletedAtMs, destroyed };
     const place = places.of(imported.version);
     const here = versionHere(before, imported);
     if (data !== undefined) storage.put(mount.area(kinds.data), secret.dataPath({ place }), data);

@@ -114,3 +114,9 @@ test('an import to KV 1 neither creates nor deletes with only the capability "up
   expect(await v.codeOf('kv1.import', write, { token })).toBe('ok');
   expect(await v.codeOf('kv1.import', secret, { token })).toBe(DENIED);
 });
+
+test('an imported version can be read by its number, whatever `writtenAs` the request has', async () => {
+  const versions = [{ version: 1, writtenAs: 2, data: json({ a: 1 }) }];
+  await v.call('kv.import', { ...at('imported'), versions });
+  expect(await v.codeOf('kv.get', { ...at('imported'), version: 1 })).toBe('ok');
+});
