@@ -34,7 +34,12 @@ export {
 } from './distinguished-name.ts';
 export type { AuthorityUrls, CertificatePolicy } from './extensions.ts';
 export * as extensions from './extensions.ts';
-export { forbiddenName, isAddressIn, nameConstraintsIn } from './name-constraints.ts';
+export {
+  forbiddenName,
+  isAddressIn,
+  nameConstraintsIn,
+  narrowedToDomains,
+} from './name-constraints.ts';
 export {
   dottedId,
   extendedKeyUsages,

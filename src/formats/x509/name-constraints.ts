@@ -1,5 +1,6 @@
 import { derInside, derValues, latin1Text } from '../../lib/index.ts';
 import { type AltNames, addressBytes } from './alt-names.ts';
+import { der, explicit, sequence } from './der-writer.ts';
 import { extensionIds } from './object-ids.ts';
 import type { Extensions } from './read-certificate.ts';
 
@@ -32,6 +33,27 @@ export function nameConstraintsIn(extensions: Extensions): NameConstraints | und
       },
     );
   return { permitted: subtrees(PERMITTED), excluded: subtrees(EXCLUDED) };
+}
+
+/** Encodes constraints that are narrowed to some domains; undefined if they permit no name in any of them. */
+export function narrowedToDomains(
+  { permitted, excluded }: NameConstraints,
+  domains: readonly string[],
+): Buffer | undefined {
+  const own = permitted.filter(({ tag }) => tag === tags.dns).map(({ base }) => latin1Text(base));
+  const within = (names: readonly string[], bases: readonly string[]) =>
+    names.filter((name) => bases.some((base) => isHostIn(name, base)));
+  const common = own.length === 0 ? domains : [...within(own, domains), ...within(domains, own)];
+  if (common.length === 0) return undefined;
+  const narrowed = [
+    ...[...new Set(common)].map((name) => ({ tag: tags.dns, base: Buffer.from(name, 'latin1') })),
+    ...permitted.filter(({ tag }) => tag !== tags.dns),
+  ];
+  const encode = (number: number, subtrees: readonly Subtree[]) =>
+    subtrees.length === 0
+      ? []
+      : [explicit(number, ...subtrees.map(({ tag, base }) => sequence(der(tag, base))))];
+  return sequence(...encode(0, narrowed), ...encode(1, excluded));
 }
 
 /** Returns the first name that an authority's constraints forbid; undefined if there is none. */

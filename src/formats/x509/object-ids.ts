@@ -26,8 +26,10 @@ export const extensionIds = {
   crlPoints: '2.5.29.31',
   policies: '2.5.29.32',
   authorityKeyId: '2.5.29.35',
+  policyConstraints: '2.5.29.36',
   extendedKeyUsage: '2.5.29.37',
   freshestCrl: '2.5.29.46',
+  inhibitAnyPolicy: '2.5.29.54',
   authorityInfo: '1.3.6.1.5.5.7.1.1',
 } as const;
 

@@ -76,10 +76,12 @@ export function ofAuthority(
   pathLength: number | undefined,
 ): readonly Buffer[] {
   return extensions.present([
-    extensions.keyUsage([...new Set([...AUTHORITY_USAGES, ...keyUsagesOf(request.keyUsage)])]),
+    authorityUsages(request.keyUsage),
     extensions.ofAuthority(pathLength),
     extensions.permittedDomains(request.permittedDnsDomains),
   ]);
 }
 
-const AUTHORITY_USAGES = ['CertSign', 'CRLSign'] as const;
+export function authorityUsages(added: readonly string[]): Buffer | undefined {
+  return extensions.keyUsage(['CertSign', 'CRLSign', ...keyUsagesOf(added)]);
+}

@@ -10,10 +10,11 @@ import { defineOperation, type Operation, revision } from '../../../../vault/ind
 import type { PrepareUse } from '../../first-use.ts';
 import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
+import { uninheritedLimits } from '../authority-limits.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { storeCertificate } from '../issue-certificate.ts';
-import { crlIdOf, putIssuer } from '../issuers.ts';
+import { crlIdOf, findIssuer, putIssuer } from '../issuers.ts';
 import { inForm, requireForm, withKey } from '../key-text.ts';
 import { readKey } from '../keys.ts';
 import {
@@ -72,25 +73,28 @@ export const generateRoot = (prepare: PrepareUse): Operation =>
         const { subject, altNames } = authorityNames(requested);
         const life = authorityLife(requested, c);
         const { key, store, exportedKey: ofKey } = await authorityKey(c, requested, prepare);
-        const { result: urls } = await c.transact((storage) =>
-          urlsConfig({ storage, mount: c.mount }),
-        );
+        const { result: stored } = await c.transact((storage) => {
+          const at = { storage, mount: c.mount };
+          return { urls: urlsConfig(at), previous: findIssuer(at, 'default') };
+        });
+        const { urls, previous } = stored;
         const signature = { bits: requested.signatureBits, isPss: requested.usePss };
         const serial = newSerial(c.random, life.notAfterMs);
+        const chosen = extensions.present([
+          ...ofAuthority(requested, requested.maxPathLength),
+          extensions.subjectKeyId(keyIdOf(key.publicKey)),
+          extensions.authorityKeyId(keyIdOf(key.publicKey)),
+          // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
+          ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
+          extensions.altNames(altNames, true),
+        ]);
         const certificate = await signCertificate(
           {
             serial,
             subject,
             publicKey: key.publicKey,
             ...life,
-            extensions: extensions.present([
-              ...ofAuthority(requested, requested.maxPathLength),
-              extensions.subjectKeyId(keyIdOf(key.publicKey)),
-              extensions.authorityKeyId(keyIdOf(key.publicKey)),
-              // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
-              ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
-              extensions.altNames(altNames, true),
-            ]),
+            extensions: chosen,
           },
           { name: subject, key, signature },
         );
@@ -108,6 +112,7 @@ export const generateRoot = (prepare: PrepareUse): Operation =>
           ...ofKey,
           warnings: [
             ...life.warnings,
+            ...uninheritedLimits(previous, chosen),
             ...(subject.length > EMPTY_NAME_BYTES ? [] : [NO_SUBJECT]),
             ...(hasUrls ? [] : [NO_URLS]),
           ],

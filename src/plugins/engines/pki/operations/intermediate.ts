@@ -16,13 +16,24 @@ import {
   revision,
 } from '../../../../vault/index.ts';
 import { alwaysPrepared, type PrepareUse } from '../../first-use.ts';
-import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
+import {
+  authorityLife,
+  authorityNames,
+  authorityUsages,
+  ofAuthority,
+} from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
+import {
+  droppedLimits,
+  ISSUER_URLS,
+  uninheritedLimits,
+  withCsrExtensions,
+} from '../authority-limits.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
 import { type IssuedCertificate, signPlanned } from '../issue-certificate.ts';
-import { type Issuer, requireSigning } from '../issuers.ts';
+import { allIssuers, type Issuer, requireSigning } from '../issuers.ts';
 import { requireFitting } from '../key-choice.ts';
 import { inForm, requireForm, withKey } from '../key-text.ts';
 import {
@@ -96,8 +107,8 @@ export const crossSign: Operation = defineOperation({
     kind: 'procedure',
     async handle(c, request) {
       const existing = { ...request, exported: 'existing' };
-      const { csr: signingRequest, keyId } = await requestFor(c, existing, alwaysPrepared);
-      return { csr: signingRequest, keyId };
+      const created = await requestFor(c, existing, alwaysPrepared);
+      return { csr: created.csr, keyId: created.keyId, warnings: created.warnings };
     },
   },
 });
@@ -119,14 +130,25 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest, prep
   const { key, store, exportedKey } = await authorityKey(c, requested, prepare);
   const wanted = extensions.present([
     extensions.altNames(altNames, true),
-    requested.addBasicConstraints ? extensions.ofAuthority(undefined) : undefined,
+    requested.addBasicConstraints || requested.maxPathLength !== undefined
+      ? extensions.ofAuthority(requested.maxPathLength)
+      : undefined,
+    requested.keyUsage.length > 0 ? authorityUsages(requested.keyUsage) : undefined,
+    extensions.permittedDomains(requested.permittedDnsDomains),
   ]);
   const signature = { bits: requested.signatureBits, isPss: requested.usePss };
   const request = await signRequest({ subject, extensions: wanted }, key, signature);
+  const { result: issuers } = await c.transact((storage) =>
+    allIssuers({ storage, mount: c.mount }),
+  );
+  const previous = issuers.find(({ certificate }) =>
+    equalBytes(certificate.publicKey, key.publicKey),
+  );
   const answer = (keyId: string) => ({
     csr: withKey(inForm(request, requested, 'CERTIFICATE REQUEST'), requested, exportedKey),
     keyId,
     ...exportedKey,
+    warnings: uninheritedLimits(previous, wanted),
   });
   const { result } = await c.transact((storage) => store({ storage, mount: c.mount }), { answer });
   return answer(result);
@@ -151,7 +173,10 @@ export const signIntermediate: Operation = defineOperation({
     mount,
     issuerRef,
     csr,
-    useCsrValues: { type: 'bool', about: 'Use the subject and names of the signing request' },
+    useCsrValues: {
+      type: 'bool',
+      about: 'Use the subject, names and extensions of the signing request',
+    },
     ...authorityFields,
     skid: {
       type: 'string',
@@ -178,20 +203,29 @@ export const signIntermediate: Operation = defineOperation({
         const issuer = requireSigning(at, requested.issuerRef, 'issuing-certificates');
         const life = authorityLife(requested, { ...c, mount: c.mount });
         const isLonger = life.notAfterMs > issuer.certificate.notAfterMs;
+        const chosen = extensions.present([
+          ...ofAuthority(requested, pathLengthBelow(issuer, requested.maxPathLength)),
+          ...ofIssuer(at, issuer, request.publicKey, keyIdIn(requested.skid)),
+          extensions.altNames(names.altNames, names.subject.length > EMPTY_NAME_BYTES),
+        ]);
+        const dropped = requested.useCsrValues ? [] : droppedLimits(request.extensions, chosen);
+        const notes = [...life.warnings, ...(isLonger ? [LONGER] : [])];
+        if (dropped.length > 0)
+          notes.push(
+            `The certificate lacks these limits of the signing request: ${dropped.join(', ')}. Set use_csr_values=true to keep them`,
+          );
         return {
           issuer,
           chain: chainOf(at, issuer),
           signature: { bits: requested.signatureBits, isPss: requested.usePss },
           isStored: true,
           role: '',
-          life: { ...life, warnings: [...life.warnings, ...(isLonger ? [LONGER] : [])] },
+          life: { ...life, warnings: notes },
           publicKey: request.publicKey,
           subject: names.subject,
-          extensions: extensions.present([
-            ...ofAuthority(requested, pathLengthBelow(issuer, requested.maxPathLength)),
-            ...ofIssuer(at, issuer, request.publicKey, keyIdIn(requested.skid)),
-            extensions.altNames(names.altNames, names.subject.length > EMPTY_NAME_BYTES),
-          ]),
+          extensions: requested.useCsrValues
+            ? withCsrExtensions(chosen, request.extensions, requested)
+            : chosen,
         };
       });
       const answer = formatterFor(requested);
@@ -284,7 +318,7 @@ export const signSelfIssued: Operation = defineOperation({
           throw refused("the certificate's key type differs from the issuer's");
         const ofOthers = [extensionIds.authorityKeyId, extensionIds.subjectKeyId] as const;
         const stored = [...old.extensions].filter(
-          ([id]) => !ofOthers.some((oid) => oid === id) && !URLS.includes(id),
+          ([id]) => !ofOthers.some((oid) => oid === id) && !ISSUER_URLS.includes(id),
         );
         return {
           issuer,
@@ -312,9 +346,3 @@ export const signSelfIssued: Operation = defineOperation({
     },
   },
 });
-
-const URLS: readonly string[] = [
-  extensionIds.authorityInfo,
-  extensionIds.crlPoints,
-  extensionIds.freshestCrl,
-];

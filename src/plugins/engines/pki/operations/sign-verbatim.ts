@@ -4,8 +4,9 @@ import {
   type ReadRequest,
   readExtensions,
   readRequestPem,
+  TRUE,
 } from '../../../../formats/x509/index.ts';
-import { derValues } from '../../../../lib/index.ts';
+import { asBuffer, derValues } from '../../../../lib/index.ts';
 import { changedFields, defineOperation, type Operation } from '../../../../vault/index.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { signPlanned } from '../issue-certificate.ts';
@@ -106,11 +107,32 @@ export const signVerbatim = (isLenient = false): Operation =>
             extensions: withOwn(defaults, request),
           };
         });
-        const answer = answerWith(form, []);
+        const answer = answerWith(form, overruled(requested, request));
         return answer(await signPlanned(issuing(c), plan, answer));
       },
     },
   });
+
+/** Warns about settings of the caller or the signing request that the certificate doesn't get. */
+function overruled(
+  requested: Pick<Role, 'keyUsage' | 'extKeyUsage' | 'extKeyUsageOids'>,
+  { extensions: own }: ReadRequest,
+): readonly string[] {
+  const usages = [
+    ['key_usage', requested.keyUsage, extensionIds.keyUsage],
+    ['ext_key_usage', requested.extKeyUsage, extensionIds.extendedKeyUsage],
+    ['ext_key_usage_oids', requested.extKeyUsageOids, extensionIds.extendedKeyUsage],
+  ] as const;
+  const warnings = usages
+    .filter(([, values, id]) => values.length > 0 && own.has(id))
+    .map(([field]) => `${field} had no effect, because the signing request has its own`);
+  const constraints = own.get(extensionIds.basicConstraints);
+  if (constraints !== undefined && asBuffer(constraints.value).includes(asBuffer(TRUE)))
+    warnings.push(
+      'The signing request is for a CA, but the certificate is not: use sign-intermediate',
+    );
+  return warnings;
+}
 
 /** The extensions that are never copied from a signing request, because only the authority sets them. */
 const AUTHORITY_EXTENSIONS: readonly string[] = [

@@ -1,0 +1,80 @@
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { openssl, type PkiVault, startPki } from './pki-fixture.ts';
+
+const NEW_KEY = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=Team -keyout key';
+const LIMITS = [
+  'nameConstraints=critical,permitted;DNS:team.test,excluded;DNS:no.a.team.test',
+  'basicConstraints=critical,CA:TRUE,pathlen:1',
+  'keyUsage=keyCertSign,digitalSignature',
+  'extendedKeyUsage=clientAuth',
+  'certificatePolicies=1.2.3.4',
+  '1.3.6.1.4.1.311.21.1=DER:020100',
+];
+const ROOT = { common_name: 'Root', key_type: 'ec' };
+let pki: PkiVault;
+
+beforeEach(async () => {
+  pki = await startPki();
+  onTestFinished(() => pki[Symbol.asyncDispose]());
+  await pki.data('POST pki/root/generate/internal', { ...ROOT, permitted_dns_domains: 'test' });
+});
+
+async function sign(fields: object, path = 'root/sign-intermediate', limits = LIMITS) {
+  const csr = await openssl(`req -new ${NEW_KEY} -addext ${limits.join(' -addext ')}`);
+  const body = { csr, ttl: '1h', exclude_cn_from_sans: true, ...fields };
+  return (await pki.ask(`POST pki/${path}`, body)).json;
+}
+
+const textOf = (certificate: string) =>
+  openssl('x509 -noout -text -in certificate', { certificate });
+
+it('use_csr_values keeps the limits of a signing request', async () => {
+  const text = await textOf(
+    (await sign({ use_csr_values: true, max_path_length: 5 })).data.certificate,
+  );
+  expect(text).toMatch(/Name Constraints: critical\s+Permitted:\s+DNS:team.test\s+Excluded:/);
+  for (const part of [
+    'pathlen:1',
+    'Digital Signature, Certificate Sign\n',
+    'Client Auth',
+    '1.2.3.4',
+    '311.21.1',
+  ])
+    expect(text).toContain(part);
+});
+
+it('a signing request cannot widen the limits of the signer', async () => {
+  const fields = { use_csr_values: true, max_path_length: 0 };
+  const { data } = await sign({ ...fields, permitted_dns_domains: 'a.team.test,other.test' });
+  const text = await textOf(data.certificate);
+  expect(text).toMatch(/Permitted:\s+DNS:a.team.test\s+Excluded:\s+DNS:no.a.team.test/);
+  expect(text).toContain('pathlen:0');
+  const { errors } = await sign({ ...fields, permitted_dns_domains: 'other.test' });
+  expect(errors[0]).toContain('no domain in common');
+});
+
+it('malformed constraints are refused', async () => {
+  const { errors } = await sign({ use_csr_values: true }, undefined, ['2.5.29.30=DER:3005a0']);
+  expect(errors[0]).toContain('Cannot read');
+});
+
+it('limits that are not kept are named in a warning', async () => {
+  expect((await sign({})).warnings.join()).toContain(
+    'name constraints, extended key usage, certificate policies, path length',
+  );
+  const verbatim = await sign({ ext_key_usage: 'ServerAuth' }, 'sign-verbatim');
+  expect(verbatim.warnings.join()).toMatch(/ext_key_usage had no effect.*is for a CA/);
+  const crossed = await pki.ask('POST pki/intermediate/cross-sign', {
+    common_name: 'Root',
+    key_ref: 'default',
+  });
+  const rotated = await pki.ask('POST pki/root/rotate/internal', ROOT);
+  for (const { text } of [crossed, rotated])
+    expect(text).toContain('not inherited: name constraints');
+});
+
+it('a generated signing request has the limits that were asked for', async () => {
+  const fields = { ...ROOT, permitted_dns_domains: 'team.test', max_path_length: 0 };
+  const { csr } = await pki.data('POST pki/intermediate/generate/internal', fields);
+  expect(await openssl('req -noout -text -in csr', { csr })).toMatch(/pathlen:0.*DNS:team.test/s);
+});
