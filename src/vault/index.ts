@@ -123,6 +123,7 @@ export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard
 export type { Synced } from './plugin/synced.ts';
 export { testedParameters } from './plugin/tested-parameters.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
+export { UNTESTED_PASSWORD } from './plugin/untested-password.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
 export { filledTemplate } from './policy/fill-templates.ts';
 export {

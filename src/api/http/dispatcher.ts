@@ -321,7 +321,7 @@ export class HttpDispatcher implements HttpResponder {
       const approved = await approvedReply(reply.approved, { vault, routes: this.#routes });
       response = envelopeResponse(approved.reply, approved.verb, requestId);
     } else {
-      const warned = reply && withWarnings(reply, content.fields, call.path);
+      const warned = reply && withWarnings(reply, call);
       // As in Vault, responses of paths that need no token have no `mount_type`.
       const mountType = call.isOpen ? '' : mountTypeAt(location.path, location.mounted);
       response = envelopeResponse(warned, content.verb, requestId, mountType);
@@ -331,7 +331,7 @@ export class HttpDispatcher implements HttpResponder {
     }
     const added = namespaceHeader(request);
     if (reply === undefined || headerWarnings !== undefined)
-      Object.assign(added, warningHeaders(content.fields, call.path, headerWarnings));
+      Object.assign(added, warningHeaders(call, headerWarnings));
     return withState(response, call.revision > 0 ? this.#stateAt(call.revision) : '', added);
   }
 

@@ -5,6 +5,7 @@ import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
 import type { Fields } from './fields/fields.ts';
+import { unusedWarning } from './fields/unused-settings.ts';
 import { basicOf, codesSentWith } from './headers.ts';
 import type { HttpRequest, HttpResponse } from './message.ts';
 import { isOpen } from './open-paths.ts';
@@ -60,6 +61,8 @@ export class HttpCall implements RouteCall {
   unapproved: OperationCall | undefined;
   /** Refuses the fields that the route has not read. It is called before the first operation that may change something. */
   checkFields: (() => void) | undefined;
+  /** The warning about settings that were stored but have no effect. */
+  unusedWarning: string | undefined;
   readonly scope: CallScope;
   readonly #closeStream: (() => void) | undefined;
   #operationCount = 0;
@@ -147,6 +150,7 @@ export class HttpCall implements RouteCall {
       }
       if (typeof response['revision'] === 'number') this.revision = response['revision'];
       this.isAccessChecked = true;
+      this.unusedWarning ??= unusedWarning(operation, payload, runner.parts.vault.operations);
       return response;
     } catch (error) {
       // Only a route's first operation can wait for approval, because earlier operations must not run twice.

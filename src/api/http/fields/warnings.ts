@@ -1,8 +1,12 @@
-import { isAboutAbsentPolicy } from '../../../vault/index.ts';
+import { isAboutAbsentPolicy, UNTESTED_PASSWORD } from '../../../vault/index.ts';
 import type { Reply } from '../route.ts';
 import type { Fields } from './fields.ts';
 
-type Path = Readonly<Record<string, string>>;
+interface WarnedCall {
+  readonly fields: Fields;
+  readonly path: Readonly<Record<string, string>>;
+  readonly unusedWarning: string | undefined;
+}
 
 /**
  * Operations whose warnings are advice on a common setting that was obeyed. Vault's clients, and programs for our earlier
@@ -19,26 +23,27 @@ export function onlyWarnings(
   warnings: readonly string[] = [],
 ): Reply | undefined {
   if (warnings.length === 0) return undefined;
-  const isAdvice = ADVISING.has(operation) || warnings.every(isAboutAbsentPolicy);
+  const isAdvice =
+    ADVISING.has(operation) ||
+    warnings.every((text) => text === UNTESTED_PASSWORD || isAboutAbsentPolicy(text));
   return isAdvice ? { headerWarnings: warnings } : { headerWarnings: warnings, warnings };
 }
 
 /** Warns about misspelled fields, which have no effect, if the response has a body. */
-export function withWarnings(reply: Reply, fields: Fields, path: Path): Reply {
+export function withWarnings(reply: Reply, call: WarnedCall): Reply {
   if (reply.bare !== undefined || reply.wrapInfo !== undefined) return reply;
-  const warnings = warningsOf(fields, path);
+  const warnings = warningsOf(call);
   if (warnings.length === 0) return reply;
   return { ...reply, warnings: [...(reply.warnings ?? []), ...warnings] };
 }
 
 /** The warnings of a response without data, as a header. Unknown fields cause no body, as in Vault. */
 export function warningHeaders(
-  fields: Fields,
-  path: Path,
+  call: WarnedCall,
   headerWarnings: readonly string[] = [],
 ): Readonly<Record<string, string>> {
   const warnings = [
-    fit(warningsOf(fields, path), 'Endpoint ignored unrecognized parameters'),
+    fit(warningsOf(call), 'Endpoint ignored unrecognized parameters'),
     fit(headerWarnings, 'The warnings are too long for this header'),
   ].filter((text) => text !== '');
   return warnings.length === 0
@@ -55,15 +60,16 @@ const fit = (warnings: readonly string[], inShort: string): string => {
 const HEADER_MAX = 1_000;
 const PRINTABLE = /^[\x20-\x7e]*$/;
 
-function warningsOf(fields: Fields, path: Path): readonly string[] {
+function warningsOf({ fields, path, unusedWarning }: WarnedCall): readonly string[] {
   const unread = fields.unread
     .map(({ name }) => name)
     .filter((name) => !TAKEN.has(name))
     .sort();
-  if (unread.length === 0) return unread;
+  if (unread.length === 0 && unusedWarning === undefined) return unread;
   const replaced = unread.filter((name) => Object.hasOwn(path, name));
   const ignored = unread.filter((name) => !Object.hasOwn(path, name));
   return [
+    ...(unusedWarning === undefined ? [] : [unusedWarning]),
     ...(ignored.length === 0
       ? []
       : [`Endpoint ignored these unrecognized parameters: [${ignored.join(' ')}]`]),

@@ -17,6 +17,7 @@ import { afterField, requesterIn } from '../order/describe-order.ts';
 import { putAfter } from '../order/named-rotations.ts';
 import { firstAccount, wakeOf } from '../rotating-account.ts';
 import { beforeNewPlan, checkPlan, isPlanned, nextRotationMs, planOf } from '../rotation-plan.ts';
+import { passwordWarnings, warningsField } from './password-warnings.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';
 
@@ -27,7 +28,6 @@ const password = {
   isTyped: true,
   about: "Current password of the account, so that it needn't be rotated at once",
 } as const;
-const warnings = { type: { list: 'string' }, about: 'Warnings' } as const;
 
 /** Creates or changes a static role. The password of a new role is rotated before the request succeeds. */
 export function putRole<Settings extends StaticRoleSettings, Role extends Settings>(
@@ -35,9 +35,6 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
 ): Operation {
   const { roles, order, rotator, skipImportRotation } = engine;
   const { engine: type, request, fields, kinds } = roles.options;
-  const response: MessageSpec = engine.warningsAfterCreation
-    ? { revision, warnings }
-    : { revision };
   return defineOperation({
     name: `${type}.putStaticRole`,
     summary:
@@ -52,7 +49,7 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
       skipImportRotation,
       password,
     },
-    response,
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
       async handle(c, input) {
@@ -93,9 +90,12 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
           );
           const planned = { ...account, dueAtMs };
           roles.accounts.write(at, [key], planned, wakeOf(planned));
-          return rotatesNow ? engine.account(at, key)?.rotation('requested') : undefined;
+          const hasNewPassword =
+            rotatesNow || (change.before === undefined && input.password !== '');
+          return hasNewPassword ? engine.account(at, key)?.rotation('requested') : undefined;
         });
         if (rotation === undefined) return {};
+        if (!rotatesNow) return { warnings: await passwordWarnings(c, rotation, undefined) };
 
         try {
           await rotator.rotate(asDuty(c, mount), rotation);
@@ -112,7 +112,8 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
           throw error;
         }
         const found = await engine.warningsAfterCreation?.(c, name, role);
-        return found === undefined ? {} : { warnings: found };
+        const refusals = await passwordWarnings(c, rotation, engine.refusalHint?.(role));
+        return { warnings: [...refusals, ...(found ?? [])] };
       },
     },
   });

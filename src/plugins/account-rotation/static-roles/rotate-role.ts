@@ -10,6 +10,7 @@ import {
 import { endTrial, goBack, stopTrial } from '../canary/password-trials.ts';
 import { requesterIn, requirePredecessorsRotated } from '../order/describe-order.ts';
 import { rotationWithTrial, trialOf } from './managed-account.ts';
+import { passwordWarnings, warningsField } from './password-warnings.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';
 
@@ -41,6 +42,7 @@ export function rotateOperations<Settings extends StaticRoleSettings, Role exten
       summary: help.rotate,
       capability: 'update',
       request: { ...request, endsFormer: { type: 'bool', about: help.endsFormer } },
+      response: { revision, warnings: warningsField },
       run: {
         kind: 'procedure',
         async handle(c, { name, endsFormer: isLeaked }) {
@@ -64,7 +66,7 @@ export function rotateOperations<Settings extends StaticRoleSettings, Role exten
           // The first rotation switched to the other account. The second one replaces the leaked password.
           if (isLeaked && engine.hasTwoAccounts?.(role))
             await rotator.rotate(asDuty(c, c.mount), rotation);
-          return {};
+          return { warnings: await passwordWarnings(c, rotation, engine.refusalHint?.(role)) };
         },
       },
     }),

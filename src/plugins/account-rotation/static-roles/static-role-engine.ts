@@ -66,6 +66,8 @@ export interface StaticRoleEngine<
   claim(at: WritesMount, name: string, role: Role, before: Role | undefined): void;
   /** Deletes the records that say that the role owns its accounts. */
   release(at: WritesMount, role: Role): void;
+  /** Returns what to check if the server refuses a new password, for a role that sets it in its own way. */
+  refusalHint?(role: Role): string | undefined;
   /** Returns warnings for the caller after the first rotation of a new role. */
   warningsAfterCreation?(c: ProcedureContext, name: string, role: Role): Promise<readonly string[]>;
   /** Returns warnings for the caller who deletes a role. */

@@ -43,6 +43,10 @@ export function databaseStaticRoles(deps: StaticDeps) {
     } as const,
     loginResponse: (_, { login }) => login,
     hasTwoAccounts: (role) => role.otherUsername !== '',
+    refusalHint: (role) =>
+      role.rotationStatements.length > 0
+        ? 'check that rotation_statements change this account'
+        : undefined,
     account: (at, name) => managedAccount(deps, at, name),
     check: (_, { settings, before }, isScheduled): StaticRole =>
       check(settings, before, isScheduled),

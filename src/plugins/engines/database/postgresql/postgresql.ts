@@ -57,6 +57,8 @@ export const postgresql: DatabaseKind = {
     const address = readAddress(connectionUrl, !disableEscaping);
     if (!['', 'password', 'scram-sha-256'].includes(passwordAuthentication))
       throw invalidRequest('\'password_authentication\' must be "password" or "scram-sha-256"');
+    if (/[?&\s]gssencmode\s*=\s*'?require\b/.test(` ${connectionUrl}`))
+      throw invalidRequest('gssencmode=require is not supported: use sslmode=verify-full');
     const isNear = address.hosts.every(({ host }) => /^(?:localhost|127\.|::1$|\/)/.test(host));
     const isOpen = !isNear && !address.sslmode.startsWith('verify') && details.tlsCa === '';
     return {
