@@ -78,6 +78,7 @@ interface Account {
 export function accounts(folder: AccountFolder, ttlMs = 3_600_000): Plugin {
   const account: LeaseKind = {
     server: (data) => roleOf((data as Account).username),
+    currentLimits: () => ({}),
     revoke: (_, { data }) => folder.remove((data as Account).username),
     renew: (_, { data, endsAtMs }) => folder.lengthen((data as Account).username, endsAtMs),
   };

@@ -56,8 +56,9 @@ export function oracle(ask: Oracle): Plugin {
             return (login) =>
               login.issueToken({ policies, displayName: asked.name, subject: asked.name });
           },
-          async renew({ signal }, { subject }) {
+          async renew({ signal }, { subject, policies }) {
             if (!(await ask(subject, signal))) throw wrongCredentials();
+            return { policies };
           },
         },
       }),

@@ -76,10 +76,14 @@ export function riddle(): Plugin {
               ...(known.groups.length === 0 ? {} : { groups: known.groups }),
             });
           },
-          renew(c, { subject }) {
+          renew(c, { subject, policies }) {
             const stored = c.storage.get(c.mount.area(RIDDLE), [subject]);
             if (stored === undefined) throw wrongCredentials();
-            return { alias: { name: subject }, groups: decodeRecord<Riddle>(stored).groups };
+            return {
+              policies,
+              alias: { name: subject },
+              groups: decodeRecord<Riddle>(stored).groups,
+            };
           },
         },
       }),

@@ -64,6 +64,8 @@ function engine(external: ExternalPlugins): Plugin {
   const secret: LeaseKind = {
     server: () => ENGINE,
     needs: [kinds.entry, kinds.tick],
+    // Only the plug-in knows its roles, and it applies them in `renew`.
+    currentLimits: () => ({}),
     revoke: async (c, lease) => (await external.host()).requests.revoke(c, lease),
     renew: async (c, lease) => (await external.host()).requests.renew(c, lease),
   };

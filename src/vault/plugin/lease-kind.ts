@@ -1,5 +1,6 @@
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { DutyContext } from './duty-context.ts';
+import { type ReadsMount } from './mount-records.ts';
 
 /** A lease as its engine sees it. */
 export interface IssuedLease<Data = unknown> {
@@ -32,6 +33,12 @@ export interface LeaseKind {
    */
   revoke(c: LeaseContext, lease: IssuedLease): Promise<void>;
   /**
+   * Returns the lifetimes that the lease's role has now, which limit a renewal; undefined if the role was deleted or may
+   * no longer issue such a lease. Without this method, no lease of the kind can be renewed.
+   * @param path the segments of `LeaseGrant.path`.
+   */
+  currentLimits?(c: ReadsMount, path: readonly string[]): LeaseLimits | undefined;
+  /**
    * Extends the leased resource at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To
    * refuse the renewal, throw. Absent if the resource doesn't expire there.
    */
@@ -44,6 +51,8 @@ export interface LeaseKind {
     lease: IssuedLease,
   ): void | Promise<void>;
 }
+
+type LeaseLimits = Pick<LeaseGrant, 'ttlMs' | 'maxTtlMs'>;
 
 /** The changes that an engine makes to a lease when it is renewed. */
 export interface RenewedLease {

@@ -9,7 +9,7 @@ import type {
 } from './contexts.ts';
 import type { MessageOf, ResponseFields } from './message.ts';
 import type { MessageSpec } from './operation.ts';
-import type { ProofContext, Renewing, TokenFinding } from './proof.ts';
+import { type CurrentGrant, type ProofContext, type Renewing, type TokenFinding } from './proof.ts';
 
 type ResponseOrPromise<Spec extends MessageSpec> =
   | ResponseFields<Spec>
@@ -40,7 +40,12 @@ export type OperationRun<Request extends MessageSpec, Response extends MessageSp
       readonly kind: 'write';
       /** For renewals: finds the token, so that its auth method can check it first. */
       renews?(c: TokenFinding, request: MessageOf<Request>): TokenRecord;
-      handle(c: WriteContext, request: MessageOf<Request>): ResponseOrPromise<Response>;
+      /** @param grant for the renewal of a login's token: the result of that check. */
+      handle(
+        c: WriteContext,
+        request: MessageOf<Request>,
+        grant?: CurrentGrant,
+      ): ResponseOrPromise<Response>;
     }
   | {
       readonly kind: 'procedure';
@@ -106,7 +111,7 @@ export type BoundRun =
   | {
       readonly kind: 'write';
       renews?(c: TokenFinding, request: Payload): TokenRecord;
-      handle(c: WriteContext, request: Payload): Payload | Promise<Payload>;
+      handle(c: WriteContext, request: Payload, grant?: CurrentGrant): Payload | Promise<Payload>;
     }
   | {
       readonly kind: 'procedure';

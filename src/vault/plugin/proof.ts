@@ -42,19 +42,17 @@ export interface Renewing {
    */
   readonly onAnyNode?: true;
   /**
-   * Repeats the checks of the login before its token is renewed.
-   * @returns the current name and groups, which from then on apply to all tokens of the person.
+   * Repeats the checks of the login before its token is renewed. Without it, no token of the method can be renewed.
    * @throws StrongroomError `auth.wrong-credentials` if the person couldn't log in any more.
    */
-  // oxlint-disable-next-line typescript/no-invalid-void-type
-  renew?(
-    c: ProofContext,
-    token: IssuedToken,
-  ): RenewedIdentity | void | Promise<RenewedIdentity | void>;
+  renew?(c: ProofContext, token: IssuedToken): CurrentGrant | Promise<CurrentGrant>;
 }
 
-/** The name and groups of a person in the auth method. */
-export type RenewedIdentity = Required<Pick<TokenGrant, 'alias' | 'groups'>>;
+/**
+ * What the login would grant now, which limits the renewal. If it has an alias and groups, they apply to all tokens of
+ * the person from then on.
+ */
+export type CurrentGrant = Omit<TokenGrant, 'displayName'>;
 
 /** The context for finding the token that a request names. */
 export interface TokenFinding {

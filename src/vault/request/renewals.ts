@@ -1,12 +1,15 @@
 import { fromHex, hasCode, StrongroomError } from '../../lib/index.ts';
 import { aliasMountOf } from '../identity/identity-records.ts';
 import { learnOfRenewal } from '../identity/login-entity.ts';
+import { lifeTimes } from '../mounts/tuning.ts';
 import type { BoundRun } from '../plugin/operation-run.ts';
-import type { ProofContext } from '../plugin/proof.ts';
+import { type CurrentGrant, type ProofContext } from '../plugin/proof.ts';
 import { failedCheck, withCheck } from '../plugin/wrong-credentials.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
+import { limitOfMount } from '../tokens/current-limits.ts';
+import { lesser } from '../tokens/new-token.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AuthorisedRequest } from './resolved-request.ts';
 
@@ -19,7 +22,7 @@ export interface Renewal {
   readonly namespace: NamespaceRef;
   readonly mount: MountRef;
   /** Repeats the checks of the login. @returns a function that stores the result in the renewal's transaction. */
-  check(c: ProofContext): Promise<(storage: StorageTransaction) => void>;
+  check(c: ProofContext): Promise<(storage: StorageTransaction) => CurrentGrant>;
 }
 
 /** Repeats the checks of a login before its token is renewed, because the person may have lost access since. */
@@ -58,16 +61,19 @@ export class Renewals {
     const check = type === undefined ? undefined : this.#checks.get(type);
     if (home === undefined || type === undefined || check === undefined) return undefined;
     const mount = mounts.find(home, issuer.path, type);
+    const mountLimitMs = limitOfMount(record, lifeTimes(mount.tuning ?? {}));
     const scope = { namespace: home.uuid, mount: aliasMountOf(mount), nowMs };
     return {
       namespace: home,
       mount,
       async check(c) {
         try {
-          const renewed = await check(c, { policies, meta, subject, createdAtMs });
+          const grant = await check(c, { policies, meta, subject, createdAtMs });
+          const { alias, groups } = grant;
           return (view) => {
-            if (renewed !== undefined && entityId !== undefined)
-              learnOfRenewal(view, scope, entityId, renewed);
+            if (alias !== undefined && groups !== undefined && entityId !== undefined)
+              learnOfRenewal(view, scope, entityId, { alias, groups });
+            return { ...grant, maxTtlMs: lesser(grant.maxTtlMs ?? 0, mountLimitMs) };
           };
         } catch (error) {
           if (!hasCode(error, 'auth.wrong-credentials')) throw error;

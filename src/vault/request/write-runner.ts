@@ -10,7 +10,7 @@ import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { activePerson } from '../identity/active-person.ts';
 import type { DelegatedRequest, LoginContext, ProcedureContext } from '../plugin/contexts.ts';
 import type { BoundRun } from '../plugin/operation-run.ts';
-import type { ProofContext } from '../plugin/proof.ts';
+import { type CurrentGrant, type ProofContext } from '../plugin/proof.ts';
 import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
 import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
@@ -72,7 +72,7 @@ export class WriteRunner {
 
   async #run(
     resolved: AllowedRequest | LoginRequest,
-    proven?: Proven<(storage: StorageTransaction) => void>,
+    proven?: Proven<(storage: StorageTransaction) => CurrentGrant>,
   ): Promise<Payload> {
     const requestId = requestIdOf(resolved);
     const latch = latchOf(resolved);
@@ -107,8 +107,8 @@ export class WriteRunner {
             context = known;
             if (proven === undefined) return run.handle(known, resolved.payload);
             return proven.requireSame(storage).then(() => {
-              proven.found(storage);
-              return run.handle(known, resolved.payload);
+              const grant = proven.found(storage);
+              return run.handle(known, resolved.payload, grant);
             });
           };
           const { signal } = resolved.request;

@@ -17,6 +17,25 @@ export function isWithin(networks: readonly string[], peer: string): boolean {
   return listOf(networks).has(addressOfPeer(peer));
 }
 
+/** The networks that both lists allow, where an empty list allows all; undefined if they have none in common. */
+export function commonNetworks(
+  a: readonly string[],
+  b: readonly string[],
+): readonly string[] | undefined {
+  if (a.length === 0 || b.length === 0) return [...a, ...b];
+  const common = new Set([...coveredBy(a, b), ...coveredBy(b, a)]);
+  return common.size === 0 ? undefined : [...common];
+}
+
+function coveredBy(networks: readonly string[], others: readonly string[]): readonly string[] {
+  const prefixOf = (network: string) => Number(network.split('/')[1] ?? 128);
+  return networks.filter((network) => {
+    if (others.includes(network)) return true;
+    const wider = others.filter((other) => prefixOf(other) <= prefixOf(network));
+    return listOf(wider).has(network.split('/')[0] ?? '');
+  });
+}
+
 function listOf(networks: readonly string[]): Networks {
   try {
     return new Networks(networks);

@@ -154,7 +154,7 @@ export function bothBounds(request: Bounds, role: TokenRole | undefined): Bounds
 }
 
 /** The lower of two limits; 0 means no limit. */
-function lesser(a: number, b: number): number {
+export function lesser(a: number, b: number): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }
 

@@ -153,8 +153,9 @@ function login(): Operation {
         return c.issueToken({ ...grant, meta, displayName: 'approle', alias });
       },
       renew(c, { meta }) {
-        if (roles.read(c, meta['role_name'] ?? '') === undefined)
-          throw wrongCredentials('The role was deleted');
+        const role = roles.read(c, meta['role_name'] ?? '');
+        if (role === undefined) throw wrongCredentials('The role was deleted');
+        return grantOf(role);
       },
     },
   });

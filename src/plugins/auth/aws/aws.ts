@@ -119,6 +119,7 @@ function login(): Operation {
         if (fullArn === undefined)
           await requireBound(c, clientConfigOf(c.storage, c.mount), roleOf(c, role), caller);
         else if (!isBound(boundOf(roleOf(c, role)), caller, fullArn)) throw notBound();
+        return grantOf(roleOf(c, role));
       },
     },
   });

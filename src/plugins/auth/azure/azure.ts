@@ -69,8 +69,7 @@ function login(): Operation {
       async prove(c, request) {
         const name = request.role.toLowerCase();
         const config = configFor(c);
-        const role = roles.read(c, name);
-        if (role === undefined) throw wrongCredentials('There is no such role');
+        const role = roleOf(c, name);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
         const subject = {
@@ -87,9 +86,19 @@ function login(): Operation {
             subject: JSON.stringify(subject),
           });
       },
-      renew: (c, { subject }) => identityOf(c, JSON.parse(subject) as Subject),
+      async renew(c, token) {
+        const subject = JSON.parse(token.subject) as Subject;
+        return { ...grantOf(roleOf(c, subject.role)), ...(await identityOf(c, subject)) };
+      },
     },
   });
+}
+
+/** @throws StrongroomError `auth.wrong-credentials` */
+function roleOf(c: ProofContext, name: string) {
+  const role = roles.read(c, name);
+  if (role === undefined) throw wrongCredentials('There is no such role');
+  return role;
 }
 
 function configFor(c: ProofContext): AzureConfig {
@@ -100,8 +109,7 @@ function configFor(c: ProofContext): AzureConfig {
 
 /** The caller's identity in the vault. @throws StrongroomError `auth.wrong-credentials` if the role doesn't accept them. */
 async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
-  const role = roles.read(c, name);
-  if (role === undefined) throw wrongCredentials('There is no such role');
+  const role = roleOf(c, name);
   const { admit } = await import('./admission.ts');
   const { azureClient } = await import('./azure-client.ts');
   const { scaleSet } = await admit(role, caller, azureClient(configFor(c), c));

@@ -184,6 +184,7 @@ function login(checker: CertificateChecker): Operation {
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
           throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);
+        return grantOf(role);
       },
     },
   });

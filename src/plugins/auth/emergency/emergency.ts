@@ -109,6 +109,11 @@ function login(): Operation {
           displayName: `emergency-${name}-${request.asked.name}`,
         });
       },
+      renew(c, { meta }) {
+        const role = roles.read(c, meta['role'] ?? '');
+        if (role === undefined) throw wrongCredentials('The role was deleted');
+        return { policies: role.policies, explicitMaxTtlMs: role.ttlMs };
+      },
     },
   });
 }

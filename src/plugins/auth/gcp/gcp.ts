@@ -77,7 +77,10 @@ function login(): Operation {
             subject: JSON.stringify(subject),
           });
       },
-      renew: (c, { subject }) => identityOf(c, JSON.parse(subject) as Subject),
+      async renew(c, token) {
+        const subject = JSON.parse(token.subject) as Subject;
+        return { ...grantOf(roleOf(c, subject.role)), ...(await identityOf(c, subject)) };
+      },
     },
   });
 }

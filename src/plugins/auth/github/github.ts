@@ -59,13 +59,13 @@ function login(outside: Reach): Operation {
         return (login) => login.issueToken(grant);
       },
       async renew(c, { meta, subject, policies }) {
-        const { policies: tokenPolicies, alias, groups } = await grantFor(c, subject, outside);
-        if (alias.name !== meta['username'])
+        const grant = await grantFor(c, subject, outside);
+        if (grant.alias.name !== meta['username'])
           throw wrongCredentials(
             'Cannot renew the token, because the GitHub user was renamed: log in again',
           );
-        requireSamePolicies({ tokenPolicies }, policies);
-        return { alias, groups };
+        requireSamePolicies({ tokenPolicies: grant.policies }, policies);
+        return grant;
       },
     },
   });

@@ -49,5 +49,6 @@ export function renewal(roles: JwtRoles) {
       throw wrongCredentials(
         'Its groups are older than the maximum token lifetime of the auth method',
       );
+    return grantOf(role);
   };
 }

@@ -175,9 +175,10 @@ function login(rules: LoginRules): Operation {
           });
       },
       async renew(c, { meta, subject }) {
-        const { account } = await admit(c, meta['role'] ?? '', subject, rules);
+        const { role, account } = await admit(c, meta['role'] ?? '', subject, rules);
         if (account.uid !== meta['service_account_uid'])
           throw wrongCredentials('The service account was deleted and created again');
+        return grantOf(role);
       },
     },
   });

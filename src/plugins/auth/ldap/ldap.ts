@@ -126,9 +126,9 @@ function login(rules: DirectoryRules): Operation {
         const person = await (await directoryParts()).userOf(c, config, username, undefined);
         // The name may belong to another person by now.
         if (person.dn !== subject) throw wrongCredentials('The name now belongs to another user');
-        const { policies: tokenPolicies, alias, groups } = grantTo(c, config, username, person);
-        requireSamePolicies({ tokenPolicies }, policies);
-        return { alias, groups };
+        const grant = grantTo(c, config, username, person);
+        requireSamePolicies({ tokenPolicies: grant.policies }, policies);
+        return grant;
       },
     },
   });

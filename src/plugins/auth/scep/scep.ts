@@ -112,6 +112,7 @@ const login: Operation = defineOperation({
       const role = roles.read(c, meta['role'] ?? '');
       if (role === undefined) throw wrongCredentials('The role was deleted');
       requireSamePolicies(role, policies);
+      return grantOf(role);
     },
   },
 });

@@ -63,6 +63,7 @@ function login(passwords: Passwords): Operation {
         const known = users.read(c, meta['username'] ?? '');
         if (known === undefined) throw wrongCredentials('The user no longer exists');
         requireSamePolicies(known, policies);
+        return grantOf(known);
       },
     },
   });

@@ -19,7 +19,7 @@ import type { AwsDeps } from './aws-account.ts';
 import { dropUser, hasUser, makeUser } from './iam-users.ts';
 import { namesOf } from './names.ts';
 import { kinds, ONLY, times, userLeases } from './records.ts';
-import { requireRole, SESSION_MS_MIN } from './roles.ts';
+import { requireRole, roles, SESSION_MS_MIN } from './roles.ts';
 import { chosenArn, newSession } from './sessions.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -39,6 +39,10 @@ export function userLease(deps: AwsDeps): TypedLeaseKind<UserLease> {
   return {
     server: () => 'aws',
     needs: [kinds.root, kinds.rootKey, kinds.user],
+    currentLimits(c, [, ...name]) {
+      const role = roles.read(c, name.join('/'));
+      return role?.credentialType === 'iam_user' ? (times.read(c, ONLY) ?? {}) : undefined;
+    },
     async revoke(c, { data }) {
       const { username, madeAtMs } = data;
       const { mount } = c;

@@ -40,7 +40,7 @@ const fields = {
 
 export type AwsRole = MessageOf<typeof fields>;
 
-const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
+export const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
   isCreatedByEither: true,
   names: roleNames,
   readableFields: fields,

@@ -94,6 +94,10 @@ function leaseOf<Data extends { readonly name: string }>(
   return {
     server: () => 'azure',
     needs: [kinds.config, kinds.ownSecret, kinds.secret],
+    currentLimits(c, [, ...name]) {
+      const role = roles.read(c, name.join('/'));
+      return role && { ttlMs: role.ttlMs, maxTtlMs: longestOf(role) };
+    },
     async revoke({ mount, nowMs, transact }, { data }) {
       const { known, assigned } = await transact((storage) => ({
         known: knownAzure({ storage, mount }),

@@ -1,5 +1,4 @@
-import type { StrongroomError } from '../../../lib/index.ts';
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, isLike, type StrongroomError } from '../../../lib/index.ts';
 import {
   decodeRecord,
   MountRecords,
@@ -157,4 +156,13 @@ async function hasLogins(
 ): Promise<boolean> {
   const { names: found } = await storage.list(mount.area(kinds.login), [id], { limit: 1 });
   return found.length > 0;
+}
+
+/** Whether a connection's `allowed_roles` include a role. An empty list allows none. */
+export function isAllowed(allowed: readonly string[], role: string): boolean {
+  return allowed.some((pattern) => isLike(pattern, role));
+}
+
+export function notAllowed(role: string): StrongroomError {
+  return invalidRequest(`${JSON.stringify(role)} is not an allowed role`);
 }

@@ -2,10 +2,17 @@ import { hasCode, hex, StrongroomError, sha256, utf8Bytes } from '../../../lib/i
 import { type LeaseContext, MountRecords } from '../../../vault/index.ts';
 import { isRefusal } from '../../account-rotation/index.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
-import { type Connection, connectionOfLogin, connections, forgetRetired } from './connections.ts';
+import {
+  type Connection,
+  connectionOfLogin,
+  connections,
+  forgetRetired,
+  isAllowed,
+} from './connections.ts';
 import { type Database, UNREACHABLE_SERVERS } from './database-kind.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { kinds, roots } from './records.ts';
+import { roles } from './roles.ts';
 import { statementsOf } from './stored-statements.ts';
 
 /** A login outlives its lease by this time, so that it never ends before its user expects it. */
@@ -30,6 +37,13 @@ export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
   return {
     server: (data) => data.connectionId,
     needs: [kinds.connection, kinds.root, kinds.login, kinds.retired, kinds.statements],
+    currentLimits(c, [, ...name]) {
+      const role = roles.read(c, name.join('/'));
+      if (role === undefined) return undefined;
+      const connection = connections.read(c, role.dbName);
+      if (connection && !isAllowed(connection.allowedRoles, name.join('/'))) return undefined;
+      return { ttlMs: role.defaultTtlMs, maxTtlMs: role.maxTtlMs };
+    },
     async revoke(c, { data: lease }) {
       const drop: Work = async (database, statements) => {
         try {

@@ -1,10 +1,4 @@
-import {
-  invalidRequest,
-  isLike,
-  type Random,
-  RecentCache,
-  StrongroomError,
-} from '../../../lib/index.ts';
+import { invalidRequest, type Random, RecentCache } from '../../../lib/index.ts';
 import {
   defineOperation,
   type IssuedLease,
@@ -25,7 +19,7 @@ import {
   nameTaken,
 } from '../../account-rotation/index.ts';
 import { mountField, roleField } from '../common-fields.ts';
-import { requireConnection } from './connections.ts';
+import { isAllowed, notAllowed, requireConnection } from './connections.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { GRACE_MS, isThere, type LoginLease, loginLeases } from './login-lease.ts';
 import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
@@ -160,13 +154,4 @@ function planned(
   const policy = role.credentialConfig['password_policy'] ?? connection.passwordPolicy;
   const password = newPassword({ ...c, storage: at.storage }, policy, DEFAULT_PASSWORD_POLICY);
   return { role, connection, root, password };
-}
-
-/** Whether a connection's `allowed_roles` include a role. An empty list allows none. */
-export function isAllowed(allowed: readonly string[], role: string): boolean {
-  return allowed.some((pattern) => isLike(pattern, role));
-}
-
-export function notAllowed(role: string): StrongroomError {
-  return invalidRequest(`${JSON.stringify(role)} is not an allowed role`);
 }

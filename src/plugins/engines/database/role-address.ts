@@ -7,9 +7,8 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { mountField, roleField } from '../common-fields.ts';
-import { requireConnection } from './connections.ts';
+import { isAllowed, notAllowed, requireConnection } from './connections.ts';
 import type { Databases } from './databases.ts';
-import { isAllowed, notAllowed } from './logins.ts';
 import { roles } from './roles.ts';
 import { staticRoles } from './static-role-records.ts';
 

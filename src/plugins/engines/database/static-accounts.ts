@@ -12,9 +12,14 @@ import {
   type RotationOrder,
   storedAccount,
 } from '../../account-rotation/index.ts';
-import { type Connection, connections, requireConnection } from './connections.ts';
+import {
+  type Connection,
+  connections,
+  isAllowed,
+  notAllowed,
+  requireConnection,
+} from './connections.ts';
 import { type Databases, noRoot } from './databases.ts';
-import { isAllowed, notAllowed } from './logins.ts';
 import { passwordServer } from './password-server.ts';
 import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';

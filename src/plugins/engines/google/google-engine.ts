@@ -8,7 +8,7 @@ import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
 import { keyImporter, keyLease, keyOperations } from './keys.ts';
-import { accountLease, rolesetOperations } from './rolesets.ts';
+import { accountLease, rolesetOperations, rolesets } from './rolesets.ts';
 import { sweepAccounts } from './sweep.ts';
 import { tokenLease, tokenOperations } from './tokens.ts';
 
@@ -19,6 +19,7 @@ export function googleEngine({
 }: CloudEngineOptions = {}): Plugin {
   const deps: GoogleDeps = { clock, environment };
   const { records: ownKeyRecords, rotateRoot } = ownAccountKey(deps);
+  const key = keyLease(deps, rolesets);
   return {
     kind: 'secrets',
     // The type is not "gcp", because an auth method has that name and operations that begin with it.
@@ -27,8 +28,8 @@ export function googleEngine({
     about: 'Short-lived credentials for Google Cloud.',
     records: recordKinds(kinds, { ownKey: ownKeyRecords }),
     errors: { 'gcpcredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    importers: { lease: keyImporter(deps) },
-    leases: { token: tokenLease, key: keyLease(deps), account: accountLease(deps) },
+    importers: { lease: keyImporter(key) },
+    leases: { token: tokenLease, key, account: accountLease(deps) },
     operations: [
       ...configOperations(),
       rotateRoot,

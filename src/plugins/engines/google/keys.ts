@@ -9,6 +9,7 @@ import {
   leaseResponse,
   lifeTimes,
   MountRecords,
+  type NamedRecords,
   type Operation,
   type ProcedureContext,
   revision,
@@ -39,10 +40,18 @@ interface KeyLease {
 const ids = new MountRecords<{ readonly id: string }>(kinds.key);
 
 /** The lease of a service account key. Revoking it deletes the key. */
-export function keyLease(deps: GoogleDeps): TypedLeaseKind<KeyLease> {
+export function keyLease(
+  deps: GoogleDeps,
+  rolesets: Pick<NamedRecords<KeyAccount>, 'read'>,
+): TypedLeaseKind<KeyLease> {
   return {
     server: () => 'google',
     needs: [kinds.config, kinds.ownKey, kinds.key],
+    currentLimits(c, [folder, name = '']) {
+      const accounts = folder === 'static-account' ? staticAccounts : rolesets;
+      if (accounts.read(c, name)?.secretType !== 'service_account_key') return undefined;
+      return { maxTtlMs: knownGoogle(c).config.maxTtlMs };
+    },
     async revoke(c, { data }) {
       const { mount } = c;
       const { email, fingerprint } = data;
@@ -61,9 +70,9 @@ export function keyLease(deps: GoogleDeps): TypedLeaseKind<KeyLease> {
 }
 
 /** The id of an imported key is known, so it also stands in for the fingerprint. */
-export function keyImporter(deps: GoogleDeps) {
+export function keyImporter(kind: TypedLeaseKind<KeyLease>) {
   type OldKey = { readonly email: string; readonly id: string };
-  return leaseImporter('key', keyLease(deps), (c, { email, id }: OldKey): KeyLease => {
+  return leaseImporter('key', kind, (c, { email, id }: OldKey): KeyLease => {
     knownGoogle(c);
     ids.write(c, [id], { id });
     return { email, fingerprint: id };

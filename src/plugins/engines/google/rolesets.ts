@@ -80,7 +80,7 @@ interface AccountLease {
   readonly madeAtMs?: number;
 }
 
-const rolesets = new NamedRecords<Roleset>({
+export const rolesets = new NamedRecords<Roleset>({
   type: 'gcpcredentials',
   what: 'Roleset',
   isCreatedByEither: true,

@@ -15,7 +15,7 @@ import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import type { Brokers } from './brokers.ts';
 import { DEFAULT_PASSWORD_POLICY, userNames } from './names-and-passwords.ts';
 import { deletePreviousBroker, kinds, knownBroker, loginLeases, TIMES, times } from './records.ts';
-import { rightsOf } from './roles.ts';
+import { rightsOf, roles } from './roles.ts';
 import { notConfigured } from './root-login.ts';
 
 /** The timeout for creating or removing one login. A slower broker counts as unreachable. */
@@ -32,6 +32,10 @@ export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
   return {
     server: (data) => data.brokerId,
     needs: [kinds.broker, kinds.root, kinds.login],
+    currentLimits(c, [, ...name]) {
+      const role = roles.read(c, name.join('/'));
+      return role && (times.read(c, TIMES) ?? {});
+    },
     async revoke(c, { data }) {
       const { brokerId, username } = data;
       const { mount } = c;

@@ -29,7 +29,7 @@ interface Role {
   readonly vhostTopics: string;
 }
 
-const roles = engineRoles<Role>('rabbitmq', kinds.role, {
+export const roles = engineRoles<Role>('rabbitmq', kinds.role, {
   isCreatedByEither: true,
   names: recordNames,
   readableFields: fields,

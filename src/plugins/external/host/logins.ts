@@ -84,7 +84,8 @@ export class Logins {
     // As in Vault, a plug-in that names no groups has not looked them up again.
     const groups = groupsOf(response.login);
     const alias = aliasOf(login);
-    return alias === undefined || groups.length === 0 ? undefined : { alias, groups };
+    const grant = { policies, ...lifeOf(c.mount, response.login) };
+    return alias === undefined || groups.length === 0 ? grant : { ...grant, alias, groups };
   }
 
   /** Hides why the plug-in refuses a login, like every auth method. */
@@ -124,11 +125,7 @@ function grantOf(mount: MountRef, path: string, login: Login): TokenGrant {
   const name = mount.path.slice('auth/'.length).replaceAll('/', '-');
   return {
     policies,
-    ttlMs: msOf(login.lifetime?.ttl),
-    maxTtlMs: msOf(login.lifetime?.maxTtl),
-    explicitMaxTtlMs: msOf(login.explicitMaxTtl),
-    // The core limits all other lifetimes to the mount's maximum.
-    periodMs: Math.min(msOf(login.period), lifeTimes(mount.tuning ?? {}).maxMs),
+    ...lifeOf(mount, login),
     numUses: login.uses,
     boundCidrs: checkNetworks(login.networks),
     noDefaultPolicy: login.noDefaultPolicy,
@@ -157,4 +154,14 @@ function aliasOf({ alias }: Login): TokenGrant['alias'] {
 
 function groupsOf({ groups }: Login): readonly string[] {
   return groups.map(({ name }) => name).filter((name) => name !== '');
+}
+
+function lifeOf(mount: MountRef, login: Login) {
+  return {
+    ttlMs: msOf(login.lifetime?.ttl),
+    maxTtlMs: msOf(login.lifetime?.maxTtl),
+    explicitMaxTtlMs: msOf(login.explicitMaxTtl),
+    // The core limits all other lifetimes to the mount's maximum.
+    periodMs: Math.min(msOf(login.period), lifeTimes(mount.tuning ?? {}).maxMs),
+  };
 }

@@ -1,9 +1,12 @@
 import { StrongroomError } from '../../../lib/index.ts';
+import { lifeTimesOf } from '../../mounts/life-times.ts';
 import { inSeconds } from '../../mounts/tuning.ts';
 import type { ProcedureContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { asDuty } from '../../plugin/duty-context.ts';
+import { type LeaseKind } from '../../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
+import { type StorageTransaction } from '../../storage/storage.ts';
 import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
@@ -33,14 +36,17 @@ async function renew(
   c: ProcedureContext,
   { leaseId, incrementMs }: { readonly leaseId: string; readonly incrementMs: number },
 ) {
-  const { result: found } = await c.transact((storage) =>
-    findLease(storage, c.namespace.uuid, leaseId),
-  );
-  if (found.kind === 'token') throw notRenewable('it belongs to a token; renew the token instead');
-  if (found.kind === 'lost') throw notEnded({ failed: 0, lost: 1 });
-  const { at, record } = found;
+  const { result: plan } = await c.transact(async (storage) => {
+    const found = await findLease(storage, c.namespace.uuid, leaseId);
+    if (found.kind === 'token')
+      throw notRenewable('it belongs to a token; renew the token instead');
+    if (found.kind === 'lost') throw notEnded({ failed: 0, lost: 1 });
+    requireRenewable(found.record, c.nowMs);
+    const kind = deps.ender.kindOf(found.at.mount.type, found.record.kind);
+    return { at: found.at, engine: kind, record: withCurrentLimits(storage, kind, found) };
+  });
+  const { at, engine, record } = plan;
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
-  const engine = deps.ender.kindOf(at.mount.type, record.kind);
   const lease = { id: idOf(at), data: record.data, endsAtMs };
   const changed = (await engine.renew?.(asDuty(c, at.mount), lease)) ?? lease;
   const granted = { data: changed.data, endsAtMs: Math.min(changed.endsAtMs, endsAtMs) };
@@ -71,7 +77,7 @@ async function renew(
 }
 
 function lengthen(
-  storage: Parameters<typeof putLease>[0],
+  storage: StorageTransaction,
   at: MountedLease,
   { data, endsAtMs }: Pick<LeaseRecord, 'data' | 'endsAtMs'>,
   nowMs: number,
@@ -83,10 +89,33 @@ function lengthen(
   return renewed;
 }
 
-function renewedUntil(record: LeaseRecord, incrementMs: number, nowMs: number): number {
+function requireRenewable(record: LeaseRecord, nowMs: number): void {
   // Only the deadline matters, not whether the worker has already ended the lease.
   if (record.state !== 'live' || record.endsAtMs <= nowMs) throw leaseNotFound();
   if (!record.renewable) throw notRenewable('it was issued as non-renewable');
+}
+
+/** Applies the limits that a lease's role and mount have now. They can only shorten it. */
+function withCurrentLimits(
+  storage: StorageTransaction,
+  kind: LeaseKind,
+  { at: { mount, path }, record }: { readonly at: MountedLease; readonly record: LeaseRecord },
+): LeaseRecord {
+  if (kind.currentLimits === undefined) throw notRenewable('its engine does not renew such leases');
+  const limits = kind.currentLimits({ storage, mount }, path.slice(0, -1));
+  if (limits === undefined)
+    throw notRenewable('its role was deleted, or no longer issues such credentials');
+  // An imported lease retains the time that the previous vault has granted, whose mount may have allowed more.
+  const promisedMs = record.isImported === true ? record.endsAtMs - record.issuedAtMs : 0;
+  const mountMaxMs = Math.max(lifeTimesOf(storage, mount).maxMs, promisedMs);
+  return {
+    ...record,
+    ttlMs: Math.min(record.ttlMs, limits.ttlMs || record.ttlMs),
+    maxTtlMs: Math.min(record.maxTtlMs, limits.maxTtlMs || mountMaxMs, mountMaxMs),
+  };
+}
+
+function renewedUntil(record: LeaseRecord, incrementMs: number, nowMs: number): number {
   const until = Math.min(
     nowMs + (incrementMs || record.ttlMs),
     record.issuedAtMs + record.maxTtlMs,

@@ -79,6 +79,17 @@ it('a secret works as soon as it is returned, although Azure takes a while to ac
   expect(shop.passwords.size).toBe(0);
 });
 
+it('a renewal follows the current limits, and fails once the role is deleted', async () => {
+  await post('roles/brief', { application_object_id: shop.id, ttl: '10m' });
+  const { lease_id } = (await http.ask('GET /v1/azure/creds/brief')).json;
+  const renew = () => http.ask('PUT /v1/sys/leases/renew', { lease_id, increment: '700h' });
+  await post('roles/brief', { max_ttl: '30m' });
+  expect((await renew()).json.lease_duration).toBeLessThanOrEqual(1800);
+  await http.ask('DELETE /v1/azure/roles/brief');
+  expect((await renew()).status).toBe(400);
+  await http.ask('PUT /v1/sys/leases/revoke', { lease_id });
+});
+
 it('a new secret is tried twice at Azure itself, and may take more than a minute to work', async () => {
   const { clock: time } = http.vault;
   vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {

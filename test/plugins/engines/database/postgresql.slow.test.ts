@@ -68,6 +68,25 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await count(given.username)).toBe(0);
   });
 
+  it('are renewed within the current limits of their role, and not after its deletion', async () => {
+    const name = 'tightened';
+    const role = {
+      mount,
+      name,
+      dbName: 'app',
+      creationStatements: { items: creation },
+      defaultTtlMs: 60_000,
+    };
+    await v.call('database.putRole', role);
+    const { leaseId } = await login(name);
+    const renew = () => v.call('lease.renew', { leaseId, incrementMs: 7_200_000 });
+    await v.call('database.putRole', { ...role, maxTtlMs: 300_000 });
+    expect((await renew()).leaseTtlMs).toBe(300_000);
+    await v.call('database.deleteRole', { mount, name });
+    expect(await codeOf(renew())).toBe('lease.not-renewable');
+    await v.call('lease.revoke', { leaseId });
+  });
+
   it('are extended by a renewal, at the database too', async () => {
     const { leaseId, username } = await login();
     const end = async () =>
@@ -569,6 +588,17 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     for (const one of [first, second])
       expect(await codeOf(db.queryAs(one, 'SELECT 1'))).toBe('28P01');
     expect(await codeOf(db.queryAs(await statics('leak'), 'SELECT 1'))).toBe('ok');
+  });
+
+  it('warns if its first password does not work, and again at a rotation', async () => {
+    await db.query("CREATE ROLE meant LOGIN PASSWORD 'first'; CREATE ROLE mistaken LOGIN");
+    const rotationStatements = { items: ["ALTER ROLE mistaken PASSWORD '{{password}}'"] };
+    const warned = { warnings: [expect.stringContaining('rotation_statements')] };
+    expect(
+      await v.call('database.putStaticRole', { ...role('meant', 'meant'), rotationStatements }),
+    ).toMatchObject(warned);
+    expect(await v.call('database.rotateRole', { mount, name: 'meant' })).toMatchObject(warned);
+    await v.call('database.deleteStaticRole', { mount, name: 'meant' });
   });
 
   it('is kept if the database was lost right after it had accepted the first password', async () => {

@@ -102,6 +102,21 @@ it('a key works as soon as it is returned, although Google takes a while to acce
   expect(keysOf(DEPLOY)).toEqual([]);
 });
 
+it('a renewal follows the current limits, and fails once the role is deleted', async () => {
+  await post('static-account/brief', {
+    service_account_email: DEPLOY,
+    secret_type: 'service_account_key',
+  });
+  const { lease_id } = (await http.ask('GET /v1/gcp/static-account/brief/key')).json;
+  const renew = () => http.ask('PUT /v1/sys/leases/renew', { lease_id, increment: '700h' });
+  await http.ask('POST /v1/sys/mounts/gcp/tune', { max_lease_ttl: '30m' });
+  expect((await renew()).json.lease_duration).toBeLessThanOrEqual(1800);
+  await http.ask('POST /v1/sys/mounts/gcp/tune', { max_lease_ttl: '768h' });
+  await http.ask('DELETE /v1/gcp/static-account/brief');
+  expect((await renew()).status).toBe(400);
+  await http.ask('PUT /v1/sys/leases/revoke', { lease_id });
+});
+
 it('a key whose id got lost is found by its certificate, and deleted', async () => {
   await post('static-account/lost', {
     service_account_email: DEPLOY,

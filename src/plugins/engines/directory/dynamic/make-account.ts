@@ -39,6 +39,10 @@ export function accountLease({ directories, random }: Parts): TypedLeaseKind<Acc
     // All leases of a mount share one server id, because a mount has one directory.
     server: () => 'directory',
     needs: [kinds.config, kinds.root, kinds.made, kinds.deletion],
+    currentLimits(c, [, ...name]) {
+      const role = roles.read(c, name.join('/'));
+      return role && { ttlMs: role.defaultTtlMs, maxTtlMs: role.maxTtlMs };
+    },
     async revoke(c, { data: account }) {
       const { mount } = c;
       const found = await c.transact((storage) => ({

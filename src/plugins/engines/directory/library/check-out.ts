@@ -49,6 +49,7 @@ export function checkOutLease(parts: Parts): TypedLeaseKind<CheckedOutAccount> {
       kinds.owner,
       kinds.checkOut,
     ],
+    currentLimits: (c, path) => sets.read(c, path.slice(1, -1).join('/')),
     async revoke(c, lease) {
       const { mount, namespace } = c;
       const key = accountKey(lease.data.username);
