@@ -56,6 +56,7 @@ export interface PlainRequest {
     | 'list'
     | 'put'
     | 'patch'
+    | 'delete'
     | 'undelete'
     | 'putMetadata'
     | 'deleteMetadata'

@@ -17,7 +17,7 @@ export function requireAlsoNeeded(
   { access, approval }: AlsoNeeded,
 ): void {
   const controls: Controlled[] = approval === undefined ? [] : [approval];
-  for (const { path, anyOf } of access) {
+  for (const { path, anyOf, isApprovalOnly } of access) {
     const questions = anyOf.map(
       (capability): AclQuestion => ({
         path: pathForPolicies(caller, namespace, path),
@@ -39,7 +39,7 @@ export function requireAlsoNeeded(
       const [first] = refusals;
       if (waiting?.grant?.controlled !== undefined)
         controls.push({ ...waiting.grant.controlled, factors: waiting.factors });
-      else if (first !== undefined)
+      else if (first !== undefined && isApprovalOnly !== true)
         throw new PolicyRefusal({ ...first, ...(bound === undefined ? {} : { bound }) });
     }
   }
