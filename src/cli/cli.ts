@@ -1,4 +1,4 @@
-import type { Payload } from '../lib/index.ts';
+import { type Payload, shellWord } from '../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../lib/wire/index.ts';
 import { callEitherKv } from './errors/kv-refusals.ts';
 import { usageError } from './errors/usage.ts';
@@ -14,6 +14,7 @@ import {
 } from './output/document.ts';
 import { renderKeyValues, safeForTerminal } from './output/table.ts';
 import { exactDurationText, timeText } from './output/times.ts';
+import { ApprovalRequests } from './requests/approval-requests.ts';
 import { resolveTarget } from './requests/target.ts';
 
 /**
@@ -33,12 +34,20 @@ export class Cli implements Invocation, AsyncDisposable {
   readonly io: CliIo;
   readonly options: Options;
   readonly format: Format;
+  readonly approvals: ApprovalRequests;
   readonly #render: Render;
   #client: Promise<ApiClient> | undefined;
   /** The namespace of this object's calls, if it differs from the one on the command line. */
   #namespace: string | undefined;
 
-  private constructor(io: CliIo, options: Options, format: Format, render: Render) {
+  private constructor(
+    io: CliIo,
+    options: Options,
+    format: Format,
+    render: Render,
+    approvals = new ApprovalRequests(options.text('reason')),
+  ) {
+    this.approvals = approvals;
     this.io = io;
     this.options = options;
     this.format = format;
@@ -78,7 +87,7 @@ export class Cli implements Invocation, AsyncDisposable {
 
   /** Makes calls in the namespace with this path from the root, over the same connection. */
   at(namespace: string): Cli {
-    const other = new Cli(this.io, this.options, this.format, this.#render);
+    const other = new Cli(this.io, this.options, this.format, this.#render, this.approvals);
     other.#client = this.client();
     other.#namespace = namespace;
     return other;
@@ -95,13 +104,13 @@ export class Cli implements Invocation, AsyncDisposable {
     request: RequestOf<Name>,
     assumed?: HandlerResponseOf<Name>,
   ): Promise<ResponseOf<Name>> {
-    const client = await this.client();
+    const call = this.approvals.callOf(await this.client());
     const options = {
       signal: this.io.signal,
       ...(assumed === undefined ? {} : { assumed }),
       ...(this.#namespace === undefined ? {} : { namespace: this.#namespace }),
     };
-    return callEitherKv((name, payload) => client.call(name, payload, options), operation, request);
+    return callEitherKv((name, payload) => call(name, payload, options), operation, request);
   }
 
   /** Runs an operation that creates keys, with a longer timeout unless the user has set one. */
@@ -113,7 +122,15 @@ export class Cli implements Invocation, AsyncDisposable {
     const hasTimeout = options.has('timeout') || (io.env['STRONGROOM_TIMEOUT'] ?? '') !== '';
     const client = await this.client();
     const timeout = hasTimeout ? {} : { timeoutMs: KEYS_MS };
-    return client.call(operation, request, { signal: io.signal, ...timeout });
+    return this.approvals.callOf(client)(operation, request, { signal: io.signal, ...timeout });
+  }
+
+  /** A command that the user can run next, in the same namespace. */
+  commandLine(...words: readonly string[]): string {
+    const flags = this.options.has('namespace') ? ['--namespace', this.namespace] : [];
+    return safeForTerminal(
+      ['strongroom', ...flags, ...words].map((word) => shellWord(word)).join(' '),
+    );
   }
 
   print(view: View): void {

@@ -3,6 +3,7 @@ import { Cli, type Invocation } from './cli.ts';
 import type { OperationRow, StrongroomRow } from './command-table.ts';
 import { exitStatus } from './errors/exit-status.ts';
 import { usageError } from './errors/usage.ts';
+import { AwaitingApproval } from './requests/approval-requests.ts';
 import { listAll } from './requests/list-all.ts';
 import { printEnvelope, sendPathRequest } from './requests/path-request.ts';
 import { showPolicy } from './show-policy/show-policy.ts';
@@ -16,8 +17,18 @@ export async function runCommand(
   let status: number = exitStatus.ok;
   const run = async (invocation: Invocation) => {
     await using cli = await Cli.open(invocation, row);
-    if ('run' in row) status = (await row.run(cli, ...args)) ?? exitStatus.ok;
-    else await runOperation(row as OperationRow<string>, cli, args);
+    try {
+      if ('run' in row) status = (await row.run(cli, ...args)) ?? exitStatus.ok;
+      else await runOperation(row as OperationRow<string>, cli, args);
+    } catch (error) {
+      if (!(error instanceof AwaitingApproval)) throw error;
+    } finally {
+      // Submitted requests are also printed if a later step has failed.
+      if (cli.approvals.submitted.length > 0) {
+        cli.print(cli.approvals.view((...words) => cli.commandLine(...words)));
+        status = exitStatus.failedCheck;
+      }
+    }
   };
   if ('start' in row) await row.start({ io, options });
   else if (options.flag('show-policy')) await showPolicy({ io, options }, run);

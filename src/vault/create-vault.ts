@@ -272,6 +272,7 @@ export function createVault<Features extends VaultFeatures>(
       barrier: () => records.barrier(),
     } satisfies WrappingDeps,
     approvals: {
+      plugins: () => plugins,
       operations: () => operations,
       namespaces,
       authenticator,
@@ -280,7 +281,9 @@ export function createVault<Features extends VaultFeatures>(
       runner,
       outlet: options.approvalOutlet ?? nobodyListens,
       detailsOf: ({ request }, payload) => {
-        const digestOf = (value: string | Uint8Array) => options.audit.hashOf(value);
+        // Each digest has its own salt, which is discarded, so equal values can't be recognised.
+        const digestOf = (value: string | Uint8Array) =>
+          options.audit.hashOf(Buffer.concat([random.bytes(32), Buffer.from(value)]));
         return hashedJson(readByApprovers(request), withSafeAddresses(payload, digestOf), digestOf);
       },
       judge: (request, nowMs) => authoriseOnBehalf(deps, request, nowMs),

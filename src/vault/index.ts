@@ -114,6 +114,7 @@ export { type NeededRule, neededRule } from './plugin/needed-rule.ts';
 export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operation.ts';
 export { NEEDS_WRITE } from './plugin/operation-run.ts';
 export { pageOfItems } from './plugin/page-of-items.ts';
+export type { PendingChange, PendingRequest } from './plugin/pending-change.ts';
 export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
 export { pluginError } from './plugin/plugin-errors.ts';
 export type { IssuedToken, ProofContext } from './plugin/proof.ts';

@@ -76,6 +76,8 @@ const NOT_TO_BE_DONE = new Set([
   'why.get',
   // It needs the response of a preview.
   'kv.promote',
+  // It needs the versions of a promotion.
+  'kv.undoPromotion',
   // No new value is being tried by only some consumers.
   'kv.takeBackRotation',
   'database.takeBackRole',

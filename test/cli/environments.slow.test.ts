@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -134,7 +134,12 @@ describe('a promotion that needs approval', { timeout: 120_000 }, () => {
   let lead: string;
   beforeAll(async () => {
     const prod = rule('data/+/prod/*', 'create read update', approvalFor('update'));
-    ana = await s.login('ana', rule('*', 'read list') + prod);
+    const locked = ['data', 'metadata']
+      .map((kind) =>
+        rule(`${kind}/locked/*`, 'create read update patch', approvalFor('create update patch')),
+      )
+      .join('');
+    ana = await s.login('ana', rule('*', 'read list') + rule('copy/*', 'update') + prod + locked);
     lead = await s.login('lea', 'path "sys/control-group/*" { capabilities = ["update"] }');
     const { data } = await s.http('GET auth/token/lookup-self', undefined, lead);
     await s.http('POST identity/group', { name: 'leads', member_entity_ids: [data['entity_id']] });
@@ -147,6 +152,43 @@ describe('a promotion that needs approval', { timeout: 120_000 }, () => {
     return { accessor, open: () => s.http('POST sys/wrapping/unwrap', undefined, token) };
   }
 
+  /** Runs a command with a reason, has its requests approved, and runs the command that it has printed. */
+  async function applied(line: string): Promise<string> {
+    const asked = await run(`${line} --reason needed`, ana);
+    expect(asked, line).toMatchObject({ status: 3, err: '' });
+    const [apply = '', accessors = ''] = /approval apply (.+)/.exec(asked.out) ?? [];
+    for (const accessor of accessors.split(' '))
+      await s.http('POST sys/control-group/authorize', { accessor }, lead);
+    const ended = await run(apply, ana);
+    expect(ended, line).toMatchObject({ status: 0, err: '' });
+    return ended.out;
+  }
+
+  it('is applied and undone with the printed commands', async () => {
+    const out = await applied(`kv promote ${await shop('undo')} --yes`);
+    expect(await stored('undo/prod/app')).toEqual(PROMOTED);
+    await applied(/kv undo-promotion .+/.exec(out)?.[0] ?? '');
+    expect(await stored('undo/prod/app')).toEqual(PROD);
+  });
+
+  it('is requested like every other write', async () => {
+    const file = join(home, 'two.json');
+    writeFileSync(file, JSON.stringify({ a: { n: '4' }, b: { n: '5' } }));
+    await put('free', { n: '6' });
+    expect((await run('kv put secret/locked/a n=1', ana)).err).toContain('--reason');
+    for (const [line, name, n] of [
+      ['kv put secret/locked/a n=1', 'a', '1'],
+      ['kv patch secret/locked/a n=2', 'a', '2'],
+      ['kv rollback secret/locked/a', 'a', '1'],
+      [`kv import secret/locked/ ${file}`, 'b', '5'],
+      ['write secret/metadata/locked/a max_versions=5', 'a', '4'],
+      ['kv copy secret/free secret/locked/c', 'c', '6'],
+    ] as const) {
+      await applied(line);
+      expect(await stored(`locked/${name}`), line).toEqual({ n });
+    }
+  });
+
   it('shows approvers the fields, and is written only after they have approved', async () => {
     const both = await shop('asked');
     const refused = await run(`kv promote ${both} --yes`, ana);
@@ -154,7 +196,7 @@ describe('a promotion that needs approval', { timeout: 120_000 }, () => {
     const { accessor, open } = await requested(both);
     await expect(open()).rejects.toThrow('needs further approval');
     const { out } = await run(`approval show -- ${accessor}`, lead);
-    expect(out).toMatch(/secret\/asked\/staging\/.*"LOG".*"change".*"NEW".*"add"/s);
+    expect(out).toMatch(/secret\/asked\/staging\/.*LOG +set.*NEW +add/s);
     expect(await stored('asked/prod/app')).toEqual(PROD);
     await s.http('POST sys/control-group/authorize', { accessor }, lead);
     await open();

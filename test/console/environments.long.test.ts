@@ -17,6 +17,13 @@ const press = (page: Page, name: string) =>
   page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 const row = (page: Page, name: string) => page.getByRole('row', { name }).waitFor();
 
+/** Saves a file for somebody who wants to look at the page. */
+async function screenshot(page: Page, name: string) {
+  const folder = process.env['SCREENSHOTS'];
+  if (folder !== undefined)
+    await page.screenshot({ path: `${folder}/approval-${name}.png`, fullPage: true });
+}
+
 describe.skipIf(chromiumPath === undefined)('environments in the console', { timeout }, () => {
   beforeAll(async () => {
     fixture = await startConsole();
@@ -94,6 +101,9 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     await press(page, 'Promote to prod');
     await row(page, 'B A A Same');
     expect(await data('race/prod')).toEqual({ A: 'hotfix', B: '1' });
+    await page.getByRole('button', { name: 'Undo promotion' }).click();
+    await press(page, 'Undo');
+    await row(page, 'B A Missing Missing');
     expect(visitor.complaints).toEqual([]);
   });
 
@@ -104,7 +114,10 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     await vault.call('token.putRole', { role: 'people', allowedEntityAliases: entityAliases });
     const person = (entityAlias: string, policy: string) =>
       vault.tokenWith(policy, { role: 'people', entityAlias });
-    const lead = await person('lea', 'path "sys/control-group/*" { capabilities = ["update"] }');
+    const lead = await person(
+      'lea',
+      `${rule('data/bank/staging/*', 'read')}path "sys/control-group/*" { capabilities = ["update", "list"] }`,
+    );
     const { entityId } = await vault.call('token.lookup', { token: lead });
     const memberEntityIds = { items: [entityId] };
     await vault.call('identity.putGroupByName', { name: 'leads', memberEntityIds });
@@ -131,16 +144,37 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     await press(page, 'Send request');
     await page.getByText('Waiting for approval').waitFor();
     expect(await data('bank/prod/app')).toEqual({ KEY: 'prod' });
-    const { requests } = await vault.call('approval.list');
-    await vault.call(
-      'approval.approve',
-      { accessor: requests[0]?.accessor ?? '' },
-      { token: lead },
-    );
-    await press(page, 'Open the response');
-    await page.getByRole('button', { name: 'Open', exact: true }).click();
-    await page.getByText('This cannot be opened again').waitFor();
+    const approver = await fixture.visitor(lead);
+    const approve = async (reason: string, change: string) => {
+      await approver.open('/ui/approvals');
+      await approver.page.getByRole('link', { name: reason }).click();
+      await approver.page.getByRole('button', { name: 'Show values' }).click();
+      await row(approver.page, change);
+      await screenshot(approver.page, reason);
+      expect(await approver.faults()).toEqual([]);
+      await approver.page.getByRole('button', { name: 'Approve', exact: true }).click();
+      await page.getByText('The request was approved').waitFor();
+    };
+    await approve('Release', 'KEY Set Hidden "staging"');
+    await screenshot(page, 'approved');
+    await press(page, 'Apply');
+    await page.getByRole('button', { name: 'Undo promotion' }).waitFor();
+    await screenshot(page, 'applied');
     expect(await data('bank/prod/app')).toEqual({ KEY: 'staging' });
-    expect(visitor.complaints).toEqual([]);
+
+    await page.getByRole('button', { name: 'Undo promotion' }).click();
+    await press(page, 'Undo');
+    await press(page, 'Request approval');
+    await page.getByLabel('Reason').fill('Regression');
+    await press(page, 'Send request');
+    await page.getByRole('link', { name: 'the page of the request' }).click();
+    await page.reload();
+    await approve('Regression', 'Restore version 1');
+    await row(page, 'KEY Change');
+    await screenshot(page, 'undo');
+    await page.getByRole('button', { name: 'Apply' }).click();
+    await page.getByText('The change was applied').waitFor();
+    expect(await data('bank/prod/app')).toEqual({ KEY: 'prod' });
+    expect([...visitor.complaints, ...approver.complaints]).toEqual([]);
   });
 });

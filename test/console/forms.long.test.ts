@@ -83,9 +83,11 @@ async function haveApproved({ page }: Visitor, approver: Visitor, reason: string
   await approver.open('/ui/approvals');
   await approver.page.getByRole('link', { name: reason }).click();
   await approver.page.getByRole('button', { name: 'Approve', exact: true }).click();
-  const isEditing = page.url().includes('/ui/edit/');
+  if (page.url().includes('/ui/edit/')) {
+    await page.getByRole('button', { name: 'Apply' }).click();
+    return await page.getByText('The change was applied').first().waitFor();
+  }
   await page.getByRole('button', { name: 'Open the response' }).click();
-  if (isEditing) await page.getByRole('button', { name: 'Leave without saving' }).click();
   await page.getByRole('button', { name: 'Open', exact: true }).click();
   await page.getByText('This cannot be opened again').waitFor();
 }

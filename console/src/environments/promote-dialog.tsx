@@ -12,6 +12,7 @@ import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { FieldName } from './comparison-table.tsx';
 import { environmentName } from './environment-name.ts';
+import type { Promotion } from './undo-promotion.tsx';
 
 type Preview = ResponseFields<'kv.previewPromotion'>;
 type Secret = Preview['secrets'][number];
@@ -31,7 +32,7 @@ export function PromoteDialog(props: {
   /** The environments, in the order in which a change passes through them. */
   readonly paths: readonly string[];
   readonly onClose: () => void;
-  readonly onDone: () => void;
+  readonly onDone: (promotion: Promotion) => void;
 }) {
   const { folder, paths, onClose, onDone } = props;
   const [from, setFrom] = useState(paths.at(-2) ?? '');
@@ -69,7 +70,7 @@ function Changes(props: {
   readonly between: { readonly from: string; readonly to: string; readonly prune: boolean };
   readonly target: string;
   readonly onClose: () => void;
-  readonly onDone: () => void;
+  readonly onDone: (promotion: Promotion) => void;
 }) {
   const { between, target, onClose, onDone } = props;
   const [loaded, again] = useResponse(() => call('kv.previewPromotion', between), []);
@@ -88,16 +89,15 @@ function Changes(props: {
       const fields = secret.fields.filter((field) => selection.isSelected({ ...field, secret }));
       return fields.length === 0 ? [] : [{ ...secret, fields }];
     });
+    const request = { mount, path: inside.join('/'), from: between.from, secrets };
     // After a refusal, the dialog shows what would change now.
-    await call('kv.promote', { mount, path: inside.join('/'), from: between.from, secrets }).catch(
-      (error: unknown) => {
-        again();
-        throw error;
-      },
-    );
+    const { promotedAtMs } = await call('kv.promote', request).catch((error: unknown) => {
+      again();
+      throw error;
+    });
     showToast(`Promoted to ${target}`);
     onClose();
-    onDone();
+    onDone({ ...request, promotedAtMs });
   };
   const obstacles = [
     ...preview.unlisted.map((path) => `${path}: you may not list it`),

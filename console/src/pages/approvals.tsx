@@ -8,6 +8,10 @@ import type { PageProps } from '../components/page-props.ts';
 import type { CallError } from '../components/post.ts';
 import { useLiveResponse } from '../components/use-live-response.ts';
 import { exactly } from '../components/when.tsx';
+import { type Promotion, UndoPromotion } from '../environments/undo-promotion.tsx';
+import { Apply, isChange } from '../requests/apply.tsx';
+import { Changes } from '../requests/changes.tsx';
+import { useMe } from '../requests/request.tsx';
 import { RequestLists } from '../requests/request-lists.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 
@@ -39,8 +43,24 @@ function All() {
   );
 }
 
-function sentenceOf({ asked, capability, path }: Approval): string {
-  return `${asked?.name || 'Somebody'} wants to ${capability} ${path}`;
+/** The verbs for operations that their capability doesn't describe. */
+const VERBS: Readonly<Record<string, string>> = {
+  'kv.promote': 'promote to',
+  'kv.undoPromotion': 'undo a promotion to',
+  'kv.rollback': 'roll back',
+  'kv.copy': 'copy',
+  'kv.move': 'move',
+  'kv1.copy': 'copy',
+  'kv1.move': 'move',
+};
+
+/** Whether the table of changes says it all, so that the exact request can be folded away. */
+function hasTable({ operation }: Approval): boolean {
+  return operation in VERBS || /^kv1?\.(?:put|patch)$/.test(operation);
+}
+
+function sentenceOf({ asked, operation, capability, path }: Approval): string {
+  return `${asked?.name || 'Somebody'} wants to ${VERBS[operation] ?? capability} ${path}`;
 }
 
 /** Shown to users who may not list the requests. They can still open one whose reference they have. */
@@ -71,6 +91,7 @@ function One({ accessor }: { readonly accessor: string }) {
       type="approval"
       about={() => ({ accessor })}
       sentenceOf={sentenceOf}
+      use={(request) => isChange(request.operation) && <Change request={request} />}
       facts={(request) => (
         <>
           <dt>Required approvals</dt>
@@ -83,7 +104,10 @@ function One({ accessor }: { readonly accessor: string }) {
           )}
           <dt>Exact request</dt>
           <dd>
-            {request.operation} <Details json={request.details} />
+            <details open={!hasTable(request)}>
+              <summary>{request.operation}</summary>
+              <Details json={request.details} />
+            </details>
           </dd>
           {request.usedAtMs === 0 && (
             <>
@@ -94,6 +118,28 @@ function One({ accessor }: { readonly accessor: string }) {
         </>
       )}
     />
+  );
+}
+
+/** The table of a change to secrets, and the buttons that apply and undo it. */
+function Change({ request }: { readonly request: Approval }) {
+  const { accessor, state, operation, details, appliedAtMs, asked } = request;
+  const isMine = useMe() === asked?.entityId;
+  const promotion: Promotion | undefined =
+    operation === 'kv.promote' && appliedAtMs > 0
+      ? { ...JSON.parse(details), promotedAtMs: appliedAtMs }
+      : undefined;
+  return (
+    <>
+      {(state === 'waiting' || state === 'approved') && <Changes accessor={accessor} />}
+      {isMine && <Apply accessor={accessor} state={state} />}
+      {/* The details of a very large request have a digest instead of the list. */}
+      {promotion !== undefined && Array.isArray(promotion.secrets) && (
+        <div class="answers">
+          <UndoPromotion promotion={promotion} />
+        </div>
+      )}
+    </>
   );
 }
 

@@ -10,6 +10,7 @@ import { SameAction } from '../components/same-action.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { ComparisonTable } from '../environments/comparison-table.tsx';
 import { PromoteDialog } from '../environments/promote-dialog.tsx';
+import { type Promotion, UndoPromotion } from '../environments/undo-promotion.tsx';
 
 /** Compares the environments in a folder, or those that `?only=staging/,prod/` names. No value reaches the browser. */
 export function ComparePage({ path, query }: PageProps) {
@@ -24,10 +25,16 @@ function Comparison({ folder, only }: { readonly folder: string; readonly only: 
   const [loaded, again] = useResponse(() => call('kv.diff', { paths }), []);
   const [hidesSame, setHidesSame] = useState(false);
   const [isPromoting, setPromoting] = useState(false);
+  const [promotion, setPromotion] = useState<Promotion | undefined>();
+  const onWritten = (last?: Promotion) => {
+    setPromotion(last);
+    again();
+  };
   const compared = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title="Compare environments" within={folder}>
+        {promotion !== undefined && <UndoPromotion promotion={promotion} onDone={onWritten} />}
         {compared !== undefined && (
           <button type="button" class="strong" onClick={() => setPromoting(true)}>
             Promote
@@ -78,7 +85,7 @@ function Comparison({ folder, only }: { readonly folder: string; readonly only: 
           folder={folder}
           paths={compared.paths}
           onClose={() => setPromoting(false)}
-          onDone={again}
+          onDone={onWritten}
         />
       )}
     </>

@@ -11,6 +11,7 @@ import { useStore } from '../components/store.ts';
 import { useLiveResponse } from '../components/use-live-response.ts';
 import { useResponse } from '../components/use-response.ts';
 import { lengthOf } from '../components/when.tsx';
+import { Apply, isChange } from './apply.tsx';
 import { rememberKey } from './keys.ts';
 
 interface ApprovalRequest {
@@ -28,7 +29,8 @@ export function ApprovalDialogs() {
   const close = () => wantedApproval.set(undefined);
   if (wanted === undefined) return null;
   // If the dialog was closed too early, it shows the request's key again.
-  if (created?.of === wanted) return <Keys approval={created.approval} onClose={close} />;
+  if (created?.of === wanted)
+    return <Keys approval={created.approval} operation={wanted.operation} onClose={close} />;
   return (
     <FormDialog
       title="Request approval"
@@ -60,24 +62,36 @@ const FOLLOW = 'sys/control-group/request';
 
 function Keys({
   approval,
+  operation,
   onClose,
 }: {
+  readonly operation: string;
   readonly approval: ApprovalRequest;
   readonly onClose: () => void;
 }) {
   const { token, accessor, ttlMs } = approval;
   const link = new URL(addressOf('approvals', accessor), location.href).href;
   const [rights] = useResponse(() => capabilitiesAt([FOLLOW]), []);
+  const mayFollow = rights.kind === 'here' && may(rights.value, FOLLOW, 'update');
   return (
     <Dialog title="Approval requested" onClose={onClose}>
-      {rights.kind === 'here' && may(rights.value, FOLLOW, 'update') && (
-        <Progress approval={approval} />
+      {mayFollow && <Progress approval={approval} />}
+      {mayFollow && isChange(operation) ? (
+        <p>
+          Send the link to the approvers. You can also apply the change later on{' '}
+          <a href={addressOf('approvals', accessor)}>the page of the request</a>, within{' '}
+          {lengthOf(ttlMs)}, if you stay logged in.
+        </p>
+      ) : (
+        <p>
+          Send the link to the approvers. If you leave this page, save the key. After approval, it
+          opens the response on <a href={addressOf('open')}>this page</a>: once, within{' '}
+          {lengthOf(ttlMs)}.
+        </p>
       )}
-      <p>
-        Send the link to the approvers. If you leave this page, save the key. After approval, it
-        opens the response on <a href={addressOf('open')}>this page</a>: once, within{' '}
-        {lengthOf(ttlMs)}.
-      </p>
+      {rights.kind === 'here' && !mayFollow && isChange(operation) && (
+        <Apply accessor={accessor} state="unknown" />
+      )}
       <footer>
         <button type="button" onClick={() => void copySecret('The key', Promise.resolve(token))}>
           Copy key
@@ -101,6 +115,8 @@ function Progress({ approval: { token, accessor } }: { readonly approval: Approv
   if (state === 'waiting')
     return <Notice kind="fact">Waiting for approval. This page updates automatically.</Notice>;
   if (state === 'refused') return <Notice kind="warning">The request was refused.</Notice>;
+  if (request.kind !== 'failed' && isChange(request.value?.operation ?? ''))
+    return <Apply accessor={accessor} state={state ?? ''} />;
   if (state !== 'approved') return null;
   return (
     <Notice kind="done">

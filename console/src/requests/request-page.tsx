@@ -19,7 +19,7 @@ export function RequestPage<One extends Request>(props: {
   readonly sentenceOf: (request: One) => string;
   /** Rows for the list of facts. */
   readonly facts: (request: One) => ComponentChildren;
-  /** Renders the part that only the requester sees, with which they use the approval. */
+  /** Renders the part below the facts, with which the requester uses the approval. */
   readonly use?: (request: One) => ComponentChildren;
 }) {
   const { title, all, type, about, sentenceOf, facts, use } = props;

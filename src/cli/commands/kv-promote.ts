@@ -6,7 +6,7 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { folderPath } from '../input/secret-path.ts';
-import { renderKeyValues, renderTable, safeForTerminal } from '../output/table.ts';
+import { renderTable, safeForTerminal } from '../output/table.ts';
 
 type Planned = messages.KvPromotedSecret;
 
@@ -22,9 +22,19 @@ export const kvPromoteCommand: CommandTable = {
       '--prune': 'also remove the fields that only the target has',
       '--dry-run': 'only show what would change',
       '--yes': "don't ask for confirmation",
-      '--reason <text>': 'request approval with this reason, if a policy requires it',
     },
     run: promote,
+  },
+  'kv undo-promotion': {
+    about: 'undo a whole promotion; "kv promote" prints this command',
+    args: {
+      '<to>': 'the target of the promotion',
+      '<versions...>': 'the versions that it wrote: NAME:VERSION in a folder, or VERSION',
+    },
+    flags: { '--at <time>': 'only if they were written at this time' },
+    operation: 'kv.undoPromotion',
+    request: undoRequest,
+    done: (to) => `Undone: the promotion to ${safeForTerminal(to)}`,
   },
 };
 
@@ -64,11 +74,55 @@ async function promote(cli: Cli, from: string, to: string): Promise<number> {
       return exitStatus.local;
     }
   }
-  const outcome = await send(cli, to, { ...folderPath(to, undefined), from, secrets }).catch(
-    explainSize,
+  if (!isAsked && cli.format === 'table') io.out(table);
+  cli.approvals.document = { secrets: planned, promoted: [] };
+  const request = { ...folderPath(to, undefined), from, secrets };
+  const response = await cli.call('kv.promote', request).catch(explainSize);
+  const { text, ...outcome } = promotionOutcome(cli, request, response);
+  finish(text, outcome);
+  return exitStatus.ok;
+}
+
+/** The versions that a promotion has written, and the command that undoes it. */
+export function promotionOutcome(
+  cli: Cli,
+  {
+    mount,
+    path,
+    secrets,
+  }: { readonly mount: string; readonly path: string; readonly secrets: readonly Planned[] },
+  { promotedAtMs }: Pick<ResponseOf<'kv.promote'>, 'promotedAtMs'>,
+) {
+  const to = `${mount}/${path}`;
+  const promoted = secrets.map(({ name, toVersion }) => ({
+    path: name === '' ? to : to.replace(/\/?$/, '/') + name,
+    version: toVersion + 1,
+  }));
+  const versions = secrets.map(({ name, toVersion }) => `${name && `${name}:`}${toVersion + 1}`);
+  // Nodes of older releases report no time.
+  const flags = promotedAtMs > 0 ? ['--at', new Date(promotedAtMs).toISOString()] : [];
+  if (versions.some((word) => word.startsWith('-'))) flags.push('--');
+  const undo = cli.commandLine('kv', 'undo-promotion', ...flags, to, ...versions);
+  const lines = promoted.map(
+    (one) => `Promoted: ${safeForTerminal(one.path)} is now version ${one.version}\n`,
   );
-  finish((isAsked ? '' : table) + outcomeText(outcome), outcome);
-  return 'approval' in outcome ? exitStatus.failedCheck : exitStatus.ok;
+  return { promoted, undo, text: `${lines.join('')}To undo it: ${undo}\n` };
+}
+
+function undoRequest(cli: Cli, to: string, ...versions: string[]): RequestOf<'kv.undoPromotion'> {
+  const at = cli.options.text('at');
+  const promotedAtMs = at === undefined ? 0 : Date.parse(at);
+  if (!(promotedAtMs >= 0))
+    throw usageError('Invalid --at: use the time that "kv promote" printed');
+  const secrets = versions.map((word) => {
+    const [, name = '', version] = /^(?:(.+):)?([1-9]\d{0,8})$/s.exec(word) ?? [];
+    if (version === undefined)
+      throw usageError(
+        `Invalid version ${JSON.stringify(word)}: write NAME:VERSION, such as app:2`,
+      );
+    return { name, version: Number(version) };
+  });
+  return { ...folderPath(to, undefined), secrets, promotedAtMs };
 }
 
 /** Refuses to promote a part of a folder, because the target would look up to date although it isn't. */
@@ -116,31 +170,6 @@ function tableOf(to: string, secrets: readonly Planned[]): string {
   );
 }
 
-/** Promotes, or submits the same request for approval. */
-async function send(
-  cli: Cli,
-  to: string,
-  request: RequestOf<'kv.promote'> & { readonly secrets: readonly Planned[] },
-) {
-  try {
-    await cli.call('kv.promote', request);
-    const written = ({ name, toVersion }: Planned) => ({ path: to + name, version: toVersion + 1 });
-    return { promoted: request.secrets.map(written) };
-  } catch (error) {
-    if (!hasCode(error, 'auth.approval-needed')) throw error;
-    const reason = cli.options.text('reason');
-    if (reason === undefined) {
-      throw new StrongroomError(error.code, 'Nothing was promoted: others must approve it first', {
-        details: { next: 'request approval: run the same command with --reason "..."' },
-        cause: error,
-      });
-    }
-    const submitted = { operation: 'kv.promote', request: JSON.stringify(request), reason };
-    const { token, accessor, ttlMs } = await cli.call('approval.ask', submitted);
-    return { approval: { token, accessor, ttl: Math.round(ttlMs / 1000) } };
-  }
-}
-
 /** A promotion, its transaction and its request for approval each have a limit, and the same thing helps for all. */
 function explainSize(error: unknown): never {
   if (
@@ -152,12 +181,4 @@ function explainSize(error: unknown): never {
     `Too much to promote at once; promote smaller folders, or fewer fields with --field. ${error.message}`,
     { cause: error },
   );
-}
-
-function outcomeText(outcome: Awaited<ReturnType<typeof send>>): string {
-  if (outcome.approval !== undefined)
-    return `${renderKeyValues(outcome.approval)}\nWaiting for approval. Then promote with the token: strongroom approval open\n`;
-  return outcome.promoted
-    .map(({ path, version }) => `Promoted: ${safeForTerminal(path)} is now version ${version}\n`)
-    .join('');
 }

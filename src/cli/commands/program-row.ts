@@ -12,6 +12,7 @@ export const programRow: StrongroomRow = {
     '--region <region>': 'prefer nodes of this region (STRONGROOM_REGION)',
     '--timeout <duration>': 'timeout of each request (STRONGROOM_TIMEOUT; 30s)',
     '--insecure-plaintext': 'disable TLS; for development only',
+    '--reason <text>': 'request approval for a write, if a policy requires it',
     '--show-policy': 'print the policy that the command needs, and do nothing else',
     '--format <format>': flag.text('STRONGROOM_FORMAT', { choices: everyFormat }),
   },

@@ -4,8 +4,7 @@ import { type StrongroomError, shellWord } from '../../lib/index.ts';
 export const hints: Readonly<Record<string, string>> = {
   'auth.permission-denied':
     'set STRONGROOM_TOKEN or run "strongroom login -"; see what a token may do with "strongroom token capabilities PATH"',
-  'auth.approval-needed':
-    'request approval and give a reason: "strongroom approval ask PATH REASON", with the path as in policies',
+  'auth.approval-needed': 'request approval: run the same command with --reason "..."',
   'auth.bad-token': 'the token is unknown, expired or revoked; log in again, or create a new one',
   'cli.file-unreadable': 'check that the file exists and that you may read it',
   'cli.file-unwritable': 'choose a folder where you may write and that has free space',
@@ -82,6 +81,8 @@ export function hintFor(error: StrongroomError): string | undefined {
     'auth.approval-needed',
     'cli.usage',
     'config.invalid',
+    'kv.changed-since-preview',
+    'kv.promotion-blocked',
     'sandbox.unavailable',
   ].includes(error.code);
   if (isSelfExplaining && typeof nextStep === 'string') return nextStep;

@@ -11,15 +11,25 @@ import { resolveTarget } from './target.ts';
 
 /** Sends a request of the HTTP API. @returns undefined for a response without a body. @throws StrongroomError */
 export async function sendPathRequest<Data = Payload>(
-  { io, options }: Cli,
+  { io, options, approvals }: Cli,
   request: PathRequest,
 ): Promise<http.Envelope<Data> | undefined> {
   const path = trimSlashes(request.path).replace(/^v1\//, '');
   if (path === '') throw usageError('Cannot request an empty path');
   const wrapTtlMs = options.number('wrap-ttl');
   const wrapping = wrapTtlMs === undefined ? {} : { wrapTtlMs };
-  const text = await io.request(resolveTarget(io, options), { ...wrapping, ...request, path });
-  return text === '' ? undefined : (parseExactly(text) as http.Envelope<Data>);
+  const reason = options.text('reason');
+  const sent = { ...wrapping, ...(reason === undefined ? {} : { reason }), ...request, path };
+  const text = await io.request(resolveTarget(io, options), sent);
+  if (text === '') return undefined;
+  const response = parseExactly(text) as http.Envelope<Data>;
+  // Over HTTP, the vault submits the request itself, and responds with a wrapping token that nobody has requested.
+  const isWrite = request.method !== 'GET' && request.method !== 'LIST';
+  const expectsToken = sent.wrapTtlMs !== undefined || path.includes('sys/wrapping/');
+  if (reason === undefined || !isWrite || expectsToken || response.wrap_info == null)
+    return response;
+  const { token, accessor, ttl } = response.wrap_info;
+  throw approvals.add({ token, accessor, ttl });
 }
 
 /** Prints an HTTP response, or only the field that `--field` names, and its warnings. */

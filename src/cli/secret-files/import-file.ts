@@ -12,6 +12,7 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { fromFile, readImportedFile } from '../input/secret-file.ts';
 import { safeForTerminal } from '../output/table.ts';
+import { AwaitingApproval } from '../requests/approval-requests.ts';
 import { StoredSecrets } from './stored-secrets.ts';
 
 interface Planned extends ImportPlan {
@@ -45,8 +46,8 @@ export async function importFile(cli: Cli, typed: string, file: string): Promise
   const isForPeople = cli.format === 'table';
   if (isForPeople) io.out(plans.map(previewOf).join(''));
   const written = new Map<Planned, number>();
-  const report = (sentence: string) =>
-    cli.printDone(sentence, { secrets: plans.map((plan) => outcomeOf(plan, written.get(plan))) });
+  const document = () => ({ secrets: plans.map((plan) => outcomeOf(plan, written.get(plan))) });
+  const report = (sentence: string) => cli.printDone(sentence, document());
   if (pending.length === 0) report('Nothing changes, so no version was written.');
   else if (options.flag('dry-run')) report('Nothing was written, because of --dry-run.');
   else if (isForPeople && !(await isAgreed(cli, pending))) {
@@ -54,9 +55,14 @@ export async function importFile(cli: Cli, typed: string, file: string): Promise
     return exitStatus.local;
   } else {
     try {
-      await inBatches(pending, async (plan) => written.set(plan, await write(target, plan)));
+      await inBatches(pending, async (plan) => {
+        const version = await write(target, plan);
+        if (version !== undefined) written.set(plan, version);
+      });
     } finally {
-      if (written.size > 0) report(writtenText(target, written, pending.length));
+      const waiting = cli.approvals.submitted.length;
+      if (waiting > 0 && !isForPeople) cli.approvals.document = document();
+      else if (written.size > 0) report(writtenText(target, written, pending.length - waiting));
     }
   }
   return exitStatus.ok;
@@ -69,13 +75,15 @@ async function rehearse(cli: Cli, typed: string): Promise<number> {
   return target.write(path, '{}', await target.read(path));
 }
 
+/** @returns the new version; undefined if the write waits for approval. */
 async function write(
   target: StoredSecrets,
   { path, name, json = '{}', before }: Planned,
-): Promise<number> {
+): Promise<number | undefined> {
   try {
     return await target.write(path, json, before);
   } catch (error) {
+    if (error instanceof AwaitingApproval) return undefined;
     throw hasCode(error, 'kv.check-and-set-mismatch') ? changedMeanwhile(name) : error;
   }
 }

@@ -14,6 +14,10 @@ export function withImpliedRights(request: RehearsedRequest): readonly Needed[] 
   const { operation, payload } = request;
   if (operation === 'inventory.list') return ofSecretsBelow(payload.below ?? '');
   if (operation === 'kv.diff') return (payload.paths ?? []).flatMap(toCompare);
+  if (operation === 'kv.undoPromotion') {
+    const target = everySecretAt(`${payload.mount}/${payload.path}`);
+    return ['kv.rollback', 'kv.delete'].map((name) => ({ operation: name, payload: target }));
+  }
   if (operation === 'kv.previewPromotion') {
     const target = everySecretAt(payload.to ?? '');
     const writes = ['kv.get', 'kv.put'].map((name) => ({ operation: name, payload: target }));

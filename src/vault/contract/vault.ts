@@ -67,6 +67,8 @@ export interface VaultRequest {
 
 /** The request of a person that runs after others have approved it. */
 export interface ApprovedRun {
+  /** The revision at which approval was requested. */
+  readonly revision?: number | undefined;
   /** The person who made the request. @throws StrongroomError if their token has ended */
   readonly caller: () => Caller;
   /** Whether the required people have approved the request. */

@@ -55,6 +55,8 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
   readonly caller: Caller;
   /** The way to secrets other than the one at the request's own path. */
   readonly secrets: SecretGuard;
+  /** For an approved request: the revision at which it was submitted. Approvers may not have seen later data. */
+  readonly approvedRevision?: number | undefined;
   /** How long the response will stay wrapped. Needed to check the caller's policies. */
   readonly wrapMs: number | undefined;
   readonly remoteAddress: string;
@@ -90,6 +92,7 @@ export interface DelegatedRequest {
 
 /** The context of operations with several transactions. They run on the leader. */
 export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, 'storage'> {
+  readonly correlationId: string;
   /**
    * Runs one transaction, again if there is a conflict, and returns its revision. After a transaction with `answer`,
    * a retry of the request gets that answer and doesn't run again.

@@ -3,6 +3,7 @@ import type { ErrorTraits } from '../../lib/index.ts';
 import type { ManagedKeys } from '../records/managed-keys.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { ReadContext } from './contexts.ts';
 import type { Operation } from './define-operation.ts';
 import type { DutyContext, EndedContext } from './duty-context.ts';
 import type { ExternalCatalogue } from './external-catalogue.ts';
@@ -10,6 +11,7 @@ import type { Importer } from './importer.ts';
 import type { InForce } from './in-force.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
+import type { PendingChange, PendingRequest } from './pending-change.ts';
 import type { Recognised } from './recognised.ts';
 import type { Searching } from './searching.ts';
 import type { Synced } from './synced.ts';
@@ -157,6 +159,8 @@ export interface Plugin {
   readonly catalogue?: ExternalCatalogue;
   readonly about: string;
   readonly operations: readonly Operation[];
+  /** Lists what a request would change, as far as the caller may know. It yields nothing for unknown operations. */
+  readonly changesOf?: (c: ReadContext, request: PendingRequest) => AsyncIterable<PendingChange>;
   /** The plug-in's own error codes, each of which begins with its type. */
   readonly errors?: Readonly<Record<string, ErrorTraits>>;
   /** All kinds of records that the plug-in stores. They are deleted with the mount. */

@@ -48,6 +48,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     return new RequestGuard(this.#deps.operations, this.#authorised);
   }
 
+  get approvedRevision(): number | undefined {
+    return this.#allowed.request.approved?.revision;
+  }
+
   get consumer(): string {
     const { request, caller } = this.#allowed;
     return request.consumer ?? (caller === undefined ? '' : knownName(caller));

@@ -241,6 +241,7 @@ export class WriteRunner {
       this.#reauthorise({ ...resolved, operation: { ...operation, ...known } }, storage);
     };
     const context = Object.assign(new HandlerContext(this.#deps, resolved, undefined), {
+      correlationId: request.correlationId,
       transact,
       delegate,
       requireAllowed,

@@ -25,6 +25,8 @@ export class MountStorage implements StorageTransaction {
   read: StorageTransaction['read'] = (area, path, decode) =>
     this.#storage.read(this.#own(area), path, decode);
   has: StorageTransaction['has'] = (area, path) => this.#storage.has(this.#own(area), path);
+  revisionOf: StorageTransaction['revisionOf'] = (area, path) =>
+    this.#storage.revisionOf(this.#own(area), path);
   isKnownEmpty: StorageTransaction['isKnownEmpty'] = (area, folder) =>
     this.#storage.isKnownEmpty(this.#own(area), folder);
   list: StorageTransaction['list'] = (area, folder, page) =>

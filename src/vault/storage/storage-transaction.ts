@@ -98,6 +98,10 @@ class SealedTransaction implements OpenTransaction {
     return this.#read(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
+  revisionOf(area: RecordArea, path: readonly string[]): number {
+    return this.#remember(this.#barrier.sealLocation(locationIn(area, path)))?.revision ?? 0;
+  }
+
   get isDiskSlow(): boolean {
     return this.#view.isDiskSlow;
   }

@@ -85,6 +85,8 @@ export interface StorageView extends Disposable {
  * it is refused and runs again. Reads include the transaction's own writes.
  */
 export interface StorageTransaction extends StorageView {
+  /** The revision that last wrote a record, before this transaction; 0 if there is no such record. */
+  revisionOf(area: RecordArea, path: readonly string[]): number;
   put(
     area: RecordArea,
     path: readonly string[],

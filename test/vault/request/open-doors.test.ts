@@ -37,7 +37,7 @@ const LOGINS = `
   jwt.authUrl jwt.callback jwt.login oidc.authUrl oidc.callback oidc.login pluginauth.login`;
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
-  approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
+  approval.apply approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
   export.begin export.withdrawConsent
   drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
   namespace.listReachable namespace.reachableMounts plugin.help pluginauth.help search.browse search.find search.findFields`;

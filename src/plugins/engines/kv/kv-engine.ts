@@ -7,6 +7,7 @@ import { purgeSecret, replacingDamaged } from './damaged-secret.ts';
 import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
 import { promote } from './environments/promote.ts';
+import { undoPromotion } from './environments/undo-promotion.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { kvImporters } from './import/snapshot-importers.ts';
@@ -33,6 +34,7 @@ import { putMetadata } from './operations/put-metadata.ts';
 import { rollback } from './operations/rollback.ts';
 import { scan } from './operations/scan.ts';
 import { undelete } from './operations/undelete.ts';
+import { pendingChanges } from './pending-changes.ts';
 import { recognisedVersions, secretsInForce } from './recognised-values.ts';
 import { Hooks, noHooks } from './rotation/hooks.ts';
 import { orderedSecrets } from './rotation/ordered-secrets.ts';
@@ -84,6 +86,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     type: 'kv',
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
     importers: kvImporters,
+    changesOf: pendingChanges,
     operations: [
       replacingDamaged(order, put(prepareLinks)),
       namingFolders(names, patch(prepareLinks)),
@@ -106,6 +109,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       diff,
       previewPromotion,
       promote,
+      undoPromotion,
       importOperation,
       ...linkOperations(prepareLinks),
       ...rotationOperations(rotating),

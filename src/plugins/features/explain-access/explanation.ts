@@ -33,7 +33,7 @@ export function remedyOf({ operation, path, question, objection }: StoredRefusal
     case 'approval':
       return operation.endsWith('.get')
         ? `Ask others to approve it: strongroom approval ask ${shellWord(path)} "what it is needed for"`
-        : 'Ask others to approve it: send the denied request over HTTP with the header X-Strongroom-Reason';
+        : 'Ask others to approve it: repeat the command with --reason, or the request over HTTP with the header X-Strongroom-Reason';
     default:
       return '';
   }

@@ -5,6 +5,7 @@ import type { IdentitySource } from '../../identity/identity-source.ts';
 import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
+import type { Plugin } from '../../plugin/plugin.ts';
 import type { RefusedQuestion } from '../../policy/refused-question.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
@@ -21,7 +22,11 @@ export interface RequestOnBehalf {
   readonly approved: ApprovedRun;
 }
 
+/** The call that runs an approved request. */
+export type Opener = Pick<CallContext, 'signal' | 'nowMs' | 'correlationId' | 'remoteAddress'>;
+
 export interface ApprovalDeps {
+  readonly plugins: () => readonly Plugin[];
   readonly operations: () => ReadonlyMap<string, Operation>;
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
@@ -29,12 +34,12 @@ export interface ApprovalDeps {
   readonly storage: StorageAccess;
   readonly runner: Pick<TransactionRunner, 'run'>;
   readonly outlet: StepListener;
-  /** The request's fields as JSON for its approvers, with a keyed hash in place of each secret. */
+  /** The request's fields as JSON for its approvers, with a salted hash in place of each secret. */
   readonly detailsOf: (operation: Operation, payload: Payload) => string;
   /** Returns why policies reject the request, or undefined if they allow it. @throws StrongroomError */
   readonly judge: (request: RequestOnBehalf, nowMs: number) => RefusedQuestion | undefined;
   /** Runs and audits an approved request like any other. @throws StrongroomError */
-  readonly run: (request: RequestOnBehalf, by: CallContext) => Promise<Payload>;
+  readonly run: (request: RequestOnBehalf, by: Opener) => Promise<Payload>;
 }
 
 /** Finds people in the namespace whose policy requires the approvals. */

@@ -40,7 +40,7 @@ const requestFields = {
     type: 'string',
     isJson: true,
     sensitive: true,
-    about: 'The fields of the request as JSON; secrets are hashed as in the audit log',
+    about: 'The fields of the request as JSON; each secret is replaced by a salted hash',
   },
   reason,
   asked: { type: { message: participant }, about: 'Who made the request' },
@@ -48,6 +48,7 @@ const requestFields = {
   approved: { type: { list: { message: participant } }, about: 'Who has approved it' },
   endsAtMs: { type: 'uint64', about: 'Until when it can be approved and used' },
   usedAtMs: { type: 'uint64', about: 'When the response was unwrapped; 0: not yet' },
+  appliedAtMs: { type: 'uint64', about: 'For a promotion that succeeded: its time; otherwise 0' },
   reviewed: { type: { message: participant }, about: 'Who reviewed it' },
   note: { type: 'string', about: 'The text of the review' },
 } as const satisfies MessageSpec;
@@ -88,4 +89,39 @@ export const listResponse = {
     about: 'The requests without their details, which may be long',
   },
   more: moreField,
+} as const satisfies MessageSpec;
+
+const change = message('ApprovalChange', {
+  path: { ...path, about: 'The secret or folder, with its mount' },
+  field: { type: 'string', sensitive: true, about: 'The name of the field; "": the whole secret' },
+  action: {
+    type: 'string',
+    sensitive: true,
+    about:
+      '"add", "change", "remove", "set" (the caller may not compare the values), or another text for people',
+  },
+  before: { type: 'string', sensitive: true, about: 'The present value as JSON; "": not shown' },
+  after: { type: 'string', sensitive: true, about: 'The new value as JSON; "": not shown' },
+});
+
+export const changesRequest = {
+  accessor,
+  values: { type: 'bool', about: 'Include the values that the caller may read' },
+} as const satisfies MessageSpec;
+export const changesResponse = {
+  revision,
+  // The guard records each secret, and hashing every row would block the node.
+  changes: {
+    type: { list: { message: change } },
+    unaudited: true,
+    about: 'Empty unless the request is a write to a KV engine that can still run',
+  },
+  truncated: { type: 'bool', about: 'There are more changes than fit into a response' },
+} as const satisfies MessageSpec;
+
+export const applyResponse = {
+  revision,
+  operation,
+  request: askRequest.request,
+  body: { type: 'string', sensitive: true, about: 'JSON with the response message as `data`' },
 } as const satisfies MessageSpec;

@@ -2,6 +2,7 @@ import { pageOf } from '../../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
+import { applyOperation } from './apply-operation.ts';
 import { configOperations } from './approval-config.ts';
 import { type ApprovalDeps, finderIn } from './approval-deps.ts';
 import { noteStep, notifier } from './approval-events.ts';
@@ -16,6 +17,7 @@ import {
 } from './approval-request.ts';
 import { approvalSteps } from './approval-steps.ts';
 import { askOperation } from './ask-operation.ts';
+import { changesOperation } from './changes-operation.ts';
 import { describeRequest, requireApprovalRequest } from './describe-request.ts';
 
 /** The most requests in one list, because each result may be as large as the request that needs approval. */
@@ -29,7 +31,15 @@ export function approvalPlugin(deps: ApprovalDeps): Plugin {
     kind: 'system',
     type: 'approval',
     about: 'Requests that need the approval of others.',
-    operations: [askOperation(deps), get(deps), list(deps), ...steps(deps), ...configOperations()],
+    operations: [
+      askOperation(deps),
+      get(deps),
+      changesOperation(deps),
+      applyOperation(deps),
+      list(deps),
+      ...steps(deps),
+      ...configOperations(),
+    ],
     errors: {
       'approval.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'approval.not-possible': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

@@ -33,6 +33,10 @@ export interface ApprovalRequest extends ApprovableRequest {
   /** The required approvals, copied from the policy when the request was made. */
   readonly factors: readonly Factor[];
   readonly endsAtMs: number;
+  /** The revision at which it was submitted; absent in older records. */
+  readonly revision?: number;
+  /** For a promotion that succeeded: its time, with which it can be undone. */
+  readonly appliedAtMs?: number;
 }
 
 /** Finds a person's current identity. Returns undefined if it is disabled or deleted. */

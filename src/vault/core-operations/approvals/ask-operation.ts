@@ -1,7 +1,10 @@
-import { hex, invalidRequest } from '../../../lib/index.ts';
+import { hex, invalidRequest, type Payload } from '../../../lib/index.ts';
+import type { WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { checkMessage } from '../../plugin/message.ts';
 import { messageJson, messageOfJson } from '../../plugin/message-json.ts';
+import type { Factor } from '../../policy/policy-rule.ts';
+import type { RefusedQuestion } from '../../policy/refused-question.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
 import { notPossible, participantOf } from './approvable-request.ts';
 import { waitMsMax } from './approval-config.ts';
@@ -35,27 +38,22 @@ export function askOperation(deps: ApprovalDeps): Operation {
           operation.request,
           messageOfJson(operation.request, jsonOf(request.request)),
         );
-        const refused = deps.judge(
-          {
-            operation,
-            payload,
-            namespace,
-            approved: { caller: () => caller, isApproved: () => false },
-          },
-          nowMs,
-        );
+        const { refusals, factors } = requiredApprovals(deps, c, operation, payload);
+        const [refused] = refusals;
         if (refused === undefined)
           throw notPossible(
             TYPE,
             'request approval',
             'it needs no approval; send the request directly',
           );
-        if (refused.because !== 'approval' || refused.grant === undefined) throw permissionDenied();
-        const { controlled } = refused.grant;
+        const controls = refusals.map(({ grant }) => grant?.controlled);
         const reason = request.reason.trim();
-        if (controlled?.needsReason === true && reason === '')
+        if (controls.some((control) => control?.needsReason === true) && reason === '')
           throw notPossible(TYPE, 'request approval', 'the policy requires a reason');
-        const ttlMs = Math.min(controlled?.ttlMs || WAIT_DEFAULT_MS, waitMsMax(storage));
+        const ttlMs = Math.min(
+          ...controls.map((control) => control?.ttlMs || WAIT_DEFAULT_MS),
+          waitMsMax(storage),
+        );
         const { record, hash, namespace: home } = caller;
         const { token, accessor } = newRequestToken(() =>
           deps.authenticator.newToken(c.random, home),
@@ -71,7 +69,8 @@ export function askOperation(deps: ApprovalDeps): Operation {
           reason,
           asked: person,
           token: { hash, ...(record.type === 'batch' ? { batch: record } : {}) },
-          factors: refused.factors,
+          factors,
+          revision: storage.revision,
           endsAtMs: nowMs + ttlMs,
           approved: [],
         };
@@ -81,6 +80,31 @@ export function askOperation(deps: ApprovalDeps): Operation {
       },
     },
   });
+}
+
+/**
+ * Collects the approvals for all paths of a request. Policies report only the first obstacle, so they are checked again
+ * as if it had been approved. @throws StrongroomError `auth.permission-denied` if no approval would help.
+ */
+function requiredApprovals(
+  deps: ApprovalDeps,
+  { caller, namespace, nowMs }: WriteContext,
+  operation: Operation,
+  payload: Payload,
+) {
+  const refusals: RefusedQuestion[] = [];
+  const factors = new Map<string, Factor>();
+  const isApproved = (needed: readonly Factor[]) =>
+    refusals.length > 0 && needed.every((factor) => factors.has(JSON.stringify(factor)));
+  const approved = { caller: () => caller, isApproved };
+  for (;;) {
+    const refused = deps.judge({ operation, payload, namespace, approved }, nowMs);
+    if (refused !== undefined && refused.because !== 'approval') throw permissionDenied();
+    if (refused === undefined || isApproved(refused.factors))
+      return { refusals, factors: [...factors.values()] };
+    refusals.push(refused);
+    for (const factor of refused.factors) factors.set(JSON.stringify(factor), factor);
+  }
 }
 
 function jsonOf(text: string): unknown {

@@ -60,6 +60,7 @@ export function describeRequest(
       isMet: !unmet.includes(factor),
     })),
     endsAtMs,
+    appliedAtMs: approval.appliedAtMs ?? 0,
   };
 }
 

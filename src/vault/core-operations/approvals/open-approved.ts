@@ -1,11 +1,10 @@
 import { fromHex, invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
 import { messageJson, messageOfJson, requestText } from '../../plugin/message-json.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
 import { namespaceOfToken } from '../../tokens/token-name.ts';
 import { notPossible } from './approvable-request.ts';
-import { type ApprovalDeps, finderIn, type RequestOnBehalf } from './approval-deps.ts';
+import { type ApprovalDeps, finderIn, type Opener, type RequestOnBehalf } from './approval-deps.ts';
 import { noteStep } from './approval-events.ts';
 import {
   type ApprovalRequest,
@@ -55,7 +54,7 @@ export function findOpen(
  */
 export async function openApproved(
   deps: ApprovalDeps,
-  c: CallContext,
+  c: Opener,
   found: OpenRequest,
 ): Promise<ApprovedResponse> {
   const { approval } = found;
@@ -70,6 +69,8 @@ export async function openApproved(
   if (!isRead) await take(deps, c, found);
   const response = await allPages(request, (requestOnBehalf) => deps.run(requestOnBehalf, c));
   if (isRead) await take(deps, c, found);
+  const { promotedAtMs } = response;
+  if (typeof promotedAtMs === 'number') await noteApplied(deps, c, found, promotedAtMs);
   return {
     operation: request.operation.name,
     request: requestText(request.operation.request, request.payload),
@@ -78,7 +79,7 @@ export async function openApproved(
   };
 }
 
-function requestOf(deps: ApprovalDeps, c: CallContext, { approval, home }: OpenRequest) {
+function requestOf(deps: ApprovalDeps, c: Opener, { approval, home }: OpenRequest) {
   const { authenticator, namespaces, operations } = deps;
   const operation = operations().get(approval.operation);
   const namespace = namespaces.byUuid(fromHex(approval.namespace));
@@ -91,6 +92,7 @@ function requestOf(deps: ApprovalDeps, c: CallContext, { approval, home }: OpenR
     namespace,
     payload: messageOfJson(operation.request, JSON.parse(approval.payload)),
     approved: {
+      revision: approval.revision,
       caller() {
         const caller = authenticator.findAgain(approval.token, at, c.nowMs);
         if (caller !== undefined) return caller;
@@ -107,7 +109,7 @@ function requestOf(deps: ApprovalDeps, c: CallContext, { approval, home }: OpenR
 
 async function take(
   { runner }: ApprovalDeps,
-  { signal, nowMs }: CallContext,
+  { signal, nowMs }: Opener,
   { accessor, home }: OpenRequest,
 ): Promise<void> {
   await runner.run(
@@ -123,12 +125,29 @@ async function take(
   );
 }
 
+/** A used request may have failed. Undoing it would then revert the version that somebody else has written. */
+async function noteApplied(
+  { runner }: ApprovalDeps,
+  { signal }: Opener,
+  { accessor, home }: OpenRequest,
+  appliedAtMs: number,
+): Promise<void> {
+  await runner.run(
+    (storage) => {
+      const approval = readApprovalRequest(storage, home, accessor);
+      if (approval !== undefined && approval.reviewed === undefined)
+        writeApprovalRequest(storage, home, accessor, { ...approval, appliedAtMs });
+    },
+    { signal },
+  );
+}
+
 /** The error for every token that opens no response, whatever the reason. */
 export function notValid(): StrongroomError {
   return invalidRequest('wrapping token is not valid or does not exist');
 }
 
-/** Combines all pages of a list, because the whole list was approved, unless the request has a limit. */
+/** Combines all pages of a list or steps of a move, because the whole was approved, unless the request has a limit. */
 async function allPages(
   request: RequestOnBehalf,
   run: (request: RequestOnBehalf) => Promise<Payload>,
@@ -136,7 +155,7 @@ async function allPages(
   let response = await run(request);
   if (!isPaged(request.operation) || (request.payload['limit'] ?? 0) !== 0) return response;
   for (let pages = 1; response['more'] === true && pages < PAGES_MAX; pages++) {
-    const last = Object.values(response).find(Array.isArray)?.at(-1) as unknown;
+    const last: unknown = response['after'] ?? Object.values(response).find(Array.isArray)?.at(-1);
     if (typeof last !== 'string') break;
     const next = await run({ ...request, payload: { ...request.payload, after: last } });
     response = joined(response, next);
@@ -151,6 +170,7 @@ function isPaged({ request, response }: Operation): boolean {
 function joined(previous: Payload, next: Payload): Payload {
   const members = Object.entries(next).map(([name, value]) => {
     const before = previous[name];
+    if (name === 'carried') return [name, Number(before) + Number(value)];
     return [name, Array.isArray(value) && Array.isArray(before) ? [...before, ...value] : value];
   });
   return Object.fromEntries(members) as Payload;

@@ -124,4 +124,26 @@ export const promoteRequest = {
 export const promoteResponse = {
   revision,
   promoted: { type: 'uint32', about: 'How many secrets were written, each as `toVersion` + 1' },
+  promotedAtMs: { type: 'uint64', about: 'When they were written' },
+} as const satisfies MessageSpec;
+
+const promotedVersion = message('KvPromotedVersion', {
+  name,
+  version: { type: 'uint32', about: 'The version that the promotion wrote' },
+});
+
+export const undoRequest = {
+  ...pathRequest,
+  path: promoteRequest.path,
+  secrets: {
+    type: { list: { message: promotedVersion } },
+    max: PROMOTED_MAX,
+    about: 'The secrets of the promotion',
+  },
+  promotedAtMs: { type: 'uint64', about: 'From the response of the promotion; 0: not checked' },
+} as const satisfies MessageSpec;
+
+export const undoResponse = {
+  revision,
+  undone: { type: 'uint32', about: 'How many secrets were restored or deleted' },
 } as const satisfies MessageSpec;

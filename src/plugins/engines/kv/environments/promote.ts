@@ -76,7 +76,7 @@ export const promote = defineOperation({
           const patch = plan.isBlind && cas > 0 ? changesOf(plan, secret) : undefined;
           writeSecret(c, path + secret.name, { content, cas, patch, retainsAll: true });
         }
-      return { promoted: request.secrets.length };
+      return { promoted: request.secrets.length, promotedAtMs: c.nowMs };
     },
   },
 });
@@ -106,6 +106,7 @@ async function confirmedPlan(
     throw new StrongroomError(
       'kv.changed-since-preview',
       'Nothing was promoted: the source or the target has changed since the preview',
+      c.approvedRevision === undefined ? {} : { details: { next: 'request approval again' } },
     );
   }
   return plan;

@@ -1,9 +1,12 @@
 // The way from a feature of this engine to its secrets. Each function passes the caller's `SecretGuard`, so it allows
 // no more than a plain request would, and leaves a trace in the audit log. The import rules keep features from the
 // stored records.
-export { MAX_VERSIONS_MAX } from '../secret.ts';
+export { checkData, MAX_VERSIONS_MAX } from '../secret.ts';
+export { requireAsApproved } from './as-approved.ts';
 export { carryOne } from './carry-one.ts';
 export type { Carry, Carrying } from './carry-rights.ts';
 export { listSecrets } from './list-secrets.ts';
 export { isSecretThere, readSecret, versionToRestore } from './read-secret.ts';
+export { undoVersions } from './undo-versions.ts';
+export { type VisibleFields, visibleVersion } from './visible-version.ts';
 export { refuseErasingHidden, writeSecret } from './write-secret.ts';

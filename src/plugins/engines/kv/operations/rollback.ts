@@ -1,5 +1,5 @@
 import { defineOperation } from '../../../../vault/index.ts';
-import { versionToRestore, writeSecret } from '../guarded/index.ts';
+import { requireAsApproved, versionToRestore, writeSecret } from '../guarded/index.ts';
 import * as messages from '../messages.ts';
 
 /** It doesn't depend on the values, because the caller may not be allowed to compare them. */
@@ -19,6 +19,7 @@ export const rollback = defineOperation({
   run: {
     kind: 'write',
     handle(c, { path, version, cas }) {
+      requireAsApproved(c.storage, { mount: c.mount, path }, c.approvedRevision);
       const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
       const written = writeSecret(c, path, { content, cas });
       return rotated.length === 0

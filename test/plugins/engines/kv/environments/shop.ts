@@ -6,11 +6,11 @@ export function rule(path: string, capabilities: string, more = ''): string {
   return `path "secret/${path}" {\ncapabilities = ${JSON.stringify(capabilities.split(' '))}\n${more}\n}\n`;
 }
 
-/** The part of a rule that makes a capability need approval. */
-export function approvalFor(capability: string): string {
+/** The part of a rule that makes capabilities need approval. */
+export function approvalFor(capabilities: string): string {
   return `control_group = {
     factor "leads" {
-      controlled_capabilities = ["${capability}"]
+      controlled_capabilities = ${JSON.stringify(capabilities.split(' '))}
       identity { group_names = ["leads"] }
     }
   }`;

@@ -1,0 +1,61 @@
+import { addressOf, go, setUnsaved } from '../components/address.ts';
+import { call } from '../components/call.ts';
+import { Notice } from '../components/notice.tsx';
+import { Store, useStore } from '../components/store.ts';
+import { asCallError, useAction } from '../components/use-response.ts';
+
+interface Outcome {
+  readonly accessor: string;
+  readonly kind: 'done' | 'warning' | 'problem';
+  readonly text: string;
+}
+
+/** The request's page shows this after the dialog has closed. */
+const lastOutcome = new Store<Outcome | undefined>(undefined);
+
+/** Whether an operation changes stored secrets. Its response then has nothing that the requester must copy. */
+export function isChange(operation: string): boolean {
+  return /^kv1?\.(?!get|list|scan)/.test(operation);
+}
+
+/** Lets the requester run an approved change. The state is "unknown" if they may not see requests. */
+export function Apply({ accessor, state }: { readonly accessor: string; readonly state: string }) {
+  const { isDoing, run } = useAction();
+  const last = useStore(lastOutcome);
+  const outcome = last?.accessor === accessor ? last : undefined;
+  const isPending = outcome === undefined || outcome.kind === 'problem';
+  const finish = async () => {
+    const result = await apply(accessor);
+    lastOutcome.set(result);
+    if (result.kind === 'problem') return;
+    setUnsaved(false);
+    if (state !== 'unknown') go(addressOf('approvals', accessor));
+  };
+  return (
+    <>
+      {outcome !== undefined && <Notice kind={outcome.kind}>{outcome.text}.</Notice>}
+      {isPending && (state === 'approved' || state === 'unknown') && (
+        <Notice kind={state === 'approved' ? 'done' : 'fact'}>
+          {state === 'approved' ? 'The request was approved.' : 'Once it is approved:'}{' '}
+          <button type="button" class="strong" disabled={isDoing} onClick={() => run(finish)}>
+            Apply
+          </button>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+async function apply(accessor: string): Promise<Outcome> {
+  try {
+    const { body } = await call('approval.apply', { accessor });
+    const { passedOver = [], more = false, warnings = [] } = JSON.parse(body).data;
+    const isPartial = passedOver.length > 0 || more;
+    const text = [`The change was applied${isPartial ? ' only in part' : ''}`, ...warnings].join(
+      '. ',
+    );
+    return { accessor, kind: isPartial || warnings.length > 0 ? 'warning' : 'done', text };
+  } catch (error) {
+    return { accessor, kind: 'problem', text: asCallError(error).message };
+  }
+}
