@@ -25,6 +25,7 @@ const STEP_MS = 5_000;
 const ABOUT_ONE = [
   'auth.permission-denied',
   'kv.already-there',
+  'kv.changed-since-preview',
   'kv.link-broken',
   'kv.link-not-allowed',
   'kv.not-found',
@@ -112,6 +113,17 @@ function carryOperation(
     ...declared,
     addsData: true,
     guardedParameters: { own: declared.engine === 'kv1' ? ['to', 'after'] : ['after'] },
+    alsoNeeds(request, { storage, namespace, mount }) {
+      const to = mountAt(storage, namespace.uuid, request.to.replace(/^\//, ''));
+      const from =
+        how === 'move' && mount !== undefined ? { mount, path: request.path } : undefined;
+      return {
+        access: [
+          ...approvalsAt(to, 'create', ['data', 'metadata']),
+          ...approvalsAt(from, 'delete', ['metadata']),
+        ],
+      };
+    },
     request: carryRequest,
     response: carryResponse,
     run: {
@@ -131,6 +143,22 @@ function carryOperation(
       },
     },
   });
+}
+
+/** The paths whose rules for approval apply to a write of a secret or folder. */
+function approvalsAt(
+  secret: SecretRef | undefined,
+  capability: 'create' | 'delete',
+  kinds: readonly string[],
+) {
+  if (secret === undefined) return [];
+  const { mount, path } = secret;
+  const paths = mount.type === 'kv' ? kinds.map((kind) => `${kind}/${path}`) : [path];
+  return paths.map((inside) => ({
+    path: `${mount.path}/${inside}`,
+    anyOf: [capability],
+    isApprovalOnly: true as const,
+  }));
 }
 
 async function targetOf(context: ProcedureContext, path: string): Promise<SecretRef> {

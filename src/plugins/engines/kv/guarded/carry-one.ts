@@ -4,6 +4,7 @@ import type { RotationOrder } from '../../../account-rotation/index.ts';
 import { carrySecret } from '../carry/carry-secret.ts';
 import { carryValue, isOfValueAlone } from '../carry/carry-value.ts';
 import { moveRotation } from '../rotation/move-rotation.ts';
+import { requireAsApproved } from './as-approved.ts';
 import { type Carry, requireCarrying } from './carry-rights.ts';
 
 /**
@@ -22,8 +23,13 @@ export async function carryOne(
   const { from, to } = requested;
   const carry = { ...requested, nowMs, secrets };
   requireCarrying(carry);
+  const transact: ProcedureContext['transact'] = (run, options) =>
+    context.transact((storage) => {
+      requireAsApproved(storage, from, context.approvedRevision);
+      return run(storage);
+    }, options);
   if (isOfValueAlone(from, to)) {
-    await context.transact((storage) => carryValue(storage, carry), answer && { answer });
+    await transact((storage) => carryValue(storage, carry), answer && { answer });
     return false;
   }
   const withRotation = (storage: StorageTransaction) => {
@@ -33,7 +39,7 @@ export async function carryOne(
   };
   return await carrySecret(
     { ...carry, id: hex(context.random.bytes(8)), moveRotation: withRotation },
-    (run, options) => context.transact(run, options),
+    transact,
     answer,
   );
 }
