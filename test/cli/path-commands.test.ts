@@ -109,7 +109,10 @@ describe('commands that name a path', () => {
       asked,
       factors: [{ name: 'ops', groups: ['managers'], approvals: 2 }],
     };
-    const { out } = await run(['approval', 'show', 'acc-1'], { 'approval.get': request });
+    const { out } = await run(['approval', 'show', 'acc-1'], {
+      'approval.get': request,
+      'approval.getChanges': { changes: [] },
+    });
     expect(out).toMatch(/^reason +Refund$/m);
     expect(out).toMatch(/^fields +{"data":{"reason":"hmac-sha256:ab"},"reason":"other"}$/m);
     expect(out).toMatch(/^needs +2 of managers$/m);

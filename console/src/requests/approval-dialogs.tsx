@@ -93,9 +93,11 @@ function Keys({
         <Apply accessor={accessor} state="unknown" />
       )}
       <footer>
-        <button type="button" onClick={() => void copySecret('The key', Promise.resolve(token))}>
-          Copy key
-        </button>
+        {!(mayFollow && isChange(operation)) && (
+          <button type="button" onClick={() => void copySecret('The key', Promise.resolve(token))}>
+            Copy key
+          </button>
+        )}
         <button type="button" onClick={() => void copyPlain('The link', link)}>
           Copy link
         </button>

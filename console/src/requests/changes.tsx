@@ -14,13 +14,13 @@ const KINDS: Readonly<Record<string, 'good' | 'danger'>> = {
   unlink: 'danger',
 };
 
-const COLUMNS: readonly Column<Change>[] = [
-  { title: 'Secret', show: ({ path }) => path },
+const COLUMNS: readonly Column<Change & { readonly isFirst: boolean }>[] = [
   {
-    title: 'Field',
+    title: 'Secret',
     isName: true,
-    show: ({ field }) => field || <span class="soft">Whole secret</span>,
+    show: ({ path, isFirst }) => <span class={isFirst ? '' : 'unseen'}>{path}</span>,
   },
+  { title: 'Field', show: ({ field }) => field },
   { title: 'Action', show: (change) => <Action change={change} /> },
 ];
 const VALUES: readonly Column<Change>[] = [
@@ -58,7 +58,7 @@ export function Changes({ accessor }: { readonly accessor: string }) {
       <Table
         caption="What the request changes"
         columns={values && loaded.value.values ? [...COLUMNS, ...VALUES] : COLUMNS}
-        rows={changes}
+        rows={changes.map((one, at) => ({ ...one, isFirst: one.path !== changes[at - 1]?.path }))}
         keyOf={({ path, field, action }) => `${path}\n${field}\n${action}`}
       />
     </section>
