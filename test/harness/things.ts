@@ -223,6 +223,7 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['kv.move', to('secret')],
     ['kv.copy', to('secret')],
     ['kv.promote', { from: `secret/source-of-${owner}` }],
+    ['kv.undoPromotion', { secrets: [] }],
     ['kv1.move', to('kv1')],
     ['kv1.copy', to('kv1')],
     ['kv.import', { overwrite: true }],
