@@ -9,9 +9,9 @@ import {
   type ReadContext,
   type SecretRef,
 } from '../../../vault/index.ts';
+import { comparableText } from './comparable-text.ts';
 import { byText, SECRETS_A_TURN } from './environments/environment.ts';
 import type { promoteRequest, undoRequest } from './environments/messages.ts';
-import { comparableText } from './environments/read-fields.ts';
 import { checkData, type VisibleFields, visibleVersion } from './guarded/index.ts';
 import { WHOLE } from './links/declaration.ts';
 import { fieldsOf, mergePatch, objectOf } from './merge-patch.ts';
