@@ -21,7 +21,7 @@ export async function runCommand(
       if ('run' in row) status = (await row.run(cli, ...args)) ?? exitStatus.ok;
       else await runOperation(row as OperationRow<string>, cli, args);
     } catch (error) {
-      if (!(error instanceof AwaitingApproval)) throw error;
+      if (!(error instanceof AwaitingApproval)) throw cli.approvals.explained(error);
     } finally {
       // Submitted requests are also printed if a later step has failed.
       if (cli.approvals.submitted.length > 0) {

@@ -13,6 +13,7 @@ type Submitted = { readonly token: string; readonly accessor: string; readonly t
 const READS = /\.(?:get|list|read|scan)/;
 const FOR_READS =
   'a read needs approval; request it with "strongroom approval ask PATH REASON", with the path as in policies';
+const NOT_SUBMITTED = 'this command cannot request approval; use a token that needs none for it';
 
 /** The writes that one command has submitted for approval, because it has a `--reason`. */
 export class ApprovalRequests {
@@ -48,6 +49,13 @@ export class ApprovalRequests {
       }
     };
     return call as ApiClient['call'];
+  }
+
+  /** Says so if `--reason` had no effect, because the command uses a stream or has several dependent steps. */
+  explained(cause: unknown): unknown {
+    if (this.#reason === undefined || !hasCode(cause, 'auth.approval-needed')) return cause;
+    const details = { next: NOT_SUBMITTED, ...cause.details };
+    return new StrongroomError(cause.code, cause.message, { details, cause });
   }
 
   /** @returns the error that ends the command. */

@@ -78,7 +78,9 @@ async function* changesIn(
     case 'move': {
       const to = String(payload['to']);
       yield { path: to, action: `${verb} from ${path}` };
-      return yield* compared(to, new Map(), view.read(path)?.fields ?? new Map());
+      const source = view.read(path);
+      for (const [field, link] of source?.links ?? []) yield linked(to, field, link, true);
+      return yield* compared(to, new Map(), source?.fields ?? new Map());
     }
     case 'delete':
       return yield { path, action: 'delete' };
@@ -115,15 +117,19 @@ function* written(
   const after = new Map<string, string | undefined>();
   for (const [field, value] of sent) {
     // The value of a linked field is in another secret, so it is not compared.
-    if (present?.links.has(field)) before.set(field, undefined);
+    if (present?.links.has(field) || present?.inherited?.has(field)) before.set(field, undefined);
     const next = how === 'put' ? value : patched(before.get(field), value);
     if (next !== undefined) after.set(field, isReader ? next : undefined);
     else if (present === undefined) yield { path, field, action: 'remove' };
   }
   yield* compared(path, present && before, after);
   if (request.replaceLinks === true) yield { path, action: 'replace all links' };
+  const stays = (field: string) =>
+    field === WHOLE
+      ? [...sent.keys()].some((name) => present?.inherited?.has(name))
+      : sent.has(field);
   for (const field of how === 'put' ? (present?.links.keys() ?? []) : [])
-    if (field !== WHOLE && !sent.has(field) && !links.has(field)) links.set(field, '');
+    if (!stays(field) && !links.has(field)) links.set(field, '');
   for (const [field, link] of links) yield linked(path, field, link, isReader);
 }
 

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { kv1Engine } from '../../../../src/plugins/engines/index.ts';
 import { messageJson } from '../../../../src/vault/index.ts';
 import { json, startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { approvalFor, rule, secretsOf } from './environments/shop.ts';
@@ -6,6 +7,7 @@ import { approvalFor, rule, secretsOf } from './environments/shop.ts';
 const SEES = 'path "sys/control-group/*" { capabilities = ["update"] }\n';
 const WRITES = 'create update patch delete';
 const RULES =
+  rule('*', `read ${WRITES}`, approvalFor(WRITES)).replace('secret/', 'one/') +
   rule('*', `read list ${WRITES}`) +
   rule('data/prod/*', `read ${WRITES}`, approvalFor(WRITES)) +
   rule('metadata/prod/*', `list ${WRITES}`, approvalFor('delete')) +
@@ -22,7 +24,7 @@ const { at, put, data, planned } = secretsOf(() => v);
 const person = (entityAlias: string, policy: string) =>
   v.tokenWith(policy, { role: 'people', entityAlias });
 beforeAll(async () => {
-  v = await startVault();
+  v = await startVault({ plugins: [kv1Engine()] });
   await v.call('token.putRole', { role: 'people', allowedEntityAliases: { items: ['*'] } });
   ana = await person('ana', RULES);
   lead = await person('lea', SEES);
@@ -127,6 +129,47 @@ describe('a request for approval', () => {
     const { body } = await v.call('approval.apply', request, { token: ana });
     const { carried, passedOver, more = false } = JSON.parse(body).data;
     expect([carried, passedOver, more]).toMatchObject([201, [{ path: 'dev/many/late' }], false]);
+  });
+
+  it('shows the links that a put ends and a copy creates', async () => {
+    await put('dev/base', { host: 'db' });
+    await v.call('kv.allowLink', { ...at('dev/base'), to: ['prod/linked'] });
+    await v.call('kv.put', { ...at('prod/linked'), data: json({}), links: { '*': 'dev/base' } });
+    const shown = async (operation: string, fields: object) =>
+      table(await ask(operation, { ...at('prod/linked'), ...fields }), rule('data/*', 'read'));
+    expect(await shown('kv.put', { data: json({ n: 1 }) })).toBe('add n 1, unlink *');
+    expect(await shown('kv.put', { data: json({ host: 'db' }) })).toBe('set host "db"');
+    expect(await shown('kv.copy', { to: 'secret/prod/twin' })).toContain('link * "dev/base"');
+  });
+
+  it('promotes no source that was swapped after the approval', async () => {
+    // The clock stands still, as if the requester had predicted the time of the last write.
+    const recreate = async (n: string) => {
+      await v.call('kv.deleteMetadata', at('dev/swap'));
+      await put('dev/swap', { n });
+    };
+    await put('dev/swap', { n: 'unseen' });
+    const promotion = await planned('dev/swap', 'prod/swap');
+    await recreate('seen');
+    const request = await approved('kv.promote', promotion);
+    await recreate('unseen');
+    expect(await apply(request)).toBe('kv.changed-since-preview');
+    expect(await apply(await approved('kv.promote', promotion))).toBe('ok');
+  });
+
+  it('works in a mount without versions', async () => {
+    await v.call('namespace.mount', { path: 'one', type: 'kv1' });
+    const secret = { mount: 'one', path: 'app' };
+    const write = { ...secret, data: json({ n: 1 }) };
+    const request = await approved('kv1.put', write);
+    expect(await table(request, 'path "one/*" { capabilities = ["read"] }')).toBe('add n 1');
+    expect(await apply(request)).toBe('ok');
+    const stale = await approved('kv1.copy', { ...secret, to: 'one/copy' });
+    await v.call('kv1.put', { ...secret, data: json({ n: 2 }) });
+    expect(await apply(stale)).toBe('kv.changed-since-preview');
+    expect(await apply(await approved('kv1.move', { ...secret, to: 'one/moved' }))).toBe('ok');
+    // The command line tries the engine with versions first, and needs this error to try the other.
+    await expect(ask('kv.put', write)).rejects.toMatchObject({ code: 'mount.not-found' });
   });
 
   it('names the approvers of all its paths', async () => {

@@ -6,7 +6,7 @@ import {
   utf8Bytes,
 } from '../../../../lib/index.ts';
 import { defineOperation, type MessageOf, type WriteContext } from '../../../../vault/index.ts';
-import { isSecretThere, writeSecret } from '../guarded/index.ts';
+import { isSecretThere, requireAsApproved, writeSecret } from '../guarded/index.ts';
 import { DATA_BYTES_MAX } from '../messages.ts';
 import {
   type Environment,
@@ -109,6 +109,10 @@ async function confirmedPlan(
       c.approvedRevision === undefined ? {} : { details: { next: 'request approval again' } },
     );
   }
+  // The requester can compute the check of a source that they will write only after the approval.
+  const { mount, path } = between.from;
+  if (mount !== undefined)
+    requireAsApproved(c.storage, { mount, path: path + name }, c.approvedRevision);
   return plan;
 }
 

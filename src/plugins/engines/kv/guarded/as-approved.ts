@@ -15,7 +15,10 @@ export function requireAsApproved(
 ): void {
   if (approvedRevision === undefined) return;
   const area = mount.area(mount.type === 'kv' ? kinds.metadata : SECRET);
-  if (storage.revisionOf(area, pathSegments(path, 'path')) <= approvedRevision) return;
+  // A request from a later revision was restored from another cluster, whose revisions say nothing here.
+  const isComparable = approvedRevision <= storage.revision;
+  if (isComparable && storage.revisionOf(area, pathSegments(path, 'path')) <= approvedRevision)
+    return;
   throw new StrongroomError(
     'kv.changed-since-preview',
     'Cannot apply the request: the secret has changed since approval was requested',

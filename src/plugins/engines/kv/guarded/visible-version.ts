@@ -1,6 +1,8 @@
 import { utf8Text } from '../../../../lib/index.ts';
 import { pathSegments, type ReadContext, type SecretRef } from '../../../../vault/index.ts';
 import { SECRET } from '../../kv1/plain-secret.ts';
+import { WHOLE } from '../links/declaration.ts';
+import { resolveContent } from '../links/read-linked.ts';
 import { fieldsOf } from '../merge-patch.ts';
 import { Secret } from '../secret.ts';
 import { type Links, NO_LINKS } from '../version-content.ts';
@@ -10,6 +12,8 @@ export interface VisibleFields {
   readonly fields: ReadonlyMap<string, string | undefined>;
   /** Empty unless the caller may read the values. */
   readonly links: Links;
+  /** The names of the current version's fields that come from a link to a whole secret, if `links` has one. */
+  readonly inherited?: ReadonlySet<string>;
 }
 
 /**
@@ -41,6 +45,12 @@ export function visibleVersion(
       ? storage.get(mount.area(SECRET), pathSegments(path, 'path'))
       : content?.data;
   const own = fieldsOf(data === undefined ? '{}' : utf8Text(data));
+  if (isReader && wanted === 'current' && content?.links.has(WHOLE)) {
+    const { values, uses } = resolveContent({ storage, mount, nowMs }, path, content).resolution;
+    for (const source of uses.keys()) secrets.granted('link', { mount, path: source }, 'inspect');
+    const inherited = new Set([...values.keys()].filter((name) => !content.links.has(name)));
+    return { fields: own, links: content.links, inherited };
+  }
   if (isReader) return { fields: own, links: content?.links ?? NO_LINKS };
   return { fields: new Map([...own.keys()].map((name) => [name, undefined])), links: NO_LINKS };
 }
