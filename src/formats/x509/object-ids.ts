@@ -25,6 +25,7 @@ export const extensionIds = {
   nameConstraints: '2.5.29.30',
   crlPoints: '2.5.29.31',
   policies: '2.5.29.32',
+  policyMappings: '2.5.29.33',
   authorityKeyId: '2.5.29.35',
   policyConstraints: '2.5.29.36',
   extendedKeyUsage: '2.5.29.37',

@@ -32,8 +32,9 @@ export function withCurrentLimits(
  * extended anyway, because an imported token retains the time that the previous vault has granted.
  */
 export function limitOfMount(record: TokenRecord, { maxMs }: LifeTimes): number {
+  if (maxMs !== TOKEN_TTL_MAX_MS) return maxMs;
   const isAtMax = record.expiresAtMs - record.createdAtMs === record.maxTtlMs;
-  return isAtMax && maxMs === TOKEN_TTL_MAX_MS ? 0 : maxMs;
+  return isAtMax ? 0 : Math.max(maxMs, record.creationTtlMs);
 }
 
 function withMaxTtl(record: TokenRecord, maxTtlMs = 0): TokenRecord {

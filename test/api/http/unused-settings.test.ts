@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { UNUSED_SETTINGS } from '../../../src/api/http/fields/unused-settings.ts';
+import { onlyWarnings } from '../../../src/api/http/fields/warnings.ts';
 import { allOperations, plugins } from '../../../src/server/plugins.ts';
 import { startHttpVault, warningOf } from './http-vault.ts';
 
@@ -70,3 +71,7 @@ it.each([
     expect((await http.ask('POST /v1/db/config/app', config)).text).toContain('not supported');
   },
 );
+
+it('a warning does not change the status of a rotation', () => {
+  expect(onlyWarnings('database.rotateRole', ['Refused'])).toEqual({ headerWarnings: ['Refused'] });
+});

@@ -41,6 +41,14 @@ describe.each([
     expect((await renew(token)).auth.lease_duration).toBe(300);
   });
 
+  it('regains its lifetime when a lowered maximum is raised again', async () => {
+    const token = await login();
+    await change({ token_max_ttl: 300 });
+    await renew(token);
+    await change({ token_max_ttl: 900 });
+    expect((await renew(token)).auth.lease_duration).toBe(900);
+  });
+
   it('applies a shorter TTL, fewer uses and narrower networks', async () => {
     const token = await login();
     await change({ token_ttl: 30, token_num_uses: 2, token_bound_cidrs: '127.0.0.0/24' });
@@ -68,6 +76,14 @@ it("a created token is renewed within the mount's current maximum", async () => 
   const { auth } = await post('auth/token/create', { ttl: 60, policies: ['a'] });
   await post('sys/auth/token/tune', { max_lease_ttl: 300 });
   expect((await renew(auth.client_token)).auth.lease_duration).toBe(300);
+});
+
+it('the built-in maximum does not cut the first TTL of a token, even after a short renewal', async () => {
+  await post('sys/auth/token/tune', { max_lease_ttl: '2000h' });
+  const { auth } = await post('auth/token/create', { ttl: '2000h', policies: ['a'] });
+  await post('sys/auth/token/tune', { max_lease_ttl: 'system' });
+  await renew(auth.client_token, '1h');
+  expect((await renew(auth.client_token, '1000h')).auth.lease_duration).toBe(3_600_000);
 });
 
 it('every auth method that has a login checks renewals', () => {

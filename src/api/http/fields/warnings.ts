@@ -12,7 +12,12 @@ interface WarnedCall {
  * Operations whose warnings are advice on a common setting that was obeyed. Vault's clients, and programs for our earlier
  * releases, require the status 204 for these.
  */
-const ADVISING: ReadonlySet<string> = new Set(['cert.putRole', 'ldap.configure', 'policy.put']);
+const ADVISING: ReadonlySet<string> = new Set([
+  'database.rotateRole',
+  'cert.putRole',
+  'ldap.configure',
+  'policy.put',
+]);
 
 /**
  * The reply of an operation that returns nothing but warnings. They are in the body, because that is where clients look.

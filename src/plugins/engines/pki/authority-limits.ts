@@ -4,6 +4,7 @@ import {
   allowsKeyUsage,
   authorityIn,
   type Extensions,
+  extendedKeyUsages,
   extensionIds,
   extensions,
   keyUsages,
@@ -45,14 +46,15 @@ export function withCsrExtensions(
 ): readonly Uint8Array[] {
   const own = parsed(chosen);
   try {
-    // Parsed only to reject a malformed value.
-    purposesIn(csr);
     const combined = extensions.present([
       shorterPath(csr, own),
+      withoutOcspSigning(csr),
       combinedUsages(csr, request.keyUsage),
       combinedNames(csr, request.permittedDnsDomains),
     ]);
-    const copied = [...csr].filter(([id]) => !ISSUER_URLS.includes(id));
+    const copied = [...csr].filter(
+      ([id]) => !ISSUER_URLS.includes(id) && id !== extensionIds.policyMappings,
+    );
     const all = new Map([...copied, ...own, ...parsed(combined)]);
     return [...all.values()].map(({ whole }) => whole);
   } catch (error) {
@@ -87,6 +89,24 @@ export function uninheritedLimits(
   const dropped = previous ? droppedLimits(previous.certificate.extensions, target) : [];
   if (dropped.length === 0) return [];
   return [`These limits of the existing issuer are not inherited: ${dropped.join(', ')}`];
+}
+
+/** Warns about the rights in a signing request that `withCsrExtensions` leaves out. */
+export function withheldRights(csr: Extensions): readonly string[] {
+  return [
+    ...(withoutOcspSigning(csr) === undefined ? [] : ['OCSPSigning']),
+    ...(csr.has(extensionIds.policyMappings) ? ['policy mappings'] : []),
+  ].map((right) => `The certificate lacks ${right}, which a signing request cannot grant to a CA`);
+}
+
+/** With OCSPSigning, a CA could declare any certificate of its issuer valid, including its own after a revocation. */
+function withoutOcspSigning(csr: Extensions): Buffer | undefined {
+  const purposes = purposesIn(csr) ?? [];
+  const others = purposes.filter((id) => id !== extendedKeyUsages.OCSPSigning);
+  if (others.length === purposes.length) return undefined;
+  if (others.length === 0)
+    throw refused('The signing request is for an OCSP responder, not a CA: use sign-verbatim');
+  return extensions.extendedKeyUsage(others);
 }
 
 function parsed(encoded: readonly Uint8Array[]): Extensions {

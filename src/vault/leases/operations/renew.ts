@@ -6,6 +6,7 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import { asDuty } from '../../plugin/duty-context.ts';
 import { type LeaseKind } from '../../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
+import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';
 import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
@@ -105,9 +106,13 @@ function withCurrentLimits(
   const limits = kind.currentLimits({ storage, mount }, path.slice(0, -1));
   if (limits === undefined)
     throw notRenewable('its role was deleted, or no longer issues such credentials');
+  const { maxMs } = lifeTimesOf(storage, mount);
   // An imported lease retains the time that the previous vault has granted, whose mount may have allowed more.
-  const promisedMs = record.isImported === true ? record.endsAtMs - record.issuedAtMs : 0;
-  const mountMaxMs = Math.max(lifeTimesOf(storage, mount).maxMs, promisedMs);
+  const promisedMs = Math.max(
+    record.endsAtMs - record.issuedAtMs,
+    maxMs === TOKEN_TTL_MAX_MS ? record.maxTtlMs : 0,
+  );
+  const mountMaxMs = record.isImported === true ? Math.max(maxMs, promisedMs) : maxMs;
   return {
     ...record,
     ttlMs: Math.min(record.ttlMs, limits.ttlMs || record.ttlMs),

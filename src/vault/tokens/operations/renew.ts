@@ -4,6 +4,7 @@ import type { WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type CurrentGrant } from '../../plugin/proof.ts';
 import type { Caller } from '../../records/caller.ts';
+import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { countClient } from '../client-records.ts';
 import { withCurrentLimits } from '../current-limits.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
@@ -28,6 +29,8 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
     const wantedMs = incrementMs || lesser(record.creationTtlMs, grant?.ttlMs ?? 0);
     const renewed = {
       ...record,
+      // A lowered maximum isn't stored, so that raising it again restores the token's lifetime.
+      maxTtlMs: stored.maxTtlMs ?? TOKEN_TTL_MAX_MS,
       expiresAtMs: renewedUntil(record, wantedMs, nowMs),
       lastRenewedAtMs: nowMs,
     };

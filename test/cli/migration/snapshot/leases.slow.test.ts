@@ -56,13 +56,13 @@ async function addDirectory() {
   const deleted = { live: '{{.Username}}', misspelt: 'x{{.Username}}', odd: '{{.Password}}' };
   for (const [name, text] of Object.entries(deleted)) {
     await admin.add(`cn=${name},${base}`, { objectClass: 'person', sn: 'a' });
-    leases[`ldap/creds/${name}`] = {
+    leases[`ldap/creds/app/${name}`] = {
       secret_type: 'creds',
       deletion_ldif: deletion(text),
       template_data: { Username: name, Password: 'p', DisplayName: 'token', RoleName: 'app' },
     };
   }
-  remains['ldap/creds/live'] = async () =>
+  remains['ldap/creds/app/live'] = async () =>
     (await admin.search(base, { filter: '(cn=live)' })).searchEntries.length > 0;
   leases['ldap/library/lent'] = { secret_type: 'checkout-creds' };
 }
@@ -124,7 +124,10 @@ async function addAzure() {
     client_secret: graph.addSecret(own).secretText,
     custom_endpoint: { authority: graph.url, graph: graph.url, management: graph.url },
   };
-  mounts['azure'] = { config };
+  mounts['azure'] = {
+    config,
+    'roles/shared': { application_object_id: shared.id, application_id: shared.appId },
+  };
   const principal = randomUUID();
   const path = `/subscriptions/shop/providers/Microsoft.Authorization/roleAssignments/${randomUUID()}`;
   graph.principals.set(app.appId, principal);
@@ -137,13 +140,13 @@ async function addAzure() {
   };
   remains['azure/creds/application'] = () =>
     graph.applications.has(app.id) || graph.assignments.size + graph.deleted.size > 0;
-  leases['azure/creds/secret'] = {
+  leases['azure/creds/shared/secret'] = {
     secret_type: 'static_service_principal',
     app_object_id: shared.id,
     key_id: graph.addSecret(shared).keyId,
     key_end_date: inHours(2),
   };
-  remains['azure/creds/secret'] = () => shared.passwords.size > 0;
+  remains['azure/creds/shared/secret'] = () => shared.passwords.size > 0;
 }
 
 async function addGoogle() {
@@ -198,11 +201,11 @@ const verify = (otp: string) => to.vault.write('ssh/verify', { otp });
 
 const LIVE = [
   'rabbitmq/creds/live',
-  'ldap/creds/live',
+  'ldap/creds/app/live',
   'kubernetes/creds/live',
   'aws/creds/live',
   'azure/creds/application',
-  'azure/creds/secret',
+  'azure/creds/shared/secret',
   'gcp/key/live',
   'pki/issue/live',
 ];
@@ -236,7 +239,7 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
         /^database\/config\/erp: .* register an external plug-in/,
         /^database\/creds\/erp: /,
         /^kubernetes-pod\/creds\/live: .* no kubernetes_host/,
-        /^ldap\/creds\/odd: .*deletion_ldif/,
+        /^ldap\/creds\/app\/odd: .*deletion_ldif/,
         /^ldap\/library\/lent: .*checkout-creds/,
         /^pki\/issue\/unstored: .* not stored/,
       ].map((pattern) => expect.stringMatching(pattern)),
@@ -252,8 +255,8 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
   });
 
   it('are renewed, but not beyond the end of their secret in Azure', async () => {
-    expect(await renew('ldap/creds/live')).toBe(5 * 3600);
-    expect(await renew('azure/creds/secret')).toBeLessThanOrEqual(2 * 3600);
+    expect(await renew('ldap/creds/app/live')).toBe(5 * 3600);
+    expect(await renew('azure/creds/shared/secret')).toBeLessThanOrEqual(2 * 3600);
   });
 
   it.each([...LIVE, 'rabbitmq/creds/expired'])('%s is on hold before the cut-over', async (id) => {
@@ -280,7 +283,7 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
     });
 
     it('a revocation fails if its LDIF misses the account', async () => {
-      await expect(revoke('ldap/creds/misspelt')).rejects.toThrow('cn=misspelt');
+      await expect(revoke('ldap/creds/app/misspelt')).rejects.toThrow('cn=misspelt');
     });
   });
 });

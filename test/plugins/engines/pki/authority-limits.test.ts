@@ -78,3 +78,16 @@ it('a generated signing request has the limits that were asked for', async () =>
   const { csr } = await pki.data('POST pki/intermediate/generate/internal', fields);
   expect(await openssl('req -noout -text -in csr', { csr })).toMatch(/pathlen:0.*DNS:team.test/s);
 });
+
+it('a signing request cannot make a CA the OCSP responder of its issuer, or map policies', async () => {
+  const signWith = (...rights: string[]) => sign({ use_csr_values: true }, undefined, rights);
+  const { data, warnings } = await signWith(
+    'extendedKeyUsage=clientAuth,OCSPSigning',
+    'policyMappings=1.2.3:1.2.4',
+  );
+  const text = await textOf(data.certificate);
+  expect(text).toContain('Client Auth');
+  expect(text).not.toMatch(/OCSP Signing|Mappings/);
+  expect(warnings.join()).toMatch(/lacks OCSPSigning.*lacks policy mappings/);
+  expect((await signWith('extendedKeyUsage=OCSPSigning')).errors[0]).toContain('not a CA');
+});

@@ -28,6 +28,7 @@ import {
   ISSUER_URLS,
   uninheritedLimits,
   withCsrExtensions,
+  withheldRights,
 } from '../authority-limits.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
@@ -210,6 +211,10 @@ export const signIntermediate: Operation = defineOperation({
         ]);
         const dropped = requested.useCsrValues ? [] : droppedLimits(request.extensions, chosen);
         const notes = [...life.warnings, ...(isLonger ? [LONGER] : [])];
+        const signed = requested.useCsrValues
+          ? withCsrExtensions(chosen, request.extensions, requested)
+          : chosen;
+        if (requested.useCsrValues) notes.push(...withheldRights(request.extensions));
         if (dropped.length > 0)
           notes.push(
             `The certificate lacks these limits of the signing request: ${dropped.join(', ')}. Set use_csr_values=true to keep them`,
@@ -223,9 +228,7 @@ export const signIntermediate: Operation = defineOperation({
           life: { ...life, warnings: notes },
           publicKey: request.publicKey,
           subject: names.subject,
-          extensions: requested.useCsrValues
-            ? withCsrExtensions(chosen, request.extensions, requested)
-            : chosen,
+          extensions: signed,
         };
       });
       const answer = formatterFor(requested);
