@@ -67,6 +67,7 @@ export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
+export { IGNORED_PARAMETERS, UNTESTED_PASSWORD } from './plugin/advice.ts';
 export { authResponse } from './plugin/auth-response.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
 export {
@@ -124,7 +125,6 @@ export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard
 export type { Synced } from './plugin/synced.ts';
 export { testedParameters } from './plugin/tested-parameters.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
-export { UNTESTED_PASSWORD } from './plugin/untested-password.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
 export { filledTemplate } from './policy/fill-templates.ts';
 export {

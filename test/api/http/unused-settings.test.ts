@@ -75,3 +75,21 @@ it.each([
 it('a warning does not change the status of a rotation', () => {
   expect(onlyWarnings('database.rotateRole', ['Refused'])).toEqual({ headerWarnings: ['Refused'] });
 });
+
+it.each([
+  ['postgresql', 'host=127.0.0.1 ', 'connect_timeout'],
+  ['mysql', 'tcp(127.0.0.1)/app?', 'readTimeout'],
+  ['mongodb', 'mongodb://127.0.0.1/admin?', 'maxPoolSize'],
+])('an ignored option in an address of %s is named in the header', async (kind, start, name) => {
+  await using http = await startHttpVault(plugins().filter(({ type }) => type === 'database'));
+  await http.ask('POST /v1/sys/mounts/db', { type: 'database' });
+  const response = await http.ask('POST /v1/db/config/app', {
+    plugin_name: `${kind}-database-plugin`,
+    connection_url: `${start}${name}=5`,
+    username: 'vault',
+    password: 'secret',
+    verify_connection: false,
+  });
+  expect(response.status).toBe(204);
+  expect(warningOf(response)).toContain(`no effect: ${name}`);
+});

@@ -1,4 +1,8 @@
-import { isAboutAbsentPolicy, UNTESTED_PASSWORD } from '../../../vault/index.ts';
+import {
+  IGNORED_PARAMETERS,
+  isAboutAbsentPolicy,
+  UNTESTED_PASSWORD,
+} from '../../../vault/index.ts';
 import type { Reply } from '../route.ts';
 import type { Fields } from './fields.ts';
 
@@ -30,7 +34,12 @@ export function onlyWarnings(
   if (warnings.length === 0) return undefined;
   const isAdvice =
     ADVISING.has(operation) ||
-    warnings.every((text) => text === UNTESTED_PASSWORD || isAboutAbsentPolicy(text));
+    warnings.every(
+      (text) =>
+        text === UNTESTED_PASSWORD ||
+        text.startsWith(IGNORED_PARAMETERS) ||
+        isAboutAbsentPolicy(text),
+    );
   return isAdvice ? { headerWarnings: warnings } : { headerWarnings: warnings, warnings };
 }
 

@@ -1,4 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
+import { IGNORED_PARAMETERS } from '../../../vault/index.ts';
 
 /** Decodes a part of a connection URL. @throws StrongroomError `request.invalid` */
 export function decodeUrlPart(text: string): string {
@@ -28,4 +29,14 @@ export async function firstWorking<Host, T>(
     }
   }
   throw failure;
+}
+
+/** Warns about the driver options in an address that the vault ignores. @param address without its password. */
+export function ignoredParameters(
+  address: string,
+  ignored: ReadonlySet<string>,
+): readonly string[] {
+  const names = new Set(address.match(/(?<=^|[?&\s])\w+(?=\s*=)/g));
+  const found = [...names].filter((name) => ignored.has(name) || ignored.has(name.toLowerCase()));
+  return found.length === 0 ? [] : [`${IGNORED_PARAMETERS}: ${found.join(', ')}`];
 }

@@ -40,7 +40,7 @@ const OPTIONS: Readonly<Record<string, RegExp>> = {
   wtimeoutms: /^\d{1,9}$/,
 };
 /** Options that tune an application's connections. The vault has its own settings for those that matter. */
-const IGNORED = new Set(
+export const IGNORED = new Set(
   `compressors connecttimeoutms heartbeatfrequencyms localthresholdms maxconnecting maxidletimems maxpoolsize
   maxstalenessseconds minpoolsize readconcernlevel readpreference readpreferencetags retryreads retrywrites
   serverselectiontimeoutms sockettimeoutms timeoutms waitqueuetimeoutms zlibcompressionlevel`.split(

@@ -1,5 +1,6 @@
+import { ignoredParameters } from '../addresses.ts';
 import type { DatabaseKind } from '../database-kind.ts';
-import { endpointOf, readAddress, tlsOf, withoutPassword } from './address.ts';
+import { endpointOf, IGNORED, readAddress, tlsOf, withoutPassword } from './address.ts';
 import { writeConcernOf } from './documents.ts';
 
 /** The database kind for MongoDB, from release 4.2. */
@@ -25,7 +26,7 @@ export const mongodb: DatabaseKind = {
     writeConcernOf(details.writeConcern, address);
     const tls = tlsOf(details, address);
     const isNear = address.hosts.every(({ host }) => /^(?:localhost$|127\.|::1$)/.test(host));
-    const warnings: string[] = [];
+    const warnings = [...ignoredParameters(withoutPassword(details.connectionUrl), IGNORED)];
     if (address.login.password !== undefined)
       warnings.push(
         'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',

@@ -26,7 +26,7 @@ export type TlsMode = 'false' | 'true' | 'skip-verify' | 'preferred';
 const PORT = 3306;
 const TLS_MODES: readonly string[] = ['false', 'true', 'skip-verify', 'preferred'];
 /** Options of Go's MySQL driver that are ignored. The vault has its own settings for those that matter. */
-const IGNORED = new Set(
+export const IGNORED = new Set(
   `allowAllFiles allowCleartextPasswords allowFallbackToPlaintext allowNativePasswords allowOldPasswords charset
   checkConnLiveness clientFoundRows collation columnsWithAlias compress connectionAttributes interpolateParams loc
   maxAllowedPacket multiStatements parseTime readTimeout rejectReadOnly serverPubKey timeTruncate timeout

@@ -6,6 +6,7 @@ import {
   type LoginResponse,
   refusalOf,
 } from '../../../account-rotation/index.ts';
+import { ignoredParameters } from '../addresses.ts';
 import type {
   Database,
   DatabaseKind,
@@ -16,7 +17,7 @@ import type {
 } from '../database-kind.ts';
 import { eachStatement, filledStatement, requireCreation } from '../statements.ts';
 import { accountOf, isAbsent, quoted } from './accounts.ts';
-import { readAddress, withoutPassword } from './address.ts';
+import { IGNORED, readAddress, withoutPassword } from './address.ts';
 import { hasNumber, NOT_UNDERSTOOD } from './failures.ts';
 import { MysqlConnections } from './mysql-connections.ts';
 import { removeLogin } from './remove-login.ts';
@@ -74,6 +75,7 @@ export const mysql: DatabaseKind = {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login,
       warnings: [
+        ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
         ...(login.password === undefined
           ? []
           : [

@@ -28,7 +28,7 @@ const FILES = ['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'passfile', 's
  * Address parameters of libpq and pgx that are accepted and ignored. The vault has its own limits, and always looks for
  * a server that accepts writes.
  */
-const IGNORED: ReadonlySet<string> = new Set(
+export const IGNORED: ReadonlySet<string> = new Set(
   `client_encoding connect_timeout default_query_exec_mode description_cache_capacity fallback_application_name gssdelegation
   gssencmode gsslib keepalives keepalives_count keepalives_idle keepalives_interval krbspn krbsrvname load_balance_hosts
   pool_health_check_period pool_max_conn_idle_time pool_max_conn_lifetime pool_max_conn_lifetime_jitter pool_max_conns

@@ -1,6 +1,7 @@
 import { goTime } from '../../../../formats/go-template/index.ts';
 import { hasCode, invalidRequest, SystemRandom } from '../../../../lib/index.ts';
 import { afterChange, Batcher } from '../../../account-rotation/index.ts';
+import { ignoredParameters } from '../addresses.ts';
 import type {
   Database,
   DatabaseKind,
@@ -10,7 +11,7 @@ import type {
   PasswordChange,
 } from '../database-kind.ts';
 import { eachStatement, filledStatement, requireCreation } from '../statements.ts';
-import { readAddress, withoutPassword } from './address.ts';
+import { IGNORED, readAddress, withoutPassword } from './address.ts';
 import { PostgresConnections } from './postgres-connections.ts';
 import { GRANT_LOCK, removeLoginBy, removeLogins } from './remove-logins.ts';
 import { DEFAULT_ITERATIONS, scramVerifier } from './scram.ts';
@@ -65,6 +66,7 @@ export const postgresql: DatabaseKind = {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login: address.login,
       warnings: [
+        ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
         ...(address.login.password === undefined
           ? []
           : [
