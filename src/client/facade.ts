@@ -41,11 +41,7 @@ export function kvFacade(client: Client, home = 'secret'): KvFacade {
     in: (mount) => kvFacade(client, mount),
     async put(path, data, options = {}) {
       const { mount = home, cas, ...call } = options;
-      const {
-        version,
-        revision,
-        warnings = [],
-      } = await client.call(
+      const { version, revision, warnings } = await client.call(
         'kv.put',
         {
           mount,

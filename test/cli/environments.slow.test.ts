@@ -155,12 +155,12 @@ describe('a promotion that needs approval', { timeout: 120_000 }, () => {
   /** Runs a command with a reason, has its requests approved, and runs the command that it has printed. */
   async function applied(line: string): Promise<string> {
     const asked = await run(`${line} --reason needed`, ana);
-    expect(asked, line).toMatchObject({ status: 3, err: '' });
+    expect(asked, `strongroom ${line}`).toMatchObject({ status: 3, err: '' });
     const [apply = '', accessors = ''] = /approval apply (.+)/.exec(asked.out) ?? [];
     for (const accessor of accessors.split(' '))
       await s.http('POST sys/control-group/authorize', { accessor }, lead);
     const ended = await run(apply, ana);
-    expect(ended, line).toMatchObject({ status: 0, err: '' });
+    expect(ended, `strongroom ${line}`).toMatchObject({ status: 0, err: '' });
     return ended.out;
   }
 
@@ -185,7 +185,7 @@ describe('a promotion that needs approval', { timeout: 120_000 }, () => {
       ['kv copy secret/free secret/locked/c', 'c', '6'],
     ] as const) {
       await applied(line);
-      expect(await stored(`locked/${name}`), line).toEqual({ n });
+      expect(await stored(`locked/${name}`), `strongroom ${line}`).toEqual({ n });
     }
   });
 

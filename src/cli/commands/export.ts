@@ -11,7 +11,8 @@ const remote = {
   '--to-token <source>': '@FILE, env:NAME or "-" with a token for it; otherwise prompted for',
   '--to-ca-cert <file>': 'its CA',
 };
-const noPolicy = 'it needs to read everything that it exports; see "Leave" in the manual';
+const noPolicy =
+  'it needs to read everything that it exports; see "Export from Strongroom" in the manual';
 
 /** The ways out. Their names begin with "to-", because `export PATH` writes a secret as a file. */
 export const exportCommands: CommandTable = {

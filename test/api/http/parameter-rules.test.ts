@@ -30,7 +30,7 @@ async function expectDecision(path: string, limits: string, body: Payload, isAll
     'x-vault-token': token,
     ...wrapping,
   });
-  expect(isAllowed ? [200, 202, 204] : [403], path).toContain(status);
+  expect(isAllowed ? [200, 202, 204] : [403], `POST ${path}`).toContain(status);
   const tested = testPolicy(policy, path, 'update', testedRequest('update', path, body, MOUNTS));
   expect(tested.allowed, `policy test of ${path}`).toBe(isAllowed);
   return token;

@@ -48,7 +48,7 @@ describe('the role "Read and change"', { timeout: 120_000 }, () => {
     await s.http('POST secret/data/blog/db', { data: { host: 'db1' } });
     for (const command of ['allow-link', 'withdraw-link', 'copy', 'move']) {
       const line = `kv ${command} secret/blog/db secret/blog/${command.split('-').at(-1)}`;
-      expect((await s.run(line, ben)).status, line).toBe(2);
+      expect((await s.run(line, ben)).status, `strongroom ${line}`).toBe(2);
       expect(await s.run(line, cem)).toMatchObject({ status: 0 });
     }
   });

@@ -89,7 +89,9 @@ it('the built-in maximum does not cut the first TTL of a token, even after a sho
 it('every auth method that has a login checks renewals', () => {
   for (const { type, operations } of plugins()) {
     const logins = operations.flatMap(({ run }) => (run.kind === 'login' ? [run] : []));
-    expect(logins.length === 0 || logins.some((run) => 'renew' in run), type).toBe(true);
+    expect(logins.length === 0 || logins.some((run) => 'renew' in run), `the method ${type}`).toBe(
+      true,
+    );
   }
 });
 

@@ -6,7 +6,7 @@ import type { StaticRoleSettings, StaticRoles } from './static-roles.ts';
 export function watchedLogins<Role extends StaticRoleSettings>(
   roles: StaticRoles<Role>,
 ): NonNullable<Plugin['watching']> {
-  const { kinds, folders, request, accountKey } = roles.options;
+  const { kinds, folders, request } = roles.options;
   const folded = (name: string) => request.name.folded?.(name) ?? name;
   return {
     kind: kinds.account,
@@ -14,7 +14,7 @@ export function watchedLogins<Role extends StaticRoleSettings>(
     policyPath: (mount, name) => `${mount.path}/${folders.logins}/${folded(name)}`,
     recordPath(c, name) {
       const role = roles.read(c, folded(name));
-      return role && accountKey(folded(name), role);
+      return role && roles.options.accountKey(folded(name), role);
     },
     events({ path, value, revision }) {
       const event = { path: path.join('/'), revision };

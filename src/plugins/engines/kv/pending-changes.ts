@@ -62,7 +62,7 @@ async function* changesIn(
   view: View,
   { operation, payload }: PendingRequest,
 ): AsyncGenerator<PendingChange> {
-  const path = `${payload['mount']}/${payload['path']}`;
+  const path = `${String(payload['mount'])}/${String(payload['path'])}`;
   const [, verb] = operation.split('.');
   switch (verb) {
     case 'put':
@@ -91,7 +91,7 @@ async function* changesIn(
     case 'destroy':
       return yield {
         path,
-        action: `${verb.replace('Versions', '')} version ${payload['versions']}`,
+        action: `${verb.replace('Versions', '')} version ${String(payload['versions'])}`,
       };
     default:
       return;

@@ -66,7 +66,9 @@ export class RandomCase {
     // Cases share no marks, because some records, such as leaks, outlive their secrets.
     this.#marks = seed;
     const paths = [
-      ...[LINK.source, 'two/b/db', 'one/a/db'],
+      LINK.source,
+      'two/b/db',
+      'one/a/db',
       ...FILLED.filter((one) => one !== 'two/b/').map((folder) => folder + this.#mark('name')),
       ...(this.chance(0.3) ? [LINK.linking] : []),
     ];
