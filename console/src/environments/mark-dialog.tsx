@@ -3,6 +3,8 @@ import { FormDialog } from '../components/dialog.tsx';
 import { locationOf } from '../secret/location.ts';
 import { ENVIRONMENT_FIELDS } from '../secret/tags.tsx';
 
+const TAG_BYTES_MAX = 512;
+
 /** Marks a field as belonging to its environment, in each of these secrets. */
 export function MarkDialog(props: {
   readonly field: string;
@@ -31,10 +33,15 @@ async function mark(path: string, field: string): Promise<void> {
   const { mount, inside } = await locationOf(path);
   const secret = { mount: mount.path, path: inside };
   const { customMetadata } = await call('kv.getMetadata', secret);
-  const marks = (customMetadata[ENVIRONMENT_FIELDS] ?? '')
-    .split(',')
-    .flatMap((one) => one.trim() || []);
-  if (marks.includes(field)) return;
-  const entries = { [ENVIRONMENT_FIELDS]: [...marks, field].join(',') };
+  const marksAt = (tag: string) =>
+    (customMetadata[tag] ?? '').split(',').flatMap((one) => one.trim() || []);
+  const tags = Object.keys(customMetadata).filter((tag) => tag.startsWith(ENVIRONMENT_FIELDS));
+  if (tags.flatMap(marksAt).includes(field)) return;
+  const extended = (tag: string) => [...marksAt(tag), field].join(',');
+  const isFull = (tag: string) => new TextEncoder().encode(extended(tag)).length > TAG_BYTES_MAX;
+  let key = ENVIRONMENT_FIELDS;
+  for (let next = 2; tags.includes(key) && isFull(key); next++)
+    key = `${ENVIRONMENT_FIELDS}_${next}`;
+  const entries = { [key]: extended(key) };
   await call('kv.patchMetadata', { ...secret, customMetadata: { entries } });
 }

@@ -49,7 +49,10 @@ export const ENVIRONMENT_FIELDS = 'environment_fields';
 
 /** Replaces all tags. The vault removes the marks of an environment only if they are set to "". @throws CallError */
 export function replaceTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
-  const entries = before[ENVIRONMENT_FIELDS] ? { [ENVIRONMENT_FIELDS]: '', ...after } : after;
+  const marks = Object.keys(before).filter(
+    (key) => key.startsWith(ENVIRONMENT_FIELDS) && before[key],
+  );
+  const entries = { ...Object.fromEntries(marks.map((key) => [key, ''])), ...after };
   return call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
 }
 

@@ -84,7 +84,7 @@ export class LiveSecret {
   async get(): Promise<ReadSecret> {
     this.#wasUsed = true;
     const held = this.#held;
-    if (held === undefined) return await this.#readOrRetry();
+    if (held === undefined || this.#isExpired(held)) return await this.#readOrRetry();
     const ageMs = this.#ageMs(held);
     if (this.#seen === this.#changeCount && ageMs >= 0 && ageMs <= FRESH_MS) {
       if (this.#parts.clock.wallMs() - held.requestedAtMs > AGAIN_MS) this.#refresh();
@@ -96,6 +96,7 @@ export class LiveSecret {
     } catch (error) {
       if (!isUnanswered(error)) throw error;
       this.#parts.wentAway();
+      if (this.#isExpired(held)) throw error;
       // The copy's age is computed again, because the watch may have confirmed it during the failed read.
       const leftMs = held.offlineTtlMs - this.#ageMs(held);
       if (leftMs >= 0) return held;
@@ -114,6 +115,10 @@ export class LiveSecret {
     this.#following?.close();
     this.#retry?.cancel();
     this.#held = undefined;
+  }
+
+  #isExpired({ expiresAtMs }: ReadSecret): boolean {
+    return expiresAtMs !== undefined && this.#parts.clock.wallMs() >= expiresAtMs;
   }
 
   /** Time since the vault last confirmed the copy. Negative if the clock was set back. */

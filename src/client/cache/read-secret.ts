@@ -20,6 +20,8 @@ export interface ReadSecret {
   readonly requestedAtMs: number;
   /** How long the copy may be used after the vault last confirmed it. */
   readonly offlineTtlMs: number;
+  /** When the vault stops returning this data. No notification announces that. */
+  readonly expiresAtMs?: number | undefined;
   /** Approximate size in memory. */
   readonly bytes: number;
 }
@@ -46,6 +48,7 @@ export function readSecretCopy(
     path: `${requested.mount}/${requested.path}`.slice(at.length + 1),
     requestedAtMs,
     offlineTtlMs,
+    expiresAtMs: (data && version?.deletedAtMs) || undefined,
     bytes: 256 + 2 * (data?.length ?? 0),
   };
 }

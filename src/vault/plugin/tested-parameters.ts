@@ -41,6 +41,14 @@ export function testedParameters(operation: Operation, input: Payload): Payload 
 function fromNested(name: string, { type, inRules }: FieldSpec, sent: unknown): unknown {
   const sentValue = inRules?.sentValue;
   if (sentValue === undefined) return isDuration(name) ? durationValues(sent)?.[0] : sent;
-  const candidates = type === 'bool' ? [true] : isDuration(name) ? [0] : [];
+  // Any other number is a file mode, which clients send as octal text.
+  const candidates =
+    type === 'bool'
+      ? [true]
+      : isDuration(name)
+        ? [0]
+        : type === 'uint32'
+          ? [Number(`0o${sent}`)]
+          : [];
   return candidates.find((value) => sentValue(value as never, {}) === sent);
 }

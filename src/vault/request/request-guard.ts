@@ -73,7 +73,12 @@ export class RequestGuard implements SecretGuard {
     if (refused === undefined) throw permissionDenied();
     // Approval is requested before a handler runs, for the request's own path and its `alsoNeeds`.
     const because = refused.because === 'approval' ? 'capability' : refused.because;
-    throw new PolicyRefusal({ ...refused, because });
+    // The data may be that of a stored secret, whose fields the caller must not learn from an explanation.
+    const fields =
+      plain.fields?.['data'] === undefined
+        ? refused.fields
+        : { ...refused.fields, refused: [], deniedAs: [] };
+    throw new PolicyRefusal({ ...refused, because, fields });
   }
 
   could(secret: SecretRef, plain = GET): boolean {

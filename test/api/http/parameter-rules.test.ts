@@ -150,3 +150,41 @@ it.each([
   const { secrets } = await http.vault.call('kv.previewPromotion', between, { token });
   expect(await http.vault.codeOf('kv.promote', { ...request, secrets }, { token })).toBe(code);
 });
+
+it.each<[string, Payload]>([
+  [denied('admin = []'), { data: {}, admin: 1 }],
+  [allowed('user = []'), { data: {}, admin: 1 }],
+  [allowed('user = []'), { data: {}, auth: { admin: 1 } }],
+  [denied('user = ["root"]'), { data: { user: 'root' }, user: 'ana' }],
+])('%s refuses to wrap the envelope %j', async (limits, body) => {
+  const path = 'sys/wrapping/wrap';
+  const token = await http.vault.tokenWith(rule(path, limits));
+  const request = { path, ttlMs: 1000, body: JSON.stringify(body) };
+  expect(await http.vault.codeOf('wrapping.wrap', request, { token })).toBe(DENIED);
+});
+
+it('the mode of an audit device is one of its options', () => {
+  const path = 'sys/audit/a';
+  const policy = rule(path, allowed('type = [], options = [{ file_path = "/a", mode = "0640" }]'));
+  const allows = (mode: string) => {
+    const body = { type: 'file', options: { file_path: '/a', mode } };
+    return testPolicy(policy, path, 'update', testedRequest('update', path, body, MOUNTS)).allowed;
+  };
+  expect(['0640', '0644'].map(allows)).toEqual([true, false]);
+});
+
+it.each([
+  [required('data'), DENIED],
+  [required('cas'), 'ok'],
+  [allowed('data = [], options = [], version = []'), 'ok'],
+])('%s decides alike about a rollback and an undo', async (limits, code) => {
+  const at = { mount: 'secret', path: 'undone' };
+  await http.vault.call('kv.deleteMetadata', at);
+  for (const a of [1, 2]) await http.ask('POST /v1/secret/data/undone', { data: { a } });
+  const token = await http.vault.tokenWith(rule('secret/data/undone', limits));
+  const secrets = [{ name: '', version: 2 }];
+  expect(await http.vault.codeOf('kv.undoPromotion', { ...at, secrets }, { token })).toBe(code);
+  expect(await http.vault.codeOf('kv.rollback', { ...at, version: 1, cas: 3 }, { token })).toBe(
+    code,
+  );
+});

@@ -13,6 +13,7 @@ class World {
   version = 1;
   isAway = false;
   reads = 0;
+  expiresAtMs: number | undefined;
   ttlMs = 60_000;
   /** When each version was replaced. */
   readonly replacedAtMs = new Map<number, number>();
@@ -31,7 +32,7 @@ class World {
         this.reads++;
         if (this.isAway) throw new StrongroomError('client.unreachable', 'It is away');
         this.answeredAtMs = this.clock.nowMs;
-        return this.#held();
+        return { ...this.#held(), expiresAtMs: this.expiresAtMs };
       },
       follow: (_held, onChange) => {
         this.#onChange = onChange;
@@ -190,4 +191,16 @@ test('programs keep their secret while the vault is down for an hour, unless the
   expect(await strict.get()).toBe('none');
   strict.isAway = false;
   expect(await strict.get()).toBe(1);
+});
+
+test('a copy is not used after its version has expired, even offline', async () => {
+  const world = new World();
+  world.expiresAtMs = world.clock.wallMs() + 2_000;
+  await world.copy.get();
+  await world.run(1);
+  await world.copy.get();
+  expect(world.reads).toBe(1);
+  await world.run(1);
+  world.isAway = true;
+  await expect(world.copy.get()).rejects.toThrow('It is away');
 });

@@ -10,6 +10,7 @@ const CHUNK_BYTES = LINE_BYTES_MAX + 1;
 const DISORDER_MS = 60_000;
 /** A search is interrupted once it has found this much, so that its response fits into a message. */
 const FOUND_CHARACTERS_MAX = 1536 * 1024;
+const FOUND_VALUES_MAX = 8;
 
 /** A record of an audit file, parsed. */
 export type FoundRecord = Payload & {
@@ -59,7 +60,7 @@ export async function searchAudit(path: string, query: AuditQuery): Promise<Audi
     for await (const lines of chunksFromEnd(path, file, before)) {
       if (before === newer?.start && lastSequence(lines) < before - 1) await noteGap();
       newer = file;
-      for (const record of foundIn(lines, query)) {
+      for (const record of foundIn(lines, query).map(shortened)) {
         records.push(record);
         characters += JSON.stringify(record).length;
         if (records.length === query.limit || characters > FOUND_CHARACTERS_MAX)
@@ -74,6 +75,17 @@ export async function searchAudit(path: string, query: AuditQuery): Promise<Audi
   }
   await noteGap();
   return found(0);
+}
+
+/** Leaves out long lists of hashes, which would fill a page before it has the requested number of records. */
+function shortened(record: FoundRecord): FoundRecord {
+  let short = record;
+  for (const name of ['requestValues', 'responseValues']) {
+    const values = record[name];
+    if (Array.isArray(values) && values.length > FOUND_VALUES_MAX)
+      short = { ...short, [name]: ['truncated'] };
+  }
+  return short;
 }
 
 /** The time of a file's first record. */

@@ -1,7 +1,7 @@
 import { namedSome } from '../../../formats/secret-files/index.ts';
 import { invalidRequest, utf8Text } from '../../../lib/index.ts';
 import type { WriteContext } from '../../../vault/index.ts';
-import { ENVIRONMENT_FIELDS, marksIn } from './field-marks.ts';
+import { ENVIRONMENT_FIELDS, environmentMarks, isMarksKey } from './field-marks.ts';
 import { workingData } from './links/read-linked.ts';
 import { fieldsOf } from './merge-patch.ts';
 import {
@@ -52,15 +52,16 @@ export function changeMetadata(
   );
   for (const [key, value] of Object.entries(custom?.entries ?? {})) customMetadata.set(key, value);
   if (merges) for (const key of custom?.remove ?? []) customMetadata.delete(key);
-  // Marks protect values from promotions, so only a request that names them removes them.
-  const marks = before.customMetadata[ENVIRONMENT_FIELDS] ?? '';
-  const retainsMarks =
-    marks !== '' &&
-    !customMetadata.has(ENVIRONMENT_FIELDS) &&
-    !custom?.remove.includes(ENVIRONMENT_FIELDS);
-  if (retainsMarks) customMetadata.set(ENVIRONMENT_FIELDS, marks);
-  else if (marks !== '' && customMetadata.get(ENVIRONMENT_FIELDS) === '')
-    customMetadata.delete(ENVIRONMENT_FIELDS);
+  // Marks protect values from promotions, so leaving them out does not remove them.
+  let retainsMarks = false;
+  for (const [key, marks] of Object.entries(before.customMetadata)) {
+    if (!isMarksKey(key) || marks === '') continue;
+    if (customMetadata.get(key) === '') customMetadata.delete(key);
+    else if (!customMetadata.has(key) && !custom?.removeAll && !custom?.remove.includes(key)) {
+      customMetadata.set(key, marks);
+      retainsMarks = true;
+    }
+  }
   const entries = Object.fromEntries(customMetadata);
   checkCustomMetadata(entries);
   writeRecord(storage, mount, secret, {
@@ -81,11 +82,11 @@ export function changeMetadata(
   };
 }
 
-const MARKS_RETAINED = `"${ENVIRONMENT_FIELDS}" was not removed, because it protects fields from promotions. To remove it, set it to ""`;
+const MARKS_RETAINED = `"${ENVIRONMENT_FIELDS}" was not removed, because it protects fields from promotions. To remove it, set it and any keys that continue it to ""`;
 const KEY_MISSPELT = `Only the key "${ENVIRONMENT_FIELDS}" protects fields from promotions, so check the spelling of yours`;
 
 function isMisspeltKey(key: string): boolean {
-  return key !== ENVIRONMENT_FIELDS && /^env[a-z]*[-_ ]?fields?$/i.test(key);
+  return !isMarksKey(key) && /^env[a-z]*[-_ ]?fields?$/i.test(key);
 }
 
 /** Warns of marks that match no field, if the caller may see the names of the fields. */
@@ -94,7 +95,7 @@ function markWarnings(
   { path, customMetadata }: MetadataRequest,
   record: SecretRecord,
 ): readonly string[] {
-  const marks = marksIn(customMetadata?.entries[ENVIRONMENT_FIELDS]);
+  const marks = environmentMarks(customMetadata?.entries);
   if (marks.length === 0) return [];
   const location = { mount: c.mount, path };
   if (!c.secrets.may(location) && !c.secrets.may(location, { as: 'getSubkeys' })) return [];

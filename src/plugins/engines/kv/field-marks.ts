@@ -3,6 +3,19 @@ export const ENVIRONMENT_FIELDS = 'environment_fields';
 /** The key that lists the fields which other environments may lack. */
 export const OPTIONAL_FIELDS = 'optional_fields';
 
+/** Values are short, so further keys such as `environment_fields_2` continue the list. */
+export function isMarksKey(key: string): boolean {
+  return key.startsWith(ENVIRONMENT_FIELDS);
+}
+
+export function environmentMarks(
+  customMetadata: Readonly<Record<string, string>> = {},
+): readonly string[] {
+  return Object.entries(customMetadata).flatMap(([key, list]) =>
+    isMarksKey(key) ? marksIn(list) : [],
+  );
+}
+
 /** Splits a list of marks at its commas. */
 export function marksIn(list = ''): readonly string[] {
   return list.split(',').flatMap((mark) => mark.trim() || []);

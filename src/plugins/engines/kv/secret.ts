@@ -8,7 +8,7 @@ import {
   type StorageView,
   SWITCHED_OFF_MS,
 } from '../../../vault/index.ts';
-import { ENVIRONMENT_FIELDS } from './field-marks.ts';
+import { ENVIRONMENT_FIELDS, isMarksKey } from './field-marks.ts';
 import {
   decodeSecret,
   encodeSecret,
@@ -52,7 +52,6 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CUSTOM_ENTRIES_MAX = 64;
 const CUSTOM_KEY_BYTES_MAX = 128;
 const CUSTOM_VALUE_BYTES_MAX = 512;
-const ENVIRONMENT_FIELDS_BYTES_MAX = 4096;
 
 export interface MountConfig {
   readonly maxVersions: number;
@@ -307,14 +306,20 @@ function depthOf(json: Uint8Array): number {
 export function checkCustomMetadata(entries: Readonly<Record<string, string>>): void {
   const all = Object.entries(entries);
   const refuse = (why: string) => invalidRequest(`Cannot write the metadata: ${why}`);
-  if (all.length > CUSTOM_ENTRIES_MAX) throw refuse(`it has over ${CUSTOM_ENTRIES_MAX} entries`);
+  // Marks count separately, because they are retained when all other entries are replaced.
+  const marks = all.filter(([key]) => isMarksKey(key)).length;
+  if (Math.max(marks, all.length - marks) > CUSTOM_ENTRIES_MAX)
+    throw refuse(`it has over ${CUSTOM_ENTRIES_MAX} entries`);
   for (const [key, value] of all) {
     if (key === '' || utf8Bytes(key).length > CUSTOM_KEY_BYTES_MAX) {
       throw refuse(`a key is empty or over ${CUSTOM_KEY_BYTES_MAX} bytes`);
     }
-    const bytesMax =
-      key === ENVIRONMENT_FIELDS ? ENVIRONMENT_FIELDS_BYTES_MAX : CUSTOM_VALUE_BYTES_MAX;
-    if (utf8Bytes(value).length > bytesMax) throw refuse(`a value is over ${bytesMax} bytes`);
+    if (utf8Bytes(value).length > CUSTOM_VALUE_BYTES_MAX) {
+      const next = isMarksKey(key)
+        ? `; continue the list under another key, such as "${ENVIRONMENT_FIELDS}_2"`
+        : '';
+      throw refuse(`a value is over ${CUSTOM_VALUE_BYTES_MAX} bytes${next}`);
+    }
   }
 }
 

@@ -93,7 +93,7 @@ function ownReason(
         fields.refused.length === 0
           ? ''
           : `does not allow ${fields.refused.join(', ')}, or not with this value`;
-      return `${rule}, and ${[wants, refuses].filter((text) => text !== '').join(', and ')}`;
+      return `${rule}, and ${[wants, refuses].filter((text) => text !== '').join(', and ') || 'does not allow this data'}`;
     }
     case 'no-rule':
       return rule;

@@ -48,7 +48,15 @@ export const auditEnableRequest = {
     about: 'Whether records must be on the disk before a response is sent',
   },
   local,
-  mode: { type: 'uint32', max: 0o777, about: 'Permissions of the file; 0: 0600' },
+  mode: {
+    type: 'uint32',
+    max: 0o777,
+    inRules: {
+      sentAt: 'options.mode',
+      sentValue: (mode: number) => (mode === 0 ? undefined : `0${mode.toString(8)}`),
+    },
+    about: 'Permissions of the file; 0: 0600',
+  },
 } as const satisfies MessageSpec;
 
 export const auditDisableRequest = { name } as const satisfies MessageSpec;

@@ -155,11 +155,20 @@ function wrap({ newToken }: WrappingDeps): Operation {
   });
 }
 
+const ENVELOPE = /^(?:request_id|lease_id|lease_duration|renewable|data|warnings|mount_type)$/;
+
 /** The fields that a client wraps itself. Those of a wrapped response are no parameters. */
 function ownData(request: Payload): Payload {
   if (request['path'] !== 'sys/wrapping/wrap') return {};
   const wrapped = jsonObjectIn(String(request['body'])) ?? { body: request['body'] };
-  return isPayload(wrapped['data']) ? wrapped['data'] : wrapped;
+  if (!isPayload(wrapped['data'])) return wrapped;
+  // Over gRPC, the client writes the envelope too, and can put fields beside `data`.
+  const fields = new Map(Object.entries(wrapped['data']));
+  for (const [name, value] of Object.entries(wrapped)) {
+    if (ENVELOPE.test(name) || (value === null && ['auth', 'wrap_info'].includes(name))) continue;
+    fields.set(name, fields.has(name) ? [fields.get(name), value].flat() : value);
+  }
+  return Object.fromEntries(fields);
 }
 
 interface Opened {

@@ -186,15 +186,15 @@ export class Auditor {
   /** Like `sharedText`, for a request that never ran. Only such a request can name a mount that doesn't exist. */
   refusedText(about: AuditedRequest): string {
     const mountOf = (path: string) => this.#mountOf?.(about.namespace.path, path)?.mount;
-    return this.sharedText(hiddenWithoutMount(about, mountOf, this.hash));
+    return this.sharedText(hiddenWithoutMount(about, mountOf, this.hash), true);
   }
 
   /** Returns the JSON members that both records of a request share. */
-  sharedText(about: AuditedRequest): string {
+  sharedText(about: AuditedRequest, isRefused = false): string {
     const { caller, operation } = about;
     const hash = remembering(this.hash);
     const path = pathOf(about, hash);
-    const request = this.messages.of('request', about, about.payload, hash);
+    const request = this.messages.of('request', about, about.payload, hash, isRefused);
     const { auditedHeaders } = about.request;
     return (
       `"time":"${this.#timeOf(about.nowMs)}"` +

@@ -29,19 +29,23 @@ export class MessageMembers {
     { operation, caller, mount }: Recorded,
     payload: Payload,
     hash = this.#hash,
+    isRefused = false,
   ): string {
     const isRequest = side === 'request';
     const spec = isRequest ? operation.request : operation.response;
     let values = '';
     let members = isRequest ? ',"request":' : ',"response":';
     members += hashedJson(spec, payload, hash, (json, hashed) => {
-      // Unauthenticated clients must not be able to fill the log with hashes.
-      if (caller !== undefined || !isRequest) values = this.#values.of(json, hashed);
+      // Clients without rights must not be able to fill the log with hashes.
+      if (!isRequest || (caller !== undefined && !isRefused))
+        values = this.#values.of(json, hashed);
     });
     if (values !== '')
       members += `${isRequest ? ',"requestValues":[' : ',"responseValues":['}${values}]`;
-    const keys = mount?.tuning?.lists?.[PLAIN_KEYS[side]];
-    const plain = keys && plainValues(spec, payload, keys, isRequest ? operation.pathTemplate : '');
+    // Terraform sends [""] for no keys.
+    const keys = mount?.tuning?.lists?.[PLAIN_KEYS[side]]?.filter((key) => key !== '');
+    if (keys === undefined || keys.length === 0) return members;
+    const plain = plainValues(spec, payload, keys, isRequest ? operation.pathTemplate : '');
     return plain === undefined ? members : `${members},"${side}Plain":${plain}`;
   }
 }

@@ -4,6 +4,9 @@ import { jsonValues } from './json-values.ts';
 
 /** The most values of a message that are recorded. Those of a request and its response must fit into one line. */
 export const VALUES_MAX = 4_000;
+/** Short values are hashed only among the first ones, because a hash is many times their size. */
+const FIRST_VALUES = 64;
+const LATER_CHARACTERS_MIN = 6;
 const HASH_CHARACTERS = 80;
 const ENTRY_BYTES = 160;
 /** Lists are cached by their length, so that long ones neither fill the memory nor push out many short ones. */
@@ -32,15 +35,19 @@ export class ValueHashes {
     this.#hash = hash;
   }
 
-  /** Returns the items of a JSON list. The last is "truncated" if there are too many. @param hashed the hash of `json`. */
+  /** Returns the items of a JSON list. The last is "truncated" if any are left out. @param hashed the hash of `json`. */
   of(json: unknown, hashed: string): string {
     for (const { lists } of this.#caches) {
       const cached = lists.get(hashed);
       if (cached !== undefined) return cached;
     }
-    const items = jsonValues(json, VALUES_MAX + 1).map(([, text], at) =>
-      at < VALUES_MAX ? `"${this.#hash(text)}"` : '"truncated"',
-    );
+    const values = jsonValues(json, VALUES_MAX + 1);
+    const texts = new Set(values.map(([, text]) => text));
+    const items = [...texts]
+      .filter((text, at) => at < FIRST_VALUES || text.length >= LATER_CHARACTERS_MIN)
+      .slice(0, VALUES_MAX)
+      .map((text) => `"${this.#hash(text)}"`);
+    if (items.length < texts.size || values.length > VALUES_MAX) items.push('"truncated"');
     const list = items.join(',');
     this.#caches.find(({ valuesMax }) => items.length <= valuesMax)?.lists.set(hashed, list);
     return list;

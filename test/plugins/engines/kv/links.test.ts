@@ -390,4 +390,5 @@ it('a linking secret has the expiry of its source, and a new number if that gets
     version: 2,
     deletedAtMs: version?.deletedAtMs,
   });
+  expect((await v.call('kv.get', { ...at('api'), version: 2 })).version?.deletedAtMs).toBe(0);
 });

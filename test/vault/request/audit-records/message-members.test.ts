@@ -49,7 +49,7 @@ test('wrapping and unwrapping record the hash of each value', async () => {
 });
 
 test('the record of a secret with very many values says that some are missing', async () => {
-  const list = Array.from({ length: 5_000 }, (_, at) => `v${at}`);
+  const list = Array.from({ length: 5_000 }, (_, at) => `value${at}`);
   const record = await recordOf('POST /v1/one/large', { list });
   expect(record['requestValues']).toContain('truncated');
   expect(JSON.stringify(record).length).toBeLessThan(330_000);
@@ -95,4 +95,33 @@ test('a cubbyhole stays hashed, and its tuning says so', async () => {
   });
   expect([tuned.status, warningOf(tuned)]).toEqual([204, expect.stringContaining('no effect')]);
   expect(await recordOf('POST /v1/cubbyhole/c', { key: 'x' })).not.toHaveProperty('requestPlain');
+});
+
+test.each(['one', 'cubbyhole'])(
+  'the empty key in the tuning of %s names nothing',
+  async (mount) => {
+    const tuned = await http.ask(`POST /v1/sys/mounts/${mount}/tune`, {
+      audit_non_hmac_request_keys: [''],
+    });
+    expect([tuned.status, warningOf(tuned)]).toEqual([204, '']);
+    expect(await recordOf(`POST /v1/${mount}/e`, { '': 'hidden' })).not.toHaveProperty(
+      'requestPlain',
+    );
+  },
+);
+
+test('a refused request has no hashes of values', async () => {
+  const token = await http.vault.tokenWith('path "other" { capabilities = ["read"] }');
+  expect((await http.ask('POST /v1/one/a', { a: 'b' }, { 'x-vault-token': token })).status).toBe(
+    403,
+  );
+  expect(http.vault.audit.at(-1)?.fields).not.toHaveProperty('requestValues');
+});
+
+test('repeated and tiny values do not inflate a record', async () => {
+  const valuesOf = async (list: unknown[]) =>
+    (await recordOf('POST /v1/one/tiny', { list }))['requestValues'] as string[];
+  expect(await valuesOf([1, 1, '1'])).toHaveLength(1);
+  const values = await valuesOf([...Array(1_000).keys(), 'password']);
+  expect(values.slice(64)).toEqual([await hashOf('password'), 'truncated']);
 });

@@ -91,7 +91,6 @@ function finish(
   const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
   carryOwnLinks(storage, request);
-  completeCarrying(request, record);
   writeRecord(storage, to.mount, target, {
     ...record,
     isSource: how === 'move' && moveSource(storage, request),
@@ -99,9 +98,11 @@ function finish(
     changedVersions: [record.currentVersion],
   });
   if (staged.size > 0) settleStaged(storage, to);
-  if (how === 'copy') return record !== stored;
-  if (rotations.read({ storage, mount: from.mount }, from.path) !== undefined)
+  if (how === 'move' && rotations.read({ storage, mount: from.mount }, from.path) !== undefined)
     request.moveRotation(storage);
+  // This follows all other refusals, so that a skipped secret is not recorded as read or written.
+  completeCarrying(request, record);
+  if (how === 'copy') return record !== stored;
   const version = record.currentVersion;
   moveLeak(storage, { ...from, version }, { ...to, version });
   moveSyncs(storage, from, to);

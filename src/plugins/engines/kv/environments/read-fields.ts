@@ -1,6 +1,6 @@
 import { parseExactly, utf8Text } from '../../../../lib/index.ts';
 import { type ReadContext } from '../../../../vault/index.ts';
-import { ENVIRONMENT_FIELDS, marksIn, matcherOf } from '../field-marks.ts';
+import { environmentMarks, matcherOf } from '../field-marks.ts';
 import { readSecret } from '../guarded/index.ts';
 import type { Resolution } from '../links/resolve.ts';
 import type { SecretRecord } from '../secret-record.ts';
@@ -45,7 +45,7 @@ export async function readFields(
     purpose,
   );
   if (record === undefined) return { ...nothing, state: 'missing' };
-  const isMarked = matcherOf(marksIn(record.customMetadata[ENVIRONMENT_FIELDS]));
+  const isMarked = matcherOf(environmentMarks(record.customMetadata));
   // A rotated password works only in the system where the rotation has set it.
   const owns = (field: string) => isMarked(field) || rotated.includes(field);
   if (record.versions.length === 0) return { ...nothing, state: 'missing', record, owns };

@@ -25,6 +25,8 @@ export const undoPromotion = defineOperation({
       return needed.map((one) => ({ path: `${request.mount}/data/${path}`, anyOf: [one] }));
     }),
   }),
+  // A rule that requires `data` refuses a rollback, so it refuses this too.
+  guardedParameters: { own: ['secrets', 'promotedAtMs'], supplied: ['cas', 'options'] },
   request: undoRequest,
   response: undoResponse,
   run: {

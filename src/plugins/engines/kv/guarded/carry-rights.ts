@@ -3,7 +3,6 @@ import type { PlainRequest, SecretGuard, SecretRef } from '../../../../vault/ind
 import { isDeleted } from '../secret.ts';
 import type { SecretRecord, StoredVersion } from '../secret-record.ts';
 import type { Links } from '../version-content.ts';
-import { requireWrite } from './write-secret.ts';
 
 export type Carrying = 'move' | 'copy';
 
@@ -83,9 +82,11 @@ export function requireCarriedValue(
   { secrets, to }: Carry,
   { data, links }: { readonly data: Uint8Array; readonly links?: Links },
 ): void {
-  const cas = to.mount.type === 'kv' ? 0 : undefined;
   const fields = { data, ...(links && { links: Object.fromEntries(links) }) };
-  requireWrite(secrets, to, { as: 'put', creates: true, fields }, cas);
+  const put = { as: 'put', creates: true, fields } as const;
+  // A target with versions is recorded by `completeCarrying`. The caller could write it with or without `cas`.
+  if (to.mount.type !== 'kv') secrets.write(to, put);
+  else if (!secrets.may(to, put)) secrets.require(to, { ...put, fields: { ...fields, cas: 0 } });
 }
 
 /**

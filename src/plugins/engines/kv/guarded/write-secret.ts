@@ -52,7 +52,7 @@ export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
 }
 
 /** Requires a plain write with or without `cas`, because the caller could send either. @throws StrongroomError */
-export function requireWrite(
+function requireWrite(
   secrets: SecretGuard,
   location: SecretRef,
   plain: PlainRequest,

@@ -87,8 +87,10 @@ function read(
     changing.add(source);
   }
   if (!skipBrokenLinks) requireWorking(resolved.resolution);
-  // No write announces the expiry of a source, so caches have to know it in advance.
+  // No write announces the expiry of a source, so caches have to know it in advance. A numbered version shows
+  // only its own, because `vault kv rollback` refuses one with a deletion time.
   const { expiresAtMs } = resolved.sources;
-  if (expiresAtMs < (written.deletedAtMs || Infinity)) written.deletedAtMs = expiresAtMs;
+  if (request === 0 && expiresAtMs < (written.deletedAtMs || Infinity))
+    written.deletedAtMs = expiresAtMs;
   return { ...response, ...linkedResponse(content, resolved, offlineTtlMs) };
 }

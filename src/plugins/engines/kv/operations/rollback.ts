@@ -13,7 +13,6 @@ export const rollback = defineOperation({
   capability: 'update',
   addsData: true,
   engine: 'kv',
-  guardedParameters: { supplied: ['data'] },
   request: messages.rollbackRequest,
   response: messages.putResponse,
   run: {

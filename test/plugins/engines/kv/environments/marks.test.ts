@@ -3,7 +3,7 @@ import { type HttpVault, startHttpVault, warningOf } from '../../../../api/http/
 import { rule, secretsOf } from './shop.ts';
 
 let http: HttpVault;
-const { at, put, mark } = secretsOf(() => http.vault);
+const { at, put, mark, preview } = secretsOf(() => http.vault);
 beforeAll(async () => {
   http = await startHttpVault();
   await put('app', { DB: 'prod' });
@@ -40,8 +40,26 @@ it('a misspelt mark is reported only to a caller who may see the fields', async 
   expect(warningOf(await replace({ 'environment-fields': 'DB' }))).toContain('spelling');
 });
 
-it('a hundred fields can be marked', async () => {
-  const list = Array.from({ length: 100 }, (_, index) => `A_RATHER_LONG_NAME_${index}`).join();
-  await replace({ environment_fields: list });
-  expect(await tags()).toEqual({ environment_fields: list });
+it('a long list continues under further keys', async () => {
+  const refused = await replace({ environment_fields: 'A'.repeat(513) });
+  expect(refused.json.errors[0]).toContain('environment_fields_2');
+  await replace({ environment_fields: 'A', environment_fields_2: 'DB' });
+  await replace({ owner: 'ana' });
+  await put('dev', { DB: 'dev', NEW: '1' });
+  expect((await preview('dev', 'app')).secrets[0]?.fields).toContainEqual(
+    expect.objectContaining({ action: 'keep' }),
+  );
+});
+
+it('retained marks leave room for 64 keys, and null removes them', async () => {
+  await mark('app', 'DB');
+  const full = Object.fromEntries(Array.from({ length: 64 }, (_, index) => [`k${index}`, 'v']));
+  expect((await replace(full)).status).toBe(204);
+  expect((await replace({ ...full, more: 'v' })).status).toBe(413);
+  await http.ask(
+    'PATCH /v1/secret/metadata/app',
+    { custom_metadata: null },
+    { 'content-type': 'application/merge-patch+json' },
+  );
+  expect(await tags()).toEqual({});
 });

@@ -120,3 +120,30 @@ test('an imported version can be read by its number, whatever `writtenAs` the re
   await v.call('kv.import', { ...at('imported'), versions });
   expect(await v.codeOf('kv.get', { ...at('imported'), version: 1 })).toBe('ok');
 });
+
+test('a secret that cannot move because of its rotation is not recorded as read or written', async () => {
+  await put('late/db', { password: 'a' });
+  await rotate('late/db');
+  const caller = await except(rule('rotation/later/*', 'deny'));
+  await v.codeOf('kv.move', { ...at('late/'), to: 'secret/later/' }, caller);
+  expect(v.audit.at(-1)?.fields['touched']).toMatchObject([{ access: 'list' }]);
+});
+
+test('the refusal of an unread copy does not name the fields of the secret', async () => {
+  await put('unread', { layoffs: 1 });
+  const token = await v.tokenWith(`${rule('copy/unread', 'update sudo')}path "one/*" {
+    capabilities = ["create"]
+    allowed_parameters = { user = [] }
+  }`);
+  await expect(
+    v.call('kv.copy', { ...at('unread'), to: 'one/unread' }, { token }),
+  ).rejects.toMatchObject({ question: { because: 'parameters', fields: { refused: [] } } });
+});
+
+test('hashes of values do not cut a page of an audit search short', async () => {
+  await put('wide', { list: Array.from({ length: 3_000 }, (_, n) => `value-${n}`) });
+  const search = await trailOf(async () => {
+    for (let n = 0; n < 10; n++) await v.call('kv.get', at('wide'));
+  });
+  expect(await search('secret/wide')).toHaveLength(10);
+});
