@@ -71,6 +71,7 @@ export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
 export { type BudgetedCache, memoryBudget } from './memory-budget.ts';
+export { namedSome } from './named-some.ts';
 export { allowUnpackingIn, loadLevelDb, loadNative, nativeFault } from './native-code.ts';
 export { nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';

@@ -23,7 +23,6 @@ export interface CollectedFolder {
 }
 
 const AT_ONCE = 16;
-const NAMED_MAX = 10;
 
 /** Reads all secrets below a folder. @throws SecretFileError if there is too much, before most of it is read */
 export async function collectFolder(source: FolderSource): Promise<CollectedFolder> {
@@ -82,12 +81,6 @@ export async function inBatches<Item, Result>(
       results.push(outcome.value);
     }
   return results;
-}
-
-/** Names the first paths, and counts the others. */
-export function namedSome(paths: readonly string[]): string {
-  const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : '';
-  return paths.slice(0, NAMED_MAX).join(', ') + more;
 }
 
 const byText = (a: string, b: string) => (a < b ? -1 : 1);

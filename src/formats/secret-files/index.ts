@@ -6,7 +6,8 @@
  */
 
 export { faultInJson, type JsonFault } from '../../lib/json-fault.ts';
-export { type CollectedFolder, collectFolder, inBatches, namedSome } from './collect-folder.ts';
+export { namedSome } from '../../lib/named-some.ts';
+export { type CollectedFolder, collectFolder, inBatches } from './collect-folder.ts';
 export { jsonOf, type Member, membersOf, plainValue } from './members.ts';
 export { changeKinds, type ImportPlan, planImport } from './plan-import.ts';
 export { readEnv, readingNotes } from './read-env.ts';

@@ -1,5 +1,4 @@
-import { namedSome } from '../../../formats/secret-files/index.ts';
-import { invalidRequest, utf8Text } from '../../../lib/index.ts';
+import { invalidRequest, namedSome, utf8Text } from '../../../lib/index.ts';
 import type { WriteContext } from '../../../vault/index.ts';
 import { ENVIRONMENT_FIELDS, environmentMarks, isMarksKey } from './field-marks.ts';
 import { workingData } from './links/read-linked.ts';

@@ -1,5 +1,4 @@
-import { namedSome } from '../../../../formats/secret-files/index.ts';
-import { parseExactly } from '../../../../lib/index.ts';
+import { namedSome, parseExactly } from '../../../../lib/index.ts';
 import type { WriteContext } from '../../../../vault/index.ts';
 import { comparableText } from '../comparable-text.ts';
 import { DATA_BYTES_MAX } from '../messages.ts';
