@@ -48,7 +48,7 @@ function fromNested(name: string, { type, inRules }: FieldSpec, sent: unknown): 
       : isDuration(name)
         ? [0]
         : type === 'uint32'
-          ? [Number(`0o${sent}`)]
+          ? [Number(`0o${String(sent)}`)]
           : [];
   return candidates.find((value) => sentValue(value as never, {}) === sent);
 }

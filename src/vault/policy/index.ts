@@ -16,7 +16,7 @@ export {
 } from './policy-rule.ts';
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
-export { listFilter, type NameFilter, readableFields } from './response-part.ts';
+export { readableFields } from './response-part.ts';
 export { smallestChange } from './smallest-change.ts';
 export type { PolicyVerdict } from './test-policy.ts';
 export { testsInPolicy } from './tests-in-policy.ts';
