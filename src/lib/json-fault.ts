@@ -32,8 +32,11 @@ export function jsonFault(json: string): string | undefined {
 
 /** The vault stores 100 levels, and the file of a folder has one more. */
 const DEPTH_MAX = 101;
-/** A part of a string. One pattern for a whole string would overflow the stack if it is very long. */
-const STRING_PART = /[ !#-[\]-\uffff]+|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
+/**
+ * A part of a string, because one match of a very long one would overflow the stack. That holds even for a plain
+ * repetition, once a process has compiled so many patterns that V8 no longer optimises them.
+ */
+const STRING_PART = /[ !#-[\]-\uffff]{1,4096}|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 const PLAIN = /(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)(?![\w.+-])/y;
 
 /** A JSON syntax checker. Each method returns the reason for an error, and `position` then says where it is. */
