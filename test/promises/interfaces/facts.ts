@@ -18,7 +18,8 @@ export function factsFrom(all: Iterable<Fact>): Facts {
 /** @returns a line for each change that could break a program that was written for `then`. */
 export function breaks(then: Facts, now: Facts): readonly string[] {
   return Object.entries(then).flatMap(([subject, words]) => {
-    const present = now[subject];
+    // Every command accepts the flags of the program itself.
+    const present = now[subject] ?? now[subject.replace(/^(command strongroom) .+ (?=--)/, '$1 ')];
     if (present === undefined) return [`${subject}: is gone`];
     return [
       ...words
