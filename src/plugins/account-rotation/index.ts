@@ -50,7 +50,14 @@ export { namedAfter, putAfter } from './order/named-rotations.ts';
 export type { OrderedRotations } from './order/ordered-rotations.ts';
 export { RotationOrder } from './order/rotation-order.ts';
 export { whyUnchanged } from './order/why-unchanged.ts';
-export { isSameLogin, ownLogin, sharedLogin, unlessOwnWorks, workingLogin } from './own-login.ts';
+export {
+  isSameLogin,
+  loginVersion,
+  ownLogin,
+  sharedLogin,
+  unlessOwnWorks,
+  workingLogin,
+} from './own-login.ts';
 export {
   newLogins,
   PasswordRotator,

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { hasCode } from '../../lib/index.ts';
 import { isSameSecret } from '../../vault/index.ts';
 import type { Login } from './account-server.ts';
@@ -81,6 +82,16 @@ export async function unlessOwnWorks(
     login: own,
     warnings: ['The vault has since rotated the password, and keeps the rotated one'],
   };
+}
+
+/**
+ * Identifies the passwords with which a cached connection was opened. The time of the rotation wouldn't do, because two
+ * rotations can have the same one, and a late request can open a connection with the previous password.
+ */
+export function loginVersion({ login, next }: RotatingAccount): string {
+  return createHash('sha256')
+    .update(JSON.stringify([login, next]))
+    .digest('base64');
 }
 
 export function isSameLogin(one: Login | undefined, other: Login): boolean {

@@ -9,6 +9,7 @@ import {
 import type { MountRef, StorageView } from '../../../vault/index.ts';
 import {
   type Login,
+  loginVersion,
   type RotatingAccount,
   ServerConnections,
   serverUnreachable,
@@ -82,7 +83,7 @@ export class Databases {
   ): Promise<T> {
     const kind = this.kindOf(connection.plugin);
     const { name } = at;
-    const version = `${connection.version} ${root.rotatedAtMs} ${root.next === undefined}`;
+    const version = `${connection.version} ${loginVersion(root)}`;
     const open = async () => {
       const reach = this.#reachOf(connection);
       const settings = { name, details: connection.details, reach };

@@ -10,6 +10,7 @@ import { isOpenToOthers } from '../../../outbound/ldap/index.ts';
 import type { MountRef } from '../../../vault/index.ts';
 import {
   type Login,
+  loginVersion,
   type RotatingAccount,
   ServerConnections,
 } from '../../account-rotation/index.ts';
@@ -46,7 +47,7 @@ export class Directories {
       throw invalidRequest(
         'the directory is reached without TLS, or with insecure_tls: that needs the profile vault-compat',
       );
-    const version = `${config.version} ${root.rotatedAtMs} ${root.next === undefined}`;
+    const version = `${config.version} ${loginVersion(root)}`;
     const open = async () => this.#directory(config, await this.#workingLogin(config, root));
     return await this.#open.use(hex(mount.uuid), version, open, work);
   }

@@ -1,6 +1,6 @@
 import { hasCode, hex, invalidRequest, type Random, type Reach } from '../../../lib/index.ts';
 import type { MountRef } from '../../../vault/index.ts';
-import { type Login, ServerConnections } from '../../account-rotation/index.ts';
+import { type Login, loginVersion, ServerConnections } from '../../account-rotation/index.ts';
 import { Management } from './management.ts';
 import type { Broker, KnownBroker } from './records.ts';
 
@@ -24,7 +24,7 @@ export class Brokers {
     { broker, root }: KnownBroker,
     work: (management: Management) => Promise<T>,
   ): Promise<T> {
-    const version = `${broker.version} ${root.rotatedAtMs} ${root.next === undefined}`;
+    const version = `${broker.version} ${loginVersion(root)}`;
     const open = async () => {
       const management = this.#management(broker, root.login);
       if (root.next === undefined) return management;
