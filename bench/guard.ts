@@ -43,6 +43,8 @@ const { values: flags } = parseArgs({
 const RATIO_MAX = 1.05;
 /** The same for memory, which also depends on when the collector has run. */
 const MEMORY_RATIO_MAX = 1.2;
+/** A ratio that is less than this above its limit may be chance, so it is decided by twice as many rounds. */
+const NOISE = 0.03;
 const COMMAND_RUNS = 15;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
@@ -73,9 +75,12 @@ interface Cost {
 const costs = new Map<string, Cost>();
 const ratiosOf = ({ rounds }: Cost) => rounds.map(([own = 0, old = 0]) => own / old);
 const isWorse = (cost: Cost) => !(median(ratiosOf(cost)) <= cost.ratioMax);
+const isNarrowlyWorse = (cost: Cost) =>
+  isWorse(cost) && median(ratiosOf(cost)) < cost.ratioMax + NOISE;
 
 try {
-  for (let left = Number(flags.rounds); left > 0; left--) await playRound(left === 1);
+  await playRounds();
+  if ([...costs.values()].some(isNarrowlyWorse)) await playRounds();
 } finally {
   await rm(folder, { recursive: true, force: true });
 }
@@ -93,6 +98,10 @@ process.stdout.write(
   renderTable([['cost', 'this build', other.commit, 'ratio', 'range of the rounds', ''], ...rows]),
 );
 if ([...costs.values()].some(isWorse)) process.exitCode = 1;
+
+async function playRounds(): Promise<void> {
+  for (let left = Number(flags.rounds); left > 0; left--) await playRound(left === 1);
+}
 
 async function playRound(isLast: boolean): Promise<void> {
   await using before = await start(other.program);
