@@ -36,7 +36,7 @@ const VALUES: readonly Column<Change>[] = [
   },
 ];
 
-/** What a request would change. Values are loaded only on demand, because the audit log records that as a read. */
+/** The table of changes of a request. Values load on demand, because the audit log records that as a read. */
 export function Changes({ accessor }: { readonly accessor: string }) {
   const [values, setValues] = useState(false);
   const [loaded] = useResponse(

@@ -143,7 +143,7 @@ describe('a request for approval', () => {
   });
 
   it('promotes no source that was swapped after the approval', async () => {
-    // The clock stands still, as if the requester had predicted the time of the last write.
+    // The frozen clock simulates a requester who predicts the timestamp of the last write.
     const recreate = async (n: string) => {
       await v.call('kv.deleteMetadata', at('dev/swap'));
       await put('dev/swap', { n });
