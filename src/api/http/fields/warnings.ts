@@ -36,7 +36,7 @@ export function onlyWarnings(
     ADVISING.has(operation) ||
     warnings.every(
       (text) =>
-        text === UNTESTED_PASSWORD ||
+        text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
         isAboutAbsentPolicy(text),
     );

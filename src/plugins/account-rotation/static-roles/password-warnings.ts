@@ -1,5 +1,6 @@
 import { hasCode } from '../../../lib/index.ts';
 import { type ProcedureContext, UNTESTED_PASSWORD } from '../../../vault/index.ts';
+import { loginVersion } from '../own-login.ts';
 import type { RotationOf } from '../password-rotator.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -29,6 +30,6 @@ export async function passwordWarnings(
   }
   // A concurrent rotation may have replaced the password during the test.
   const { result: current } = await c.transact((storage) => rotation.read(storage));
-  if (current?.next !== undefined || current?.rotatedAtMs !== account.rotatedAtMs) return [];
+  if (current === undefined || loginVersion(current) !== loginVersion(account)) return [];
   return [hint === undefined ? UNTESTED_PASSWORD : `${UNTESTED_PASSWORD}: ${hint}`];
 }
