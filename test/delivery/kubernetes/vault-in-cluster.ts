@@ -3,6 +3,7 @@ import { KubernetesApi } from '../../../src/delivery/kubernetes/index.ts';
 import { SystemRandom, utf8Bytes, waitingClock } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { kubernetes } from '../../../src/plugins/auth/index.ts';
+import type { Plugin } from '../../../src/vault/index.ts';
 import { type ApiServer, startApiServer } from '../../harness/kubernetes/api-server.ts';
 import { chartNamespace, installChart } from '../../harness/kubernetes/chart.ts';
 import { startTlsVault, type TlsVault } from '../../harness/tls-vault.ts';
@@ -32,8 +33,12 @@ export interface VaultInCluster extends AsyncDisposable {
 export async function startVaultInCluster(
   account: string,
   install: (cluster: ApiServer) => unknown = installChart,
+  plugins: readonly Plugin[] = [],
 ): Promise<VaultInCluster> {
-  const [cluster, vault] = await Promise.all([startApiServer(), startTlsVault([kubernetes()])]);
+  const [cluster, vault] = await Promise.all([
+    startApiServer(),
+    startTlsVault([kubernetes(), ...plugins]),
+  ]);
   await install(cluster);
   const v = vault.vault;
   // Everything else uses the real time.
