@@ -68,7 +68,7 @@ export interface TokenInfo {
 /** The objects in a token, with their names but no values. */
 export interface TokenInventory {
   readonly firmware: string;
-  /** How many characters a PIN may have. */
+  /** How many characters a PIN may have; 0 if the token does not say. */
   readonly pinCharsMax: number;
   readonly objects: readonly { readonly kind: string; readonly label: string }[];
 }
@@ -78,7 +78,10 @@ export interface ProbeFinding {
   readonly check: string;
   /** The token's response. `allowed` means that the token failed the check. */
   readonly answer: string;
+  /** False only if the token allowed the use. */
   readonly passed: boolean;
+  /** The use could not be tried, so it must not be reported as refused. `answer` says why. */
+  readonly isUntried?: true;
 }
 
 /** The attributes of a key pair that signs, and the results of trying forbidden uses. */
