@@ -78,7 +78,7 @@ describe('a data directory', () => {
 
     const format = join(node.dataDir, 'format.json');
     const note = JSON.parse(await readFile(format, 'utf8')) as { readonly version: number };
-    expect(note.version).toBe(1);
+    expect(note.version).toBe(DATA_FORMAT);
     await writeFile(format, JSON.stringify({ version: DATA_FORMAT + 1, program: '9.1.0' }));
     const before = await filesIn(node.dataDir);
     expect(await refusalOf(node)).toMatch(

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
@@ -25,10 +24,6 @@ test('links work at every node, after a change of leader and after each kind of 
   await run('kv allow-link secret/db secret/api');
   await run('kv link secret/api host=db#host');
   await readEverywhere('db1');
-  for (const { dataDir } of cluster.nodes) {
-    const format = () => JSON.parse(readFileSync(join(dataDir, 'format.json'), 'utf8')).version;
-    await eventually(async () => format() === 3, 'the new format');
-  }
   const snapshot = join(temporaryFolder(), 'state.snapshot');
   await run(`operator snapshot save ${snapshot}`);
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { hasKnot, startKnot } from '../harness/servers/knot.ts';
@@ -45,7 +46,9 @@ test.runIf(hasPebble && hasKnot)(
     expect(await troubles()).toMatchObject({ result: 'ok' });
     expect((await versionOf(2)).publicKey.equals(first.publicKey)).toBe(false);
     for (const { dataDir } of cluster.nodes)
-      expect(JSON.parse(readFileSync(join(dataDir, 'format.json'), 'utf8')).version).toBe(4);
+      expect(JSON.parse(readFileSync(join(dataDir, 'format.json'), 'utf8')).version).toBe(
+        DATA_FORMAT,
+      );
 
     await knot.stop();
     await eventually(
