@@ -23,6 +23,8 @@ export interface SealFacts {
   readonly clusterId: string;
   readonly rootId: string;
   readonly rootGeneration: number;
+  /** How often a slot was added, removed or given a new key since the initialization. */
+  readonly slotChanges: number;
   readonly slots: readonly SlotFacts[];
 }
 
@@ -44,5 +46,11 @@ export function sealFactsOf(records: Pick<SealRecords, 'read'>): SealFacts | und
       shares: kind === 'shamir' ? shareSetOf(envelope) : undefined,
     };
   });
-  return { clusterId, rootId, rootGeneration, slots };
+  return {
+    clusterId,
+    rootId,
+    rootGeneration,
+    slotChanges: layout.revision - rootGeneration,
+    slots,
+  };
 }

@@ -96,6 +96,9 @@ export const errorTable = {
   'seal.share-foreign': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'seal.share-wrong': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   /** New shares were requested, but no holder of a current share agreed. */
+  'seal.consent-needed': { grpc: 'FAILED_PRECONDITION', http: 403, retry: 'never' },
+  'seal.no-consent': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'seal.dual-control': { grpc: 'FAILED_PRECONDITION', http: 403, retry: 'never' },
   'seal.shares-needed': { grpc: 'FAILED_PRECONDITION', http: 403, retry: 'never' },
   'seal.slot-unknown': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'seal.slot-exists': { grpc: 'ALREADY_EXISTS', http: 409, retry: 'never' },

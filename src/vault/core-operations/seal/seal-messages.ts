@@ -20,6 +20,32 @@ const tokenSerial = {
   about: 'Serial of the HSM that was inspected in a ceremony; no other one is accepted',
 } as const;
 
+const holder = message('SealHolder', {
+  name: { type: 'string', max: 256, about: 'Name of the custodian' },
+  key: { type: 'string', max: 64, about: 'Their signing key: 64 hex digits' },
+  box: { type: 'string', max: 64, about: 'The key that their share is sealed to: 64 hex digits' },
+});
+
+const holders = {
+  type: { list: { message: holder } },
+  about: 'One card for each new share, which is then only returned in a box for its holder',
+} as const;
+
+const box = message('SealBox', {
+  name: { type: 'string', about: 'Name of the custodian' },
+  what: { type: 'string', about: 'Its content, in words' },
+  slot: { type: 'string', about: 'The slot that the share opens' },
+  set: { type: 'string', about: 'The set of shares' },
+  index: { type: 'uint32', about: 'Number of the share' },
+  sealed: {
+    type: 'string',
+    sensitive: true,
+    about: "The share, sealed to the holder's card, in hex",
+  },
+});
+
+const boxes = { type: { list: { message: box } }, about: 'With holders: their shares' } as const;
+
 const node = message('SealNodeStatus', {
   node: { type: 'uint64', about: 'Node id' },
   state: { type: 'string', about: 'uninitialized, sealed, waiting, unsealed or unreachable' },
@@ -82,6 +108,8 @@ export const sealInitRequest = {
     about: 'OpenPGP public keys, one for each share, which is encrypted with it',
   },
   rootTokenPgpKey: { type: 'bytes', about: 'The same for the root token' },
+  holders,
+  dualControl: { type: 'bool', about: 'Turn dual control on; needs holders or PGP keys' },
   sealAgain: {
     type: 'bool',
     about:
@@ -98,6 +126,7 @@ export const sealInitRequest = {
 export const sealInitResponse = {
   rootToken: { type: 'string', sensitive: true, about: 'The new root token' },
   shares: { type: { list: 'string' }, sensitive: true, about: 'The shares, one per custodian' },
+  boxes,
   clusterId: { type: 'string', about: 'The cluster' },
 } as const satisfies MessageSpec;
 
@@ -119,11 +148,13 @@ export const sealAddSlotRequest = {
   shares: { type: 'uint32', about: 'Number of shares to create for a shamir slot' },
   threshold: { type: 'uint32', about: 'Number of shares that are needed to unseal' },
   tokenSerial,
+  holders,
 } as const satisfies MessageSpec;
 
 export const sealAddSlotResponse = {
   revision,
   shares: { type: { list: 'string' }, sensitive: true, about: 'The shares, one per custodian' },
+  boxes,
   slot: { type: { message: slot }, about: 'The current state of the slot' },
 } as const satisfies MessageSpec;
 
@@ -146,6 +177,7 @@ export const sealRecordCeremonyRequest = {
 export const sealRotateRequest = message('SealRotateRequest', {});
 
 export const sealRotateRootRequest = {
+  holders,
   compromise: {
     type: 'bool',
     about:
@@ -164,6 +196,7 @@ export const sealRotateKekRequest = {
       'Fingerprint of a key that a ceremony has imported into the HSM, to use instead of a new one: 64 hex digits',
   },
   tokenSerial,
+  holders,
   ceremony: {
     type: 'string',
     max: 1024 * 1024,
@@ -181,6 +214,7 @@ export const sealRotateResponse = message('SealRotateResponse', {
     sensitive: true,
     about: 'The new shares of a shamir slot, shown only once; the old ones are invalid',
   },
+  boxes,
   dropped: { type: { list: 'string' }, about: 'Slots dropped with the compromised root key' },
 });
 
