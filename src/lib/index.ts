@@ -44,7 +44,7 @@ export {
   whyLost,
   whyNoResponse,
 } from './connect-failure.ts';
-export type { Consistency } from './consistency.ts';
+export type { Consistency, StateAge } from './consistency.ts';
 export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValues } from './der.ts';

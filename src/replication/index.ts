@@ -1,3 +1,4 @@
+export { AgeTracker } from './consistency/age-tracker.ts';
 export { ConsistencyGate } from './consistency/consistency-gate.ts';
 export { Freshness } from './consistency/freshness.ts';
 export { type EntrySource, raftSource } from './feed/entry-source.ts';

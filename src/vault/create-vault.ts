@@ -53,11 +53,13 @@ import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import { hashedJson } from './request/audit-records/audit-hash.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
 import { authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
+import { FreshnessRules } from './request/freshness-rules.ts';
 import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
 import { untilChanged } from './request/records-changed.ts';
 import type { RequestDeps } from './request/request-deps.ts';
 import { Requests } from './request/requests.ts';
 import { authoriseOnBehalf, requestOnBehalf } from './request/requests-on-behalf.ts';
+import type { AgeLimits } from './request/required-freshness.ts';
 import { watchSecrets } from './request/watching.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
@@ -144,6 +146,12 @@ export interface RunningVault extends Vault {
   appendAudit(record: AuditRecord): Promise<void>;
   /** The requests to this process, for another one that reports them. */
   readonly traffic: Pick<Traffic, 'take' | 'join' | 'total'>;
+  /** What this node serves to clients that name no consistency. */
+  serves(): 'all' | 'allowed-mounts' | 'nothing';
+  /** How much longer some mount is served if the node gets no proof that it is current. */
+  outageLeftMs(): number;
+  /** The greatest limits of the consistency setting; 0 without a rule, and while sealed. */
+  ageLimits(): AgeLimits;
   /** Whether quotas limit the rate of requests, so that one process has to count all of them. */
   hasRateQuotas(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
@@ -210,6 +218,7 @@ export function createVault<Features extends VaultFeatures>(
   const namespaces = new NamespaceRegistry(records);
   const acls = new AclSource(records);
   const mounts = new MountTable(records, engines);
+  const freshness = new FreshnessRules({ backend, records, storage, namespaces, mounts, clock });
   const identities = new IdentitySource(records);
   const profiles = new OAuthProfiles(records);
   const callers = new SignedCallers({ profiles, identities, acls });
@@ -345,6 +354,7 @@ export function createVault<Features extends VaultFeatures>(
     namespaces,
     mounts,
     authenticator,
+    freshness,
     auditor: new Auditor(options.sinks, (...of) => options.audit.hashOf(...of), {
       clock,
       log,
@@ -427,6 +437,13 @@ export function createVault<Features extends VaultFeatures>(
     },
     traffic: requests.traffic,
     appendAudit: (record) => deps.auditor.append(record),
+    serves() {
+      if (unlessSealed(() => records.barrier()) === undefined) return 'nothing';
+      if (!backend.stateAge().inOutage) return 'all';
+      return freshness.outageLeftMs() > 0 ? 'allowed-mounts' : 'nothing';
+    },
+    outageLeftMs: () => freshness.outageLeftMs(),
+    ageLimits: () => freshness.widest(),
     hasRateQuotas: () => unlessSealed(() => requests.quotas.hasRates) === true,
     reportsAllowances: () => unlessSealed(() => requests.quotas.reportsAllowances) === true,
     survival: new Survival(

@@ -3,7 +3,13 @@ export type {
   SignedClaims,
   SignedTokenVerifier,
 } from './contract/signed-token-verifier.ts';
-export type { Consistency, Vault, VaultRequest, VaultResponse } from './contract/vault.ts';
+export type {
+  Consistency,
+  ResponseNotes,
+  Vault,
+  VaultRequest,
+  VaultResponse,
+} from './contract/vault.ts';
 export type { VaultBackend } from './contract/vault-backend.ts';
 export {
   type ApprovableRequest,

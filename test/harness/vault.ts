@@ -16,6 +16,7 @@ import {
 import {
   type Networks,
   SeededRandom,
+  type StateAge,
   StrongroomError,
   systemClock,
   utf8Bytes,
@@ -108,6 +109,8 @@ export interface VaultFixture extends AsyncDisposable {
     hasRoom: boolean;
     /** The node can't prove that its state is fresh enough. */
     cutOff: boolean;
+    stateAge: StateAge;
+    usesConsistency: boolean;
     /** Runs when the state is refreshed, to simulate changes by another node. */
     onFreshen: (() => void) | undefined;
     /** Runs once before the next commit, to simulate a concurrent change. */
@@ -200,6 +203,8 @@ export async function startVault(
     auditFails: false,
     hasRoom: true,
     cutOff: false,
+    stateAge: { ageMs: 0, inOutage: false },
+    usesConsistency: false,
     onFreshen: undefined,
     beforeCommit: undefined,
     forward: undefined,
@@ -237,6 +242,8 @@ export async function startVault(
       set.loseNextResult = false;
       throw new StrongroomError('raft.outcome-unknown', 'Leadership changed');
     },
+    stateAge: () => set.stateAge,
+    usesConsistency: () => set.usesConsistency,
     async freshen(consistency) {
       if (set.cutOff) throw new StrongroomError('replication.stale', 'Cut off from its sources');
       set.onFreshen?.();

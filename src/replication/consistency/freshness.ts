@@ -20,7 +20,7 @@ export interface FreshnessOptions {
 
 /** A round without a response after this time has failed, so waiting callers can try another node. */
 const ROUND_TIMEOUT_MS = 2000;
-/** The most rounds that may wait for their index; later ones are dropped. */
+/** The most rounds that may wait for their index; a further one replaces the newest. */
 const CONFIRMED_MAX = 256;
 
 /**
@@ -36,6 +36,7 @@ export class Freshness implements AsyncDisposable {
   readonly #confirmed: { readonly index: number; readonly startMs: number }[] = [];
   #asOfMs = Number.NEGATIVE_INFINITY;
   #confirmedIndex = 0;
+  #failures = 0;
   #timer: Timer | undefined;
   #probing = false;
 
@@ -55,6 +56,11 @@ export class Freshness implements AsyncDisposable {
       first = this.#confirmed[0];
     }
     return clock.monotonicMs() - this.#asOfMs;
+  }
+
+  /** The number of rounds that have failed since a quorum last confirmed an index. */
+  get failures(): number {
+    return this.#failures;
   }
 
   /** The highest index that a quorum has confirmed as committed, whether it is applied here or not. */
@@ -81,7 +87,9 @@ export class Freshness implements AsyncDisposable {
   /** Reports a committed index that covers everything before `asOfMs`, confirmed by a quorum. */
   confirm(index: number, asOfMs: number): void {
     this.#confirmedIndex = Math.max(this.#confirmedIndex, index);
-    if (this.#confirmed.length < CONFIRMED_MAX) this.#confirmed.push({ index, startMs: asOfMs });
+    this.#failures = 0;
+    if (this.#confirmed.length === CONFIRMED_MAX) this.#confirmed.pop();
+    this.#confirmed.push({ index, startMs: asOfMs });
   }
 
   /** Requests a read index for later callers, unless a request is in progress. A failure shows as growing staleness. */
@@ -121,6 +129,9 @@ export class Freshness implements AsyncDisposable {
       const index = await requestReadIndex(timeout);
       this.confirm(index, startMs);
       return index;
+    } catch (error) {
+      this.#failures++;
+      throw error;
     } finally {
       timer.cancel();
     }

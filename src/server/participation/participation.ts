@@ -1,6 +1,7 @@
 import type { Server } from '@grpc/grpc-js';
-import type { Cancellation } from '../../lib/index.ts';
+import type { Cancellation, StateAge } from '../../lib/index.ts';
 import type { RaftNode, SelfIdentity } from '../../raft/index.ts';
+import type { AgeTracker } from '../../replication/index.ts';
 import type { Transaction, TransactionResult } from '../../store/index.ts';
 import type { Consistency } from '../../vault/index.ts';
 
@@ -51,6 +52,8 @@ export interface Participation extends AsyncDisposable {
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
   /** The commit index at the time of the call or later, confirmed by a quorum. */
   readIndex(signal: Cancellation): Promise<number>;
+  stateAge(): StateAge;
+  readonly age: Pick<AgeTracker, 'resume' | 'requireRevision'>;
   position(): Position;
   /** Feeds the committed log to workers of this node, which need no certificate. */
   feedWorkers(port: Pick<Server, 'addService'>): void;

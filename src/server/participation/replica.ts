@@ -14,6 +14,7 @@ import type { Participation } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
 import { sourceOrder } from './source-order.ts';
 import { mayFeed } from './takes-part.ts';
+import { trackAge } from './track-age.ts';
 import type { ParticipationOptions } from './voter.ts';
 
 const GROUP = 0;
@@ -66,6 +67,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     failure: () => follower.failure(),
     forkBefore: watchForks(options.records),
   });
+  const age = trackAge(options, follower.freshness, () => follower.failure() !== undefined);
   const feed = { self, source: follower.recent, store, readIndex, clock };
   new FeedServer({
     ...feed,
@@ -99,6 +101,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     commit: refuseWrite,
     admitRestore: refuseWrite,
     freshen: (consistency, signal) => gate.ready(consistency, signal),
+    stateAge: () => age.state(),
+    age,
     position() {
       const { state, sourceCommit, appliedIndex } = follower.status();
       const lag = follower.lag();
@@ -117,6 +121,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     onLeading: () => () => {},
     stopped: failed.promise,
     async [Symbol.asyncDispose]() {
+      age[Symbol.dispose]();
       await follower[Symbol.asyncDispose]();
     },
   };

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import type { ChannelCredentials, Server } from '@grpc/grpc-js';
 import {
   type Cancellation,
-  type Clock,
   memoryBudget,
   type Random,
   type ReachabilityProbes,
@@ -22,6 +21,7 @@ import { ConsistencyGate, FeedServer, Freshness, raftSource } from '../../replic
 import { encodeTransaction, type Store } from '../../store/index.ts';
 import { RestoreFence } from '../backups/snapshots/restore-fence.ts';
 import { writeAtomically } from '../certificates/index.ts';
+import type { ClusterClock } from '../clock/cluster-clock.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
@@ -39,6 +39,7 @@ import type { Participation } from './participation.ts';
 import { firstRecentEntry, recallRequests } from './recall-requests.ts';
 import { openSidecar } from './sidecar.ts';
 import { takesPart } from './takes-part.ts';
+import { trackAge } from './track-age.ts';
 import { VoterPosition } from './voter-position.ts';
 
 const GROUP = 0;
@@ -60,7 +61,7 @@ export interface ParticipationOptions {
   readonly probes: ReachabilityProbes;
   /** Resolves when this node may act as a leader. */
   readonly beforeLeading: () => Promise<void>;
-  readonly clock: Clock;
+  readonly clock: ClusterClock;
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -150,6 +151,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     queriesLeaderWhenStale: true,
     forkBefore: watchForks(options.records),
   });
+  const age = trackAge(options, freshness);
   const feed = { self, source: raftSource(raft), store, readIndex, clock };
   new FeedServer({
     ...feed,
@@ -171,12 +173,15 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     commit: fence.commit,
     admitRestore: () => fence.admitRestore(),
     freshen: (consistency, signal) => gate.ready(consistency, signal),
+    stateAge: () => age.state(),
+    age,
     position: () => position.position(),
     feedWorkers: (port) => feedWorkers(port, feed, log),
     onLeading: (listener) => leadership.onChange(listener),
     stopped: raft.stopped,
     async [Symbol.asyncDispose]() {
       leadership[Symbol.dispose]();
+      age[Symbol.dispose]();
       position[Symbol.dispose]();
       await raft.stop();
       fence[Symbol.dispose]();

@@ -1,6 +1,6 @@
 import { StrongroomError, withTimeout } from '../../lib/index.ts';
 import type { RunningVault, VaultBackend } from '../../vault/index.ts';
-import { KEY_RECORDS } from '../cluster/formats-in-use.ts';
+import { CONSISTENCY, KEY_RECORDS } from '../cluster/formats-in-use.ts';
 import { forwardToLeader } from '../forwarding/forward-to-leader.ts';
 import type { PeerCalls } from '../forwarding/peer-exchange.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
@@ -29,6 +29,9 @@ export function clusterAccessOf(
     commit: (transaction, signal) => participation.commit(transaction, signal),
     freshen: (consistency, signal) => participation.freshen(consistency, signal),
     node: identity.node,
+    region: identity.region,
+    stateAge: () => participation.stateAge(),
+    usesConsistency: () => records.get(CONSISTENCY.record) !== undefined,
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
       using limit = withTimeout(request.signal, timeoutMs);

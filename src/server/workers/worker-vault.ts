@@ -26,6 +26,7 @@ export function workerAccess(node: number, freshen: ClusterAccess['freshen']): C
   return {
     node,
     freshen,
+    stateAge: () => ({ ageMs: Number.POSITIVE_INFINITY, inOutage: false }),
     isLeader: () => false,
     commit: onlyInMain,
     forward: onlyInMain,

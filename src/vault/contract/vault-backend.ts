@@ -1,5 +1,5 @@
 import type { Barrier, Uuid } from '../../barrier/index.ts';
-import type { Cancellation } from '../../lib/index.ts';
+import type { Cancellation, StateAge } from '../../lib/index.ts';
 import type { Store, Transaction, TransactionResult } from '../../store/index.ts';
 import type { DeliveryListener } from '../plugin/delivering.ts';
 import type { Consistency, VaultRequest, VaultResponse } from './vault.ts';
@@ -21,6 +21,13 @@ export interface VaultBackend {
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
+  stateAge(): StateAge;
+  /** In a worker: waits until its copy has what the main process has now, and updates `stateAge`. */
+  followMain?(signal: Cancellation): Promise<void>;
+  /** Whether the consistency setting was ever used, so that no node of an earlier release can be in the cluster. */
+  usesConsistency?(): boolean;
+  /** This node's region. */
+  readonly region?: string;
   /** Forwards the request to the leader. */
   forward(request: VaultRequest): Promise<VaultResponse>;
   /**

@@ -16,7 +16,28 @@ import type { CachedResponse } from './cached-response.ts';
 export type Consistency = KnownConsistency & {
   /** Whether the leader should answer, even if this node could. */
   readonly toLeader?: 'always' | 'when-behind';
+  /** The client has named no level, so the operator's setting applies. */
+  readonly isDefault?: true;
 };
+
+/** What a response reports outside its message. The vault fills it in, also if the request fails. */
+export interface ResponseNotes {
+  /** The age of the state, if the operator's setting has allowed a response without the leader. */
+  stateAgeMs?: number | undefined;
+  outage?: boolean | undefined;
+  warning?: string | undefined;
+}
+
+/** The state on which a request may run. */
+export interface Admitted {
+  /** Absent if the state is linearizable, or no rule applies. */
+  readonly ageMs?: number | undefined;
+  readonly inOutage: boolean;
+  /** The state is older than the rule allows in normal operation. */
+  readonly usesOutageLimit: boolean;
+  /** A refusal may be due to the state's age, and newer state may be available. */
+  readonly mayRecheck: boolean;
+}
 
 /** A decoded request from the API. Nothing in it has been checked yet. */
 export interface VaultRequest {
@@ -63,6 +84,9 @@ export interface VaultRequest {
   readonly isCounted?: boolean;
   /** Set for a request that others have approved. Only the vault itself can set it. */
   readonly approved?: ApprovedRun | undefined;
+  readonly notes?: ResponseNotes | undefined;
+  /** Set once the state is fresh enough under the operator's setting. Only the vault itself can set it. */
+  readonly admitted?: Admitted | undefined;
 }
 
 /** The request of a person that runs after others have approved it. */

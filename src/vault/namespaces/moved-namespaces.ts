@@ -38,6 +38,7 @@ export function withoutWritesToLeaving(
     barrier: () => backend.barrier(),
     isLeader: () => backend.isLeader(),
     freshen: (consistency, signal) => backend.freshen(consistency, signal),
+    stateAge: () => backend.stateAge(),
     forward: (request) => backend.forward(request),
   } satisfies Partial<VaultBackend>);
 }

@@ -135,6 +135,7 @@ export interface OperationOptions<
    * request succeed. A refused request then doesn't use up a one-time code.
    */
   readonly takesUse?: true;
+  readonly local?: LocalUse<MessageOf<Request>>;
   /** The number of the only node that can answer the request; undefined: any node can. */
   answeredBy?(request: MessageOf<Request>): number | undefined;
   readonly streams?: Operation['streams'];
@@ -144,6 +145,20 @@ export interface OperationOptions<
   readonly request: Request;
   readonly response: Response;
   readonly run: Run;
+}
+
+/**
+ * Lets the operator's consistency setting apply to an operation, so that it may run on older state without the leader.
+ * Never declare it for administration, or for anything that counts uses. A write that commits still goes to the leader.
+ */
+interface LocalUse<Request> {
+  /** Which rule applies: that of the request's mount, or for a lookup about the caller the widest of all. */
+  readonly by: 'mount' | 'caller';
+  /** Limits it to some requests. It runs before the caller is known. */
+  when?(
+    request: Request,
+    scope: Pick<RequestScope, 'storage' | 'mount'> & { readonly token: string | undefined },
+  ): boolean;
 }
 
 /** A declared operation, with how it is authorised and run. */
@@ -205,6 +220,7 @@ export interface Operation extends OperationFace {
   readonly addsData: boolean;
   readonly makesNew: boolean;
   readonly takesUse: boolean;
+  readonly local: LocalUse<Payload> | undefined;
   readonly run: BoundRun;
 }
 
@@ -300,6 +316,10 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     addsData: options.addsData ?? (effect === 'write' && ADDING.has(options.capability)),
     makesNew: options.makesNew ?? false,
     takesUse: options.takesUse ?? false,
+    local:
+      run.kind === 'login' && run.onAnyNode === true
+        ? { by: 'mount' }
+        : (options.local as Operation['local']),
     run: isGranting && run.kind === 'write' ? warningOfAbsent(run) : run,
   };
 }

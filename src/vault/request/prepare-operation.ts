@@ -87,7 +87,10 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
 /** Decides a login here if the client accepts this node's state and nothing has to be written. */
 function loginOnFollower(deps: RequestDeps, logins: Logins, operation: Operation): RunRequest {
   return async (request, payload) => {
-    const mayDecide = deps.backend.decidesLogins === true || acceptsStale(request);
+    const mayDecide =
+      deps.backend.decidesLogins === true ||
+      acceptsStale(request) ||
+      deps.freshness.allowsHere(operation, request, payload);
     const response =
       mayDecide && deps.clock.undecidedJump?.() === undefined
         ? await logins.handleHere(resolveRequest(deps, operation, request, payload))

@@ -10,6 +10,7 @@ import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit-records/auditor.ts';
+import type { FreshnessRules } from './freshness-rules.ts';
 
 export interface RequestDeps {
   readonly operations: ReadonlyMap<string, Operation>;
@@ -19,6 +20,7 @@ export interface RequestDeps {
   readonly namespaces: NamespaceRegistry;
   readonly mounts: MountTable;
   readonly authenticator: Authenticator;
+  readonly freshness: FreshnessRules;
   readonly auditor: Auditor;
   readonly refusals: Refusals;
   readonly clock: Clock;
