@@ -15,6 +15,7 @@ import type { Revision } from '../../store/index.ts';
 import {
   ACME_FORMAT,
   AUTOMATIC_FORMAT_MAX,
+  CONSISTENCY_FORMAT,
   DATA_FORMAT,
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
@@ -81,6 +82,11 @@ export const IMPORTED: Feature = {
   record: 'format/imported',
   name: 'imported snapshot',
 };
+export const CONSISTENCY: Feature = {
+  format: CONSISTENCY_FORMAT,
+  record: 'format/consistency',
+  name: 'consistency rule',
+};
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
@@ -89,6 +95,7 @@ export const ENGINE_FEATURES = {
 } as const satisfies Record<string, Feature>;
 /** The features whose record `prepareFormat` writes. The newest format first. */
 export const MARKED_FEATURES = [
+  CONSISTENCY,
   TRANSFERS,
   IMPORTED,
   PLUGINS,

@@ -35,6 +35,8 @@ export const PLUGINS_FORMAT = 4;
 export const IMPORTED_FORMAT = 4;
 /** The format with MongoDB. An older release could not revoke its logins, which never expire by themselves. */
 export const MONGODB_FORMAT = 4;
+/** The format with the consistency setting. An older release would skip the checks of tokens from an outage. */
+export const CONSISTENCY_FORMAT = 5;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),
