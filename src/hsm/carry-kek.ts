@@ -34,12 +34,16 @@ export async function carryKek(
     await trustCarrier(from, carrier, parts, options);
     const wrapped = await source.sendKek(label, carrier, parts);
     const received = await target.receiveKek(label, carrier, wrapped);
-    const sent = await source.findKek(label, 'aes-gcm', received.fingerprint);
-    if (sent !== undefined) return sent;
-    throw new StrongroomError(
-      'hsm.key-mismatch',
-      `Key "${label}" differs between the two tokens after the transfer`,
-    );
+    const sent = await source.findKek(label, 'aes-gcm');
+    if ((sent?.canary === undefined) !== (received.canary === undefined)) {
+      throw new StrongroomError(
+        'hsm.policy-violation',
+        `Cannot share key "${label}": only one of the two tokens chooses its own GCM IVs; give each its own slot`,
+      );
+    }
+    // Fingerprints differ each time if a token chooses the IV, so the source has to open the target's canary.
+    await source.proveKek(received);
+    return received;
   } catch (error) {
     for (const token of [source, target]) await token.destroyKek(label).catch(() => undefined);
     throw error;
@@ -68,11 +72,12 @@ async function trustCarrier(
   { clock }: TokenOptions,
 ): Promise<void> {
   const { environment = {}, passEnvironment, ...location } = address;
+  const { openMs, loginMs } = { ...defaultDeadlines, ...address.deadlines };
   const child = new HsmProcess(clock, address.label, environment, passEnvironment);
   try {
-    await child.call('open', [location], defaultDeadlines.openMs);
+    await child.call('open', [location], openMs);
     const pin = utf8Text(officerPin.reveal());
-    await child.call('trustCarrier', [pin, label, carrier], defaultDeadlines.loginMs);
+    await child.call('trustCarrier', [pin, label, carrier], loginMs);
   } finally {
     child.kill();
   }

@@ -21,6 +21,8 @@ const PATHS = ['GOOGLE_APPLICATION_CREDENTIALS', 'NFAST_NFKM_TOKENSFILE'];
 /** The HSM process needs a thread for each parallel operation of a token. */
 const THREADS = '8';
 
+const OUTPUT_CHARS_MAX = 2000;
+
 interface Pending {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -41,6 +43,8 @@ export class HsmProcess {
   #outgoing: HsmRequest[] = [];
   #answeredAtMs = 0;
   #retired = false;
+  /** The end of the module's output; undefined once a call may have carried a secret, because some print arguments. */
+  #output: string | undefined = '';
   #ended: StrongroomError | undefined;
 
   /**
@@ -63,9 +67,15 @@ export class HsmProcess {
         ...environment,
       },
       serialization: 'advanced',
-      // The module's output is discarded, because some modules print their arguments.
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
+    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+      stream?.on('error', () => {});
+      stream?.on('data', (chunk: Buffer) => {
+        if (this.#output === undefined) chunk.fill(0);
+        else this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_CHARS_MAX);
+      });
+    }
     this.#child.on('message', (replies) => {
       this.#answeredAtMs = clock.monotonicMs();
       for (const reply of replies as readonly HsmReply[]) this.#settle(reply);
@@ -78,6 +88,13 @@ export class HsmProcess {
 
   get pid(): number | undefined {
     return this.#child.pid;
+  }
+
+  /** What the module printed while it started. Empty once the process was sent a PIN. */
+  async startOutput(): Promise<string> {
+    // The output has its own pipes, which may be read after the response.
+    await new Promise((resolve) => setImmediate(resolve));
+    return this.#output?.trim() ?? '';
   }
 
   get alive(): boolean {
@@ -104,6 +121,7 @@ export class HsmProcess {
         ),
       );
     }
+    if (method !== 'open') this.#output = undefined;
     const id = this.#nextId++;
     const endsAtMs = this.#clock.monotonicMs() + limitMs;
     return new Promise((resolve, reject) => {
@@ -169,6 +187,11 @@ export class HsmProcess {
     this.#ended = error;
     this.#child.kill('SIGKILL');
     if (this.#child.connected) this.#child.disconnect();
+    // A helper program of the module could hold the pipes open.
+    setImmediate(() => {
+      this.#child.stdout?.destroy();
+      this.#child.stderr?.destroy();
+    });
     for (const waiting of this.#pending.values()) {
       waiting.timer.cancel();
       waiting.reject(error);

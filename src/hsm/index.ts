@@ -7,7 +7,14 @@ export { PrestartedProcesses } from './prestarted-processes.ts';
 export type { TokenFacts } from './process/protocol.ts';
 export { findSoftHsm, initSoftHsmToken } from './softhsm.ts';
 export { openToken, superviseToken } from './supervised-token.ts';
-export type { KekInfo, KeyPair, Token, TokenAddress, WrapMechanism } from './token.ts';
+export type {
+  KekInfo,
+  KeyPair,
+  Token,
+  TokenAddress,
+  TokenDeadlines,
+  WrapMechanism,
+} from './token.ts';
 export { exchangedToken } from './token-failures.ts';
 export { tokenKey } from './token-key.ts';
-export { defaultDeadlines, type TokenDeadlines, type TokenOptions } from './token-options.ts';
+export { defaultDeadlines, type TokenOptions } from './token-options.ts';

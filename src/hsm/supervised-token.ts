@@ -21,13 +21,20 @@ import type {
   ProbeFinding,
   Token,
   TokenAddress,
+  TokenDeadlines,
   TokenInfo,
   TokenInventory,
   WrapMechanism,
 } from './token.ts';
-import { isDeviceFailure, isKeyMissing, isPinUnset, needsNewProcess } from './token-failures.ts';
+import {
+  interruptedGeneration,
+  isDeviceFailure,
+  isKeyMissing,
+  isPinUnset,
+  needsNewProcess,
+} from './token-failures.ts';
 import { TokenLogin } from './token-login.ts';
-import { defaultDeadlines, type TokenDeadlines, type TokenOptions } from './token-options.ts';
+import { defaultDeadlines, type TokenOptions } from './token-options.ts';
 
 /** The tries if the user PIN is not set, which SoftHSM also reports while another process creates tokens. */
 const PIN_UNSET_TRIES = 3;
@@ -65,7 +72,7 @@ export class SupervisedToken implements Token {
     this.#address = address;
     this.#pin = pin;
     this.#options = options;
-    this.#deadlines = { ...defaultDeadlines, ...options.deadlines };
+    this.#deadlines = { ...defaultDeadlines, ...options.deadlines, ...address.deadlines };
     this.#login = new TokenLogin(address, pin, options, this.#deadlines);
     this.#semaphore = new Semaphore(OPERATIONS_MAX, undefined, {
       waitingMax: WAITING_MAX,
@@ -111,8 +118,7 @@ export class SupervisedToken implements Token {
   generateKek(label: string, mechanism?: WrapMechanism): Promise<KekInfo> {
     const args: Parameters<HsmCalls['generateKek']> =
       mechanism === undefined ? [label] : [label, mechanism];
-    // Key generation is never retried, because the first try may have created the key before the connection broke.
-    return this.#call('generateKek', args, this.#deadlines.generateMs, false);
+    return this.#generate('generateKek', args, label);
   }
 
   findKek(
@@ -123,6 +129,14 @@ export class SupervisedToken implements Token {
     const args: Parameters<HsmCalls['findKek']> =
       fingerprint === undefined ? [label, mechanism] : [label, mechanism, fingerprint];
     return this.#call('findKek', args);
+  }
+
+  hasLabel(label: string): Promise<boolean> {
+    return this.#call('hasLabel', [label]);
+  }
+
+  searchAgain(): void {
+    this.#nextKeySearchAtMs = 0;
   }
 
   destroyKek(label: string, kek?: KekInfo): Promise<void> {
@@ -144,7 +158,7 @@ export class SupervisedToken implements Token {
   }
 
   probeKek(kek: KekInfo): Promise<readonly ProbeFinding[]> {
-    return this.#call('probeKek', [kek]);
+    return this.#call('probeKek', [kek], this.#deadlines.generateMs);
   }
 
   inventory(): Promise<TokenInventory> {
@@ -179,7 +193,7 @@ export class SupervisedToken implements Token {
   }
 
   generateKeyPair(...args: Parameters<HsmCalls['generateKeyPair']>): Promise<KeyPair> {
-    return this.#call('generateKeyPair', args, this.#deadlines.generateMs, false);
+    return this.#generate('generateKeyPair', args, args[0]);
   }
 
   findKeyPair(named: NamedKeyPair): Promise<KeyPair | undefined> {
@@ -232,6 +246,20 @@ export class SupervisedToken implements Token {
     await this.#opening?.catch(() => undefined);
     this.#child?.kill();
     this.#child = undefined;
+  }
+
+  /** Neither this class nor a client retries a generation, because each try may leave a key in the token. */
+  async #generate<Method extends 'generateKek' | 'generateKeyPair'>(
+    method: Method,
+    args: Parameters<HsmCalls[Method]>,
+    label: string,
+  ): Promise<HsmResult<Method>> {
+    await this.#ready();
+    try {
+      return await this.#call(method, args, this.#deadlines.generateMs, false);
+    } catch (error) {
+      throw interruptedGeneration(error, label) ?? error;
+    }
   }
 
   #limited<Method extends 'sign' | 'decrypt'>(

@@ -25,6 +25,18 @@ export function isPinUnset(error: unknown): boolean {
   );
 }
 
+/** The error for a failure after which nobody knows whether the key exists; undefined for other failures. */
+export function interruptedGeneration(error: unknown, key: string): StrongroomError | undefined {
+  if (!hasCode(error, 'hsm.timeout', 'hsm.module-crashed', 'hsm.unavailable')) return undefined;
+  const isGenerating = String(error.details['method']).startsWith('C_GenerateKey');
+  if (error.code === 'hsm.unavailable' && !isGenerating) return undefined;
+  return new StrongroomError(
+    'hsm.generation-interrupted',
+    `${error.message}. An unused key "${key}" may remain in the token. For a slow device, raise timeouts.generateMs or choose a smaller key (rsaBits)`,
+    { details: { ...error.details, key }, cause: error },
+  );
+}
+
 /** The error for another device that has the label of the inspected one. */
 export function exchangedToken(
   slot: string,

@@ -3,12 +3,15 @@ import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
 import type { HsmProcess } from './hsm-process.ts';
 import type { PinSource } from './pin-source.ts';
 import type { TokenFacts } from './process/protocol.ts';
-import type { TokenAddress, TokenInfo } from './token.ts';
+import type { TokenAddress, TokenDeadlines, TokenInfo } from './token.ts';
 import { refuseEndangeredPin } from './token-failures.ts';
-import type { TokenDeadlines, TokenOptions } from './token-options.ts';
+import type { TokenOptions } from './token-options.ts';
 
 /** How often the deadline of a start is doubled at most. */
 const START_DOUBLINGS_MAX = 3;
+
+const KEYPAD_ADVICE =
+  'The token has a keypad or PED, and a login may wait for a person there: activate the partition, and use its challenge secret as the PIN';
 
 /** Logs HSM processes in to one token, and remembers a rejected PIN until its source changes. */
 export class TokenLogin {
@@ -23,6 +26,7 @@ export class TokenLogin {
   #lastLogin: { readonly setup: string; readonly atMs: number } | undefined;
   /** How many starts in a row have timed out. */
   #startsTimedOut = 0;
+  #loggedOutput = '';
 
   constructor(
     address: TokenAddress,
@@ -50,7 +54,8 @@ export class TokenLogin {
     const version = await this.#pin.version();
     using pin = await this.#pin.read();
     try {
-      await this.#options.guard.present(facts, pin, async () => {
+      const loginMs = address.deadlines?.loginMs;
+      await this.#options.guard.present({ ...facts, loginMs }, pin, async () => {
         // The binding accepts only strings for PINs. This one exists only for the message.
         const text = Buffer.from(pin.reveal()).toString('utf8');
         await child.call('login', [text], this.#deadlines.loginMs);
@@ -60,8 +65,14 @@ export class TokenLogin {
         this.#refused = { error, version };
         this.#pin.rejected();
       }
+      if (facts.hasKeypad === true && hasCode(error, 'hsm.timeout')) {
+        const { code, message, details } = error;
+        throw new StrongroomError(code, `${message}. ${KEYPAD_ADVICE}`, { details });
+      }
       throw error;
     }
+    if (facts.hasKeypad === true && this.#info === undefined)
+      this.#options.log.warn({ tokenLabel: facts.label }, KEYPAD_ADVICE);
     this.#refused = undefined;
     this.#lastLogin = { setup, atMs: this.#options.clock.monotonicMs() };
     const { label, serial, manufacturer, model } = facts;
@@ -117,6 +128,15 @@ export class TokenLogin {
       return facts;
     } catch (error) {
       if (hasCode(error, 'hsm.timeout')) this.#startsTimedOut += 1;
+      // The output is not part of the error, which unauthenticated callers can see.
+      const output = await child.startOutput();
+      if (output !== '' && output !== this.#loggedOutput) {
+        this.#options.log.warn(
+          { tokenLabel: address.label, output },
+          'The PKCS#11 module printed this while it failed to start',
+        );
+      }
+      this.#loggedOutput = output;
       throw error;
     }
   }

@@ -2,21 +2,12 @@ import type { Clock, Random } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { PinGuard } from './pin-guard.ts';
 import type { PrestartedProcesses } from './prestarted-processes.ts';
-
-export interface TokenDeadlines {
-  /** The deadline for starting the HSM process and the module, and finding the token. */
-  readonly openMs: number;
-  readonly loginMs: number;
-  /** The deadline for generating a key. RSA keys take seconds on slow devices. */
-  readonly generateMs: number;
-  /** The deadline for every other call. */
-  readonly callMs: number;
-}
+import type { TokenDeadlines } from './token.ts';
 
 export const defaultDeadlines: TokenDeadlines = {
   openMs: 15_000,
   loginMs: 10_000,
-  generateMs: 60_000,
+  generateMs: 100_000,
   callMs: 2_000,
 };
 

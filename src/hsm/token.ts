@@ -14,6 +14,20 @@ export interface TokenAddress {
   readonly passEnvironment?: readonly string[];
   /** Reserved parameters of `C_Initialize`. NSS needs its `configdir='sql:...'`. */
   readonly libraryParameters?: string;
+  /** Deadlines that replace the defaults for this device. */
+  readonly deadlines?: Partial<TokenDeadlines>;
+  /** The size of new RSA keys for wrapping. */
+  readonly rsaBits?: number;
+}
+
+export interface TokenDeadlines {
+  /** The deadline for starting the HSM process and the module, and finding the token. */
+  readonly openMs: number;
+  readonly loginMs: number;
+  /** The deadline for generating or probing a key. RSA keys take minutes on slow devices. */
+  readonly generateMs: number;
+  /** The deadline for every other call. */
+  readonly callMs: number;
 }
 
 /** The supported mechanisms for wrapping, the best one first. */
@@ -114,6 +128,10 @@ export interface Token extends AsyncDisposable {
     mechanism: WrapMechanism,
     fingerprint?: Uint8Array,
   ): Promise<KekInfo | undefined>;
+  /** Whether any object has this label, whatever its type is. */
+  hasLabel(label: string): Promise<boolean>;
+  /** Lets a new process look for the next missing key, even if one has looked recently. */
+  searchAgain(): void;
   /**
    * Destroys every key with this label, or only `kek`, because two nodes may have created one each. Data that the key
    * has wrapped is lost.

@@ -7,14 +7,14 @@ test("the mark of a lost node is found again, and cannot collide with a slot's k
   const labels: string[] = [];
   const token = {
     generateKek: async (label: string) => void labels.push(label),
-    findKek: async (label: string) => (labels.includes(label) ? { label } : undefined),
+    hasLabel: async (label: string) => labels.includes(label),
   } as unknown as Token;
   await markGone(token, 'c1', 7);
   expect(labels[0]?.startsWith('strongroom/c1/gone/')).toBe(false);
-  await expect(refuseGone(token, 'aes-gcm', 'c1', 7)).rejects.toMatchObject({
+  await expect(refuseGone(token, 'c1', 7)).rejects.toMatchObject({
     code: 'cluster.removed',
   });
-  await refuseGone(token, 'aes-gcm', 'c1', 8);
+  await refuseGone(token, 'c1', 8);
 });
 
 test('a mark that is there already is enough, and other failures are reported', async () => {

@@ -39,6 +39,8 @@ export class Cryptoki {
   // session.
   readonly #module: pkcs11.PKCS11;
   #writesOnly = false;
+  /** Called with each new session, for modules whose sessions don't share a login. */
+  onSession: ((session: Handle) => void) | undefined;
 
   private constructor(module: pkcs11.PKCS11) {
     this.#module = module;
@@ -77,8 +79,14 @@ export class Cryptoki {
     }
   }
 
-  /** Opens a session, or a writable one if that fails, because AWS CloudHSM refuses read-only sessions. */
   openSession(slot: Handle, writable: boolean): Handle {
+    const session = this.#open(slot, writable);
+    this.onSession?.(session);
+    return session;
+  }
+
+  /** Opens a session, or a writable one if that fails, because AWS CloudHSM refuses read-only sessions. */
+  #open(slot: Handle, writable: boolean): Handle {
     const open = (flags: number): Handle =>
       this.call('C_OpenSession', (m) => m.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION | flags));
     if (writable || this.#writesOnly) return open(pkcs11.CKF_RW_SESSION);
@@ -121,8 +129,23 @@ export class Cryptoki {
     const [response] = this.call('C_GetAttributeValue', (m) =>
       m.C_GetAttributeValue(session, object, [{ type }]),
     );
-    if (response === undefined) throw new CryptokiError('C_GetAttributeValue', 0x12);
+    // For an absent attribute, NetHSM reports success without a value.
+    if (response?.value === undefined)
+      throw new CryptokiError('C_GetAttributeValue', CKR.ATTRIBUTE_TYPE_INVALID);
     return response.value;
+  }
+
+  /** Destroys objects. Some may be gone already, because NetHSM destroys both keys of a pair at once. */
+  destroy(session: Handle, objects: readonly Handle[]): void {
+    const gone: readonly number[] = [CKR.OBJECT_HANDLE_INVALID, CKR.KEY_HANDLE_INVALID];
+    for (const [at, object] of objects.entries()) {
+      try {
+        this.call('C_DestroyObject', (m) => m.C_DestroyObject(session, object));
+      } catch (error) {
+        if (at === 0 || !(error instanceof CryptokiError) || !gone.includes(error.code))
+          throw error;
+      }
+    }
   }
 
   encrypt(session: Handle, mechanism: Mechanism, key: Handle, data: Uint8Array): Uint8Array {
@@ -196,6 +219,17 @@ export class Cryptoki {
       input.fill(0);
       out.fill(0);
     }
+  }
+}
+
+/** Returns the PKCS#11 return value of an attempt. */
+export function responseOf(attempt: () => void): number {
+  try {
+    attempt();
+    return CKR.OK;
+  } catch (error) {
+    if (error instanceof CryptokiError) return error.code;
+    throw error;
   }
 }
 

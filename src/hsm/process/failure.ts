@@ -22,7 +22,7 @@ export function named(error: unknown, attempt: string, token: string): Strongroo
       `Cannot ${attempt} on token "${token}": ${errorMessage(error)}`,
     );
   }
-  const { code, hint } = meaning(error.code);
+  const { code, hint } = meaning(error);
   return new StrongroomError(
     code,
     `Cannot ${attempt} on token "${token}": ${error.message}${hint === '' ? '' : `; ${hint}`}`,
@@ -47,7 +47,27 @@ export function mayBeDataError(error: unknown): boolean {
   );
 }
 
-function meaning(ckr: number): { readonly code: ErrorCode; readonly hint: string } {
+/** Whether the token refused a mechanism, or one of its parameters, as unsupported. */
+export function isMechanismRefused(error: unknown): boolean {
+  const refusals: readonly number[] = [
+    CKR.ARGUMENTS_BAD,
+    CKR.FUNCTION_NOT_SUPPORTED,
+    CKR.MECHANISM_INVALID,
+    CKR.MECHANISM_PARAM_INVALID,
+  ];
+  return error instanceof CryptokiError && refusals.includes(error.code);
+}
+
+function meaning({ code: ckr, method }: CryptokiError): {
+  readonly code: ErrorCode;
+  readonly hint: string;
+} {
+  if (method === 'C_SetPIN' && ckr === CKR.FUNCTION_NOT_SUPPORTED) {
+    return {
+      code: 'hsm.policy-violation',
+      hint: "like YubiHSM 2 and AWS CloudHSM, this device changes PINs only with its vendor's tools",
+    };
+  }
   switch (ckr) {
     case CKR.PIN_INCORRECT:
     case CKR.PIN_INVALID:

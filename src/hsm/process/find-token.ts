@@ -55,6 +55,7 @@ function factsOf(info: pkcs11.TokenInfo): TokenFacts {
     model: trimmed(info.model),
     pinCountLow: (info.flags & pkcs11.CKF_USER_PIN_COUNT_LOW) !== 0,
     pinFinalTry: (info.flags & pkcs11.CKF_USER_PIN_FINAL_TRY) !== 0,
+    hasKeypad: (info.flags & pkcs11.CKF_PROTECTED_AUTHENTICATION_PATH) !== 0,
     pinLocked: (info.flags & pkcs11.CKF_USER_PIN_LOCKED) !== 0,
   };
 }

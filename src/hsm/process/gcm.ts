@@ -1,5 +1,7 @@
 import pkcs11 from 'pkcs11js';
-import type { Cryptoki, Handle, Mechanism } from './cryptoki.ts';
+import { type Cryptoki, CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
+import { isMechanismRefused } from './failure.ts';
+import { CKR } from './return-values.ts';
 
 export const GCM_IV_BYTES = 12;
 const GCM_TAG_BYTES = 16;
@@ -11,11 +13,40 @@ export interface GcmSealed {
   readonly ciphertext: Uint8Array;
 }
 
+/** Modules that have refused a vector, and worked without one. */
+const takingNoIv = new WeakSet<Cryptoki>();
+
 /**
- * Encrypts, and returns the initialisation vector that the token used. Some tokens accept none: AWS CloudHSM requires
- * zeros and replaces them, and Luna and ProtectServer in FIPS mode append their own to the result.
+ * Encrypts, and returns the initialisation vector that the token used. Some tokens choose their own: AWS CloudHSM
+ * requires zeros and replaces them, and Luna in FIPS mode requires an empty one and appends its own to the result.
+ * @param iv only if it is all zeros, the token may get none.
  */
 export function encryptGcm(
+  cryptoki: Cryptoki,
+  session: Handle,
+  key: Handle,
+  iv: Uint8Array,
+  aad: Uint8Array,
+  data: Uint8Array,
+): GcmSealed {
+  const withIv = (sent: Uint8Array) => encryptOnce(cryptoki, session, key, sent, aad, data);
+  if (iv.some((byte) => byte !== 0)) return withIv(iv);
+  if (takingNoIv.has(cryptoki)) return withIv(new Uint8Array(0));
+  try {
+    return withIv(iv);
+  } catch (error) {
+    if (!isMechanismRefused(error)) throw error;
+    try {
+      const sealed = withIv(new Uint8Array(0));
+      takingNoIv.add(cryptoki);
+      return sealed;
+    } catch {
+      throw error;
+    }
+  }
+}
+
+function encryptOnce(
   cryptoki: Cryptoki,
   session: Handle,
   key: Handle,
@@ -28,6 +59,9 @@ export function encryptGcm(
   used.set(iv);
   const out = cryptoki.encrypt(session, mechanism(used, aad), key, data);
   const end = data.length + GCM_TAG_BYTES;
+  // Without any vector, GCM would reveal its authentication key.
+  if (iv.length === 0 && out.length < end + GCM_IV_BYTES)
+    throw new CryptokiError('C_Encrypt', CKR.MECHANISM_PARAM_INVALID);
   return {
     iv: Uint8Array.from(out.length > end ? out.subarray(end) : used),
     ciphertext: out.slice(0, end),

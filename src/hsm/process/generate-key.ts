@@ -97,11 +97,12 @@ export function generateRsa(
   slot: Handle,
   session: Handle,
   label: string,
+  bits = modulusBits(cryptoki, slot),
 ): readonly [Handle, ...Handle[]] {
   const publicTemplate: Template = [
     ['needed', { type: pkcs11.CKA_TOKEN, value: true }],
     ['needed', { type: pkcs11.CKA_ENCRYPT, value: true }],
-    ['needed', { type: pkcs11.CKA_MODULUS_BITS, value: modulusBits(cryptoki, slot) }],
+    ['needed', { type: pkcs11.CKA_MODULUS_BITS, value: bits }],
     ['needed', { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.from([1, 0, 1]) }],
     ['needed', { type: pkcs11.CKA_LABEL, value: label }],
     ['uses', { type: pkcs11.CKA_WRAP, value: false }],
@@ -131,11 +132,46 @@ export function generateKeyPair(
   label: string,
   type: KeyPairType,
   use: KeyPairUse,
+  id: Buffer = randomBytes(ID_BYTES),
 ): readonly [Handle, Handle] {
   const kind = pairKinds[type];
   invariant(kind !== undefined, 'a type of key that HSMs generate', { type });
-  const { mechanism, parameters, signs } = kind;
-  const id = { type: pkcs11.CKA_ID, value: randomBytes(ID_BYTES) };
+  try {
+    return generatePair(cryptoki, session, label, kind, use, id);
+  } catch (error) {
+    const isRefused = error instanceof CryptokiError && CURVE_REFUSED.includes(error.code);
+    if (type !== 'ed25519' || !isRefused) throw error;
+    return generatePair(
+      cryptoki,
+      session,
+      label,
+      { ...kind, parameters: ED25519_BY_NAME },
+      use,
+      id,
+    );
+  }
+}
+
+const CURVE_REFUSED: readonly number[] = [
+  CKR.CURVE_NOT_SUPPORTED,
+  CKR.DOMAIN_PARAMS_INVALID,
+  CKR.ATTRIBUTE_VALUE_INVALID,
+];
+
+/** PKCS#11 v3.0 also allows the curve's name, as a DER PrintableString. YubiHSM 2 accepts only that. */
+const ED25519_BY_NAME = [
+  { type: pkcs11.CKA_EC_PARAMS, value: Buffer.from('\x13\x0cedwards25519') },
+];
+
+function generatePair(
+  cryptoki: Cryptoki,
+  session: Handle,
+  label: string,
+  { mechanism, parameters, signs }: PairKind,
+  use: KeyPairUse,
+  idBytes: Buffer,
+): readonly [Handle, Handle] {
+  const id = { type: pkcs11.CKA_ID, value: idBytes };
   const allowed = use === 'sign' ? signs : [pkcs11.CKM_RSA_PKCS_OAEP];
   const publicTemplate: Template = [
     ['needed', { type: pkcs11.CKA_TOKEN, value: true }],

@@ -79,7 +79,16 @@ const reportedAttributes: Readonly<Record<string, number>> = {
   derive: pkcs11.CKA_DERIVE,
 };
 
-function labelOf(cryptoki: Cryptoki, session: Handle, handle: Handle): string {
+/** Finds objects by label alone. The label is read back, because callers may destroy what a careless module returns. */
+export function labelled(cryptoki: Cryptoki, session: Handle, label: string): readonly Handle[] {
+  return cryptoki
+    .find(session, [{ type: pkcs11.CKA_LABEL, value: label }])
+    .filter(
+      (object) => cryptoki.attribute(session, object, pkcs11.CKA_LABEL).toString('utf8') === label,
+    );
+}
+
+export function labelOf(cryptoki: Cryptoki, session: Handle, handle: Handle): string {
   try {
     return cryptoki.attribute(session, handle, pkcs11.CKA_LABEL).toString('utf8');
   } catch (error) {

@@ -2,9 +2,10 @@ import pkcs11 from 'pkcs11js';
 import { equalBytes, hex, StrongroomError } from '../../lib/index.ts';
 import { type KekInfo, type WrapMechanism, wrapMechanisms } from '../token.ts';
 import { receiveKey } from './carry-key.ts';
-import { type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
-import { mayBeDataError } from './failure.ts';
+import { CryptokiError, type Handle } from './cryptoki.ts';
+import { isMechanismRefused, mayBeDataError } from './failure.ts';
 import { generateAes, generateRsa } from './generate-key.ts';
+import { labelled } from './inventory.ts';
 import {
   decryptingKeys,
   describeKey,
@@ -16,7 +17,7 @@ import {
   wrapAes,
 } from './kek.ts';
 import type { OpenToken } from './open-token.ts';
-import { CKR, returnValue } from './return-values.ts';
+import { returnValue } from './return-values.ts';
 import { wrapWithPublicKey } from './wrap-public.ts';
 
 const SECRET_BYTES_MAX = 64;
@@ -24,8 +25,10 @@ const SECRET_BYTES_MAX = 64;
 /** The key-encryption keys of a token, inside its HSM process. */
 export class Keks {
   readonly #token: OpenToken;
+  readonly #rsaBits: number | undefined;
 
-  constructor(token: OpenToken) {
+  constructor(token: OpenToken, rsaBits?: number) {
+    this.#rsaBits = rsaBits;
     this.#token = token;
   }
 
@@ -59,11 +62,9 @@ export class Keks {
     const { cryptoki } = this.#token;
     this.#token.session(true, (session) => {
       const objects =
-        kek === undefined
-          ? cryptoki.find(session, [{ type: pkcs11.CKA_LABEL, value: label }])
-          : objectsOf(cryptoki, session, kek);
+        kek === undefined ? labelled(cryptoki, session, label) : objectsOf(cryptoki, session, kek);
       if (objects.length === 0) throw this.#keyMissing(label);
-      destroy(cryptoki, session, objects);
+      cryptoki.destroy(session, objects);
     });
   }
 
@@ -134,7 +135,7 @@ export class Keks {
       const created = this.#token.storing(label, () =>
         mechanism === 'aes-gcm'
           ? generateAes(cryptoki, session, label)
-          : generateRsa(cryptoki, slot, session, label),
+          : generateRsa(cryptoki, slot, session, label, this.#rsaBits),
       );
       try {
         const kek = describeKey(cryptoki, session, created[0], label, mechanism);
@@ -142,7 +143,7 @@ export class Keks {
         cryptoki.withSession(slot, false, (fresh) => openCanary(cryptoki, fresh, created[0], kek));
         return kek;
       } catch (error) {
-        cryptoki.withSession(slot, true, (fresh) => destroy(cryptoki, fresh, created));
+        cryptoki.withSession(slot, true, (fresh) => cryptoki.destroy(fresh, created));
         if (!isMechanismRefused(error)) throw error;
         throw this.#lacks(mechanism, (error as CryptokiError).message);
       }
@@ -211,23 +212,6 @@ export class Keks {
       { details: { token: this.#token.label, key: label } },
     );
   }
-}
-
-function destroy(cryptoki: Cryptoki, session: Handle, objects: readonly Handle[]): void {
-  for (const object of objects) {
-    cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, object));
-  }
-}
-
-/** Whether the token refused a mechanism, or a hash in it, as unsupported. */
-function isMechanismRefused(error: unknown): boolean {
-  const refusals: readonly number[] = [
-    CKR.ARGUMENTS_BAD,
-    CKR.FUNCTION_NOT_SUPPORTED,
-    CKR.MECHANISM_INVALID,
-    CKR.MECHANISM_PARAM_INVALID,
-  ];
-  return error instanceof CryptokiError && refusals.includes(error.code);
 }
 
 function isLacking(error: unknown): boolean {

@@ -13,7 +13,7 @@ import { CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
 import { describePair, privateKeys } from './describe-pair.ts';
 import { mayBeDataError } from './failure.ts';
 import { CKM_EDDSA, generateKeyPair } from './generate-key.ts';
-import { attributesOfKey } from './inventory.ts';
+import { attributesOfKey, labelOf } from './inventory.ts';
 import type { OpenToken } from './open-token.ts';
 import { probeKey } from './probe.ts';
 import { returnValue } from './return-values.ts';
@@ -45,15 +45,19 @@ export class KeyPairs {
           `already has a private key "${label}": keys are never overwritten, choose another label`,
         );
       }
-      const halves = generateKeyPair(cryptoki, session, label, type, use);
+      let halves = generateKeyPair(cryptoki, session, label, type, use);
+      if (labelOf(cryptoki, session, halves[0]) !== label) {
+        // NetHSM stores one name for each key and prefers the id, so nobody would find this key by its label.
+        cryptoki.destroy(session, halves);
+        halves = generateKeyPair(cryptoki, session, label, type, use, Buffer.from(label));
+      }
       try {
         const { sensitive, extractable } = attributesOfKey(cryptoki, session, halves[0]);
         if (sensitive === true && extractable === false)
           return describePair(cryptoki, session, halves[0]);
         throw this.#failure('hsm.policy-violation', `generated key "${label}" as extractable`);
       } catch (error) {
-        for (const half of halves)
-          cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, half));
+        cryptoki.destroy(session, halves);
         throw error;
       }
     });

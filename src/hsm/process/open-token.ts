@@ -1,6 +1,6 @@
 import pkcs11 from 'pkcs11js';
 import { StrongroomError } from '../../lib/index.ts';
-import { type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
+import { type Cryptoki, CryptokiError, type Handle, responseOf } from './cryptoki.ts';
 import { CKR } from './return-values.ts';
 
 // The binding lacks these constants (PKCS#11 v2.40, `pkcs11t.h`).
@@ -15,6 +15,8 @@ export class OpenToken {
   readonly cryptoki: Cryptoki;
   readonly slot: Handle;
   readonly label: string;
+  /** The accepted PIN, only if each session needs a login of its own. */
+  #sessionPin: string | undefined;
 
   constructor(cryptoki: Cryptoki, slot: Handle, label: string) {
     this.cryptoki = cryptoki;
@@ -26,6 +28,54 @@ export class OpenToken {
     // This session is never closed, because the login ends with the last session of this process.
     const session = this.cryptoki.openSession(this.slot, false);
     this.cryptoki.call('C_Login', (m) => m.C_Login(session, pkcs11.CKU_USER, pin));
+    if (this.#isLoginShared()) return;
+    this.#sessionPin = pin;
+    this.cryptoki.onSession = (opened) => this.#logInSession(opened);
+  }
+
+  changePin(pin: string, next: string): void {
+    this.session(true, (session) =>
+      this.cryptoki.call('C_SetPIN', (m) => m.C_SetPIN(session, pin, next)),
+    );
+    if (this.#sessionPin !== undefined) this.#sessionPin = next;
+  }
+
+  /** PKCS#11 gives all sessions one login. NetHSM does not, and shows that only when a call needs the user. */
+  #isLoginShared(): boolean {
+    const { cryptoki, slot } = this;
+    const response = responseOf(() =>
+      cryptoki.withSession(slot, false, (session) => {
+        if (!this.#isLoggedIn(session))
+          throw new CryptokiError('C_GetSessionInfo', CKR.USER_NOT_LOGGED_IN);
+        cryptoki.call('C_GenerateRandom', (m) => m.C_GenerateRandom(session, Buffer.alloc(16)));
+      }),
+    );
+    return response !== CKR.USER_NOT_LOGGED_IN;
+  }
+
+  /** After one failure the PIN is forgotten, so that the next login is that of a new process, behind the PIN guard. */
+  #logInSession(session: Handle): void {
+    const pin = this.#sessionPin;
+    if (pin === undefined) throw this.#loginLost();
+    const response = responseOf(() =>
+      this.cryptoki.call('C_Login', (m) => m.C_Login(session, pkcs11.CKU_USER, pin)),
+    );
+    if (response === CKR.OK || response === CKR.USER_ALREADY_LOGGED_IN) return;
+    this.#sessionPin = undefined;
+    throw this.#loginLost();
+  }
+
+  #isLoggedIn(session: Handle): boolean {
+    const { state } = this.cryptoki.call('C_GetSessionInfo', (m) => m.C_GetSessionInfo(session));
+    return state === CKS_RO_USER_FUNCTIONS || state === CKS_RW_USER_FUNCTIONS;
+  }
+
+  #loginLost(): StrongroomError {
+    return new StrongroomError(
+      'hsm.unavailable',
+      `The login to token "${this.label}" was lost: a new HSM process logs in again`,
+      { details: { token: this.label } },
+    );
   }
 
   /**
@@ -35,14 +85,7 @@ export class OpenToken {
   session<T>(writable: boolean, task: (session: Handle) => T): T {
     const { cryptoki, slot } = this;
     return cryptoki.withSession(slot, writable, (session) => {
-      const { state } = cryptoki.call('C_GetSessionInfo', (m) => m.C_GetSessionInfo(session));
-      if (state !== CKS_RO_USER_FUNCTIONS && state !== CKS_RW_USER_FUNCTIONS) {
-        throw new StrongroomError(
-          'hsm.unavailable',
-          `The login to token "${this.label}" was lost: a new HSM process logs in again`,
-          { details: { token: this.label } },
-        );
-      }
+      if (!this.#isLoggedIn(session)) throw this.#loginLost();
       return task(session);
     });
   }

@@ -1,6 +1,12 @@
 import pkcs11 from 'pkcs11js';
 import type { KekInfo, ProbeFinding } from '../token.ts';
-import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
+import {
+  type Attribute,
+  type Cryptoki,
+  CryptokiError,
+  type Handle,
+  responseOf,
+} from './cryptoki.ts';
 import { decryptGcm, encryptGcm, GCM_IV_BYTES } from './gcm.ts';
 import { openCanary } from './kek.ts';
 import { CKR, returnValue } from './return-values.ts';
@@ -50,12 +56,13 @@ export function probeKey(probed: Probed): readonly ProbeFinding[] {
     changeRefused(probed, 'make it extractable', { type: pkcs11.CKA_EXTRACTABLE, value: true }),
     changeRefused(probed, 'make it not sensitive', { type: pkcs11.CKA_SENSITIVE, value: false }),
     refused(probed, 'copy it as extractable', (session) => {
-      cryptoki.call('C_CopyObject', (m) =>
+      const copy = cryptoki.call('C_CopyObject', (m) =>
         m.C_CopyObject(session, key, [
           { type: pkcs11.CKA_EXTRACTABLE, value: true },
           { type: pkcs11.CKA_TOKEN, value: false },
         ]),
       );
+      if (!copy.equals(key)) responseOf(() => cryptoki.destroy(session, [copy]));
     }),
     wrappingRefused(probed),
   ];
@@ -64,7 +71,9 @@ export function probeKey(probed: Probed): readonly ProbeFinding[] {
 function readingRefused(probed: Probed): ProbeFinding {
   const { cryptoki, key, value } = probed;
   return refused(probed, 'read the key value', (session) => {
-    cryptoki.attribute(session, key, value);
+    // NetHSM returns an empty value instead of an error.
+    if (cryptoki.attribute(session, key, value).fill(0).length === 0)
+      throw new CryptokiError('C_GetAttributeValue', CKR.ATTRIBUTE_TYPE_INVALID);
   });
 }
 
@@ -94,7 +103,9 @@ function changeRefused(
   if (finding.passed) return finding;
   try {
     for (const attribute of EXTRACTABLE) set(attribute);
-    const stays = readingRefused(probed).passed && wrappingRefused(probed).passed;
+    const stays = [readingRefused(probed), wrappingRefused(probed)].every(
+      ({ passed, isUntried }) => passed && isUntried !== true,
+    );
     return stays ? { check, answer: 'allowed, to no effect', passed: true } : finding;
   } catch (error) {
     if (error instanceof CryptokiError) return finding;
@@ -130,74 +141,73 @@ const WRAPPINGS = [
   pkcs11.CKM_AES_ECB,
 ] as const;
 
+/** Responses that are about the key itself, or say that the token wraps no key at all. */
+const NEVER_WRAPPED: readonly number[] = [
+  CKR.KEY_UNEXTRACTABLE,
+  CKR.KEY_NOT_WRAPPABLE,
+  CKR.FUNCTION_NOT_SUPPORTED,
+];
+
 /**
- * Tries to wrap the key. A refusal proves something only if the same mechanism wraps an extractable key, because an
- * unsupported mechanism refuses every key.
+ * Tries to wrap the key. Other refusals than `NEVER_WRAPPED` prove something only if the same call wraps an extractable
+ * key, because an unsupported mechanism or an unfit wrapping key refuses every key.
  */
 function wrappingRefused(probed: Probed): ProbeFinding {
   const { cryptoki, slot, key } = probed;
   const check = 'wrap it under another key';
-  return cryptoki.withSession(slot, true, (session) => {
-    const wrap = (mechanism: number, wrapper: Handle, wrapped: Handle): void => {
-      const buffer = Buffer.alloc(4096);
-      try {
+  return cryptoki.withSession(slot, true, (session): ProbeFinding => {
+    const wrapper = helperKey(cryptoki, session, pkcs11.CKA_WRAP);
+    const control = helperKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
+    const buffer = Buffer.alloc(4096);
+    const wrap = (mechanism: number, wrapped: Handle): number =>
+      responseOf(() =>
         cryptoki.call('C_WrapKey', (m) =>
-          m.C_WrapKey(session, { mechanism }, wrapper, wrapped, buffer),
-        );
-      } finally {
-        buffer.fill(0);
-      }
-    };
-    let wrapper: Handle;
-    let leaving: Handle;
+          m.C_WrapKey(session, { mechanism }, wrapper ?? key, wrapped, buffer),
+        ),
+      );
     try {
-      wrapper = sessionKey(cryptoki, session, pkcs11.CKA_WRAP);
-      leaving = sessionKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
-    } catch (error) {
-      if (!(error instanceof CryptokiError)) throw error;
-      const response = responseOf(() => wrap(pkcs11.CKM_AES_KEY_WRAP, key, key));
-      // TPMs cannot create such keys, and wrap none at all.
-      return { check, answer: nameOf(response), passed: NEVER_WRAPS.includes(response) };
+      let refusal: string | undefined;
+      let name = '';
+      for (const mechanism of WRAPPINGS) {
+        const response = wrap(mechanism, key);
+        if (response === CKR.OK) return { check, answer: 'allowed', passed: false };
+        name = returnValue(response).name;
+        const wrapsOthers = control !== undefined && wrap(mechanism, control) === CKR.OK;
+        if (wrapsOthers || NEVER_WRAPPED.includes(response)) refusal = name;
+      }
+      requireAlive(probed);
+      if (refusal !== undefined) return { check, answer: refusal, passed: true };
+      return { check, answer: `could not be tried (${name})`, passed: true, isUntried: true };
+    } finally {
+      buffer.fill(0);
+      // NetHSM has no session keys, and would store these permanently.
+      for (const helper of [wrapper, control])
+        if (helper !== undefined) responseOf(() => cryptoki.destroy(session, [helper]));
     }
-    let response: number = CKR.MECHANISM_INVALID;
-    for (const mechanism of WRAPPINGS) {
-      if (responseOf(() => wrap(mechanism, wrapper, leaving)) !== CKR.OK) continue;
-      response = responseOf(() => wrap(mechanism, wrapper, key));
-      if (response === CKR.OK) return { check, answer: nameOf(response), passed: false };
-    }
-    requireAlive(probed);
-    return { check, answer: nameOf(response), passed: true };
   });
 }
 
-const NEVER_WRAPS: readonly number[] = [CKR.FUNCTION_NOT_SUPPORTED, CKR.MECHANISM_INVALID];
-
-const nameOf = (response: number): string =>
-  response === CKR.OK ? 'allowed' : returnValue(response).name;
-
-function responseOf(attempt: () => void): number {
-  try {
-    attempt();
-    return CKR.OK;
-  } catch (error) {
-    if (error instanceof CryptokiError) return error.code;
-    throw error;
-  }
-}
-
-/** Creates a key for this session with one permitted use. */
-function sessionKey(cryptoki: Cryptoki, session: Handle, may: number): Handle {
+/** Creates a key for this session with one permitted use; undefined if the token refuses, as smart cards and TPMs do. */
+function helperKey(cryptoki: Cryptoki, session: Handle, may: number): Handle | undefined {
   const template: readonly Attribute[] = [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
     { type: pkcs11.CKA_VALUE_LEN, value: 32 },
     { type: pkcs11.CKA_TOKEN, value: false },
+    // Luna Cloud HSM requires these two in every template.
+    { type: pkcs11.CKA_PRIVATE, value: true },
+    { type: pkcs11.CKA_SENSITIVE, value: true },
     { type: pkcs11.CKA_ENCRYPT, value: true },
     { type: may, value: true },
   ];
-  return cryptoki.call('C_GenerateKey', (m) =>
-    m.C_GenerateKey(session, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...template]),
-  );
+  try {
+    return cryptoki.call('C_GenerateKey', (m) =>
+      m.C_GenerateKey(session, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...template]),
+    );
+  } catch (error) {
+    if (error instanceof CryptokiError) return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -21,6 +21,10 @@ export interface TokenFacts extends TokenInfo {
   readonly pinCountLow: boolean;
   readonly pinFinalTry: boolean;
   readonly pinLocked: boolean;
+  /** A login may need a person at the device (`CKF_PROTECTED_AUTHENTICATION_PATH`). */
+  readonly hasKeypad?: boolean;
+  /** The deadline of the login, if the token's configuration has its own. */
+  readonly loginMs?: number | undefined;
 }
 
 /** The calls from a node to its HSM process, with their arguments and results. */
@@ -32,6 +36,7 @@ export interface HsmCalls {
   initialize(module: string, label: string, soPin: string, pin: string): void;
   generateKek(label: string, mechanism?: WrapMechanism): KekInfo;
   findKek(label: string, mechanism: WrapMechanism, fingerprint?: Uint8Array): KekInfo | undefined;
+  hasLabel(label: string): boolean;
   destroyKek(label: string, kek?: KekInfo): void;
   wrap(kek: KekInfo, secret: Uint8Array, context: Uint8Array): Uint8Array;
   unwrap(kek: KekInfo, wrapped: Uint8Array, context: Uint8Array): Uint8Array;

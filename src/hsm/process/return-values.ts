@@ -74,12 +74,19 @@ const returnValues: ReadonlyMap<number, ReturnValue> = new Map([
   // Another program logged this process out, which invalidates every handle. Only a new HSM process helps.
   [0x101, row('USER_NOT_LOGGED_IN', 'device')],
   [0x102, row('USER_PIN_NOT_INITIALIZED', 'credential')],
+  [0x103, row('USER_TYPE_INVALID', 'device')],
   [0x110, row('WRAPPED_KEY_INVALID', 'data')],
   [0x112, row('WRAPPED_KEY_LEN_RANGE', 'data')],
+  [0x113, row('WRAPPING_KEY_HANDLE_INVALID', 'policy')],
+  [0x115, row('WRAPPING_KEY_TYPE_INCONSISTENT', 'policy')],
   [0x121, row('RANDOM_NO_RNG', 'device')],
+  [0x130, row('DOMAIN_PARAMS_INVALID', 'policy')],
+  [0x140, row('CURVE_NOT_SUPPORTED', 'policy')],
   [0x150, row('BUFFER_TOO_SMALL', 'misuse')],
   [0x190, row('CRYPTOKI_NOT_INITIALIZED', 'device')],
   [0x191, row('CRYPTOKI_ALREADY_INITIALIZED', 'misuse')],
+  // YubiHSM 2 returns this if the authentication key lacks a capability.
+  [0x200, row('FUNCTION_REJECTED', 'policy')],
 ]);
 
 export const CKR = {
@@ -91,8 +98,12 @@ export const CKR = {
   ATTRIBUTE_TYPE_INVALID: 0x12,
   ATTRIBUTE_VALUE_INVALID: 0x13,
   FUNCTION_NOT_SUPPORTED: 0x54,
+  KEY_HANDLE_INVALID: 0x60,
+  KEY_NOT_WRAPPABLE: 0x69,
+  KEY_UNEXTRACTABLE: 0x6a,
   MECHANISM_INVALID: 0x70,
   MECHANISM_PARAM_INVALID: 0x71,
+  OBJECT_HANDLE_INVALID: 0x82,
   PIN_INCORRECT: 0xa0,
   PIN_INVALID: 0xa1,
   PIN_LEN_RANGE: 0xa2,
@@ -103,7 +114,10 @@ export const CKR = {
   TEMPLATE_INCONSISTENT: 0xd1,
   TOKEN_WRITE_PROTECTED: 0xe2,
   USER_ALREADY_LOGGED_IN: 0x100,
+  USER_NOT_LOGGED_IN: 0x101,
   USER_PIN_NOT_INITIALIZED: 0x102,
+  DOMAIN_PARAMS_INVALID: 0x130,
+  CURVE_NOT_SUPPORTED: 0x140,
 } as const;
 
 /** Unknown codes are vendor-specific, and count as a failure of the device. */

@@ -17,7 +17,7 @@ import { Cryptoki } from './cryptoki.ts';
 import { named } from './failure.ts';
 import { findToken } from './find-token.ts';
 import { initializeToken } from './initialize-token.ts';
-import { attributesOfKey, inventoryOf } from './inventory.ts';
+import { attributesOfKey, inventoryOf, labelled } from './inventory.ts';
 import { openCanary } from './kek.ts';
 import { Keks } from './keks.ts';
 import { KeyPairs } from './key-pairs.ts';
@@ -45,7 +45,7 @@ export class TokenService implements HsmCalls {
       const cryptoki = Cryptoki.load(address.module, address.libraryParameters);
       const { slot, facts } = findToken(cryptoki, address);
       const token = new OpenToken(cryptoki, slot, address.label);
-      this.#open = { token, keks: new Keks(token), pairs: new KeyPairs(token) };
+      this.#open = { token, keks: new Keks(token, address.rsaBits), pairs: new KeyPairs(token) };
       return facts;
     });
   }
@@ -65,6 +65,12 @@ export class TokenService implements HsmCalls {
 
   findKek(label: string, mechanism: WrapMechanism, fingerprint?: Uint8Array): KekInfo | undefined {
     return this.#run(`find key "${label}"`, ({ keks }) => keks.find(label, mechanism, fingerprint));
+  }
+
+  hasLabel(label: string): boolean {
+    return this.#run(`find key "${label}"`, ({ token }) =>
+      token.session(false, (session) => labelled(token.cryptoki, session, label).length > 0),
+    );
   }
 
   destroyKek(label: string, kek?: KekInfo): void {
@@ -134,11 +140,7 @@ export class TokenService implements HsmCalls {
   }
 
   changePin(pin: string, next: string): void {
-    this.#run('set another PIN', ({ token }) =>
-      token.session(true, (session) =>
-        token.cryptoki.call('C_SetPIN', (m) => m.C_SetPIN(session, pin, next)),
-      ),
-    );
+    this.#run('set another PIN', ({ token }) => token.changePin(pin, next));
   }
 
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): KeyPair {

@@ -59,6 +59,7 @@ export const errorTable = {
   /** A cloud's key service does not let this node use the key. */
   'hsm.access-denied': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'other-node' },
   'hsm.timeout': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
+  'hsm.generation-interrupted': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
   'hsm.token-missing': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
   'hsm.token-ambiguous': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
   /** The device is not the one that the operators inspected, so no key is created in it. */
@@ -105,6 +106,7 @@ export const errorTable = {
   'seal.slot-not-configured': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'other-node' },
   'seal.slot-unfit': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'seal.last-slot': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
+  'seal.key-not-shared': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'seal.dev-key-missing': { grpc: 'DATA_LOSS', http: 503, retry: 'never' },
   /** Seal-wrapped mounts are unavailable until an HSM returns; all other mounts keep working. */
   'seal.wrap-unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },

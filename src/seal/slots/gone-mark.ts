@@ -1,4 +1,4 @@
-import type { Token, WrapMechanism } from '../../hsm/index.ts';
+import type { Token } from '../../hsm/index.ts';
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 
 /**
@@ -19,17 +19,11 @@ export async function markGone(token: Token, clusterId: string, node: number): P
 
 /**
  * Refuses to unseal a node that the HSM has marked as removed.
- * @param mechanism that of the slot's own key.
  * @throws StrongroomError `cluster.removed`
  */
-export async function refuseGone(
-  token: Token,
-  mechanism: WrapMechanism,
-  clusterId: string,
-  node: number,
-): Promise<void> {
-  const mark = await token.findKek(labelOf(clusterId, node), mechanism);
-  if (mark === undefined) return;
+export async function refuseGone(token: Token, clusterId: string, node: number): Promise<void> {
+  // The mark has the token's best mechanism, which need not be that of the slot.
+  if (!(await token.hasLabel(labelOf(clusterId, node)))) return;
   throw new StrongroomError(
     'cluster.removed',
     `Node ${node} was declared permanently lost when the cluster lost its majority, as the HSM has recorded; to use this machine again, empty its data directory and join it with a new token`,

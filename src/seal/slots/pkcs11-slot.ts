@@ -7,7 +7,7 @@ import {
   type TokenOptions,
   type WrapMechanism,
 } from '../../hsm/index.ts';
-import { hasCode, hex, SecretBytes, StrongroomError } from '../../lib/index.ts';
+import { equalBytes, hasCode, hex, SecretBytes, StrongroomError, sha256 } from '../../lib/index.ts';
 import { contextBytes, corrupt, type Envelope, type EnvelopeContext } from '../envelope.ts';
 import type { Pkcs11SlotConfig } from '../slot-config.ts';
 import { markGone, refuseGone } from './gone-mark.ts';
@@ -26,6 +26,7 @@ export class Pkcs11Slot implements SlotKey {
   readonly #token: Token;
   readonly #log: TokenOptions['log'];
   #next: ExpectedKek = {};
+  #postponed: KekFacts | undefined;
   /** Labels of the keys that were created here. A key that people brought is theirs to destroy. */
   readonly #made = new Set<string>();
 
@@ -66,7 +67,23 @@ export class Pkcs11Slot implements SlotKey {
     throw exchangedToken(this.name, info, serial);
   }
 
+  /** Makes the next `createKek` return this unused key, which people are copying to other nodes. */
+  postpone(kek: KekFacts): void {
+    this.#postponed = kek;
+  }
+
+  /** Lets the next use see keys that have just arrived, although the module caches its list. */
+  searchAgain(): void {
+    this.#token.searchAgain();
+  }
+
   async #makeKek(generation: number): Promise<KekFacts> {
+    const postponed = this.#postponed;
+    this.#postponed = undefined;
+    if (postponed !== undefined && postponed.kekGeneration >= generation) {
+      const kek = kekOf({ ...postponed, slot: this.name });
+      if (await this.#holds(kek)) return factsOf(kek, postponed.kekGeneration);
+    }
     for (let tried = 0; ; tried++) {
       const kekGeneration = generation + tried;
       const label = this.#labelOf(kekGeneration);
@@ -98,14 +115,11 @@ export class Pkcs11Slot implements SlotKey {
         `Cannot adopt a key for slot "${this.name}": only aes-gcm keys can be imported, and its configuration requires ${mechanism}`,
         { details: { slot: this.name } },
       );
+    const { canary } = this.#next;
+    const proof = canary !== undefined && equalBytes(sha256(canary), fingerprint) ? { canary } : {};
     for (let next = generation; next <= generation + GENERATIONS_TRIED_MAX; next++) {
-      const kek = await this.#token
-        .findKek(this.#labelOf(next), 'aes-gcm', fingerprint)
-        .catch((error: unknown) => {
-          if (hasCode(error, 'hsm.key-mismatch')) return undefined;
-          throw error;
-        });
-      if (kek === undefined) continue;
+      const kek = { label: this.#labelOf(next), mechanism, fingerprint, ...proof };
+      if (!(await this.#holds(kek))) continue;
       await this.#requireSound(kek);
       this.#log.info({ slot: this.name }, 'Adopted an existing key in the HSM');
       return factsOf(kek, next);
@@ -115,6 +129,16 @@ export class Pkcs11Slot implements SlotKey {
       `Token "${this.#config.token.label}" of slot "${this.name}" has no key of a future generation with fingerprint ${hex(fingerprint)}: import it first`,
       { details: { slot: this.name } },
     );
+  }
+
+  async #holds(kek: KekInfo): Promise<boolean> {
+    try {
+      await this.#token.proveKek(kek);
+      return true;
+    } catch (error) {
+      if (hasCode(error, 'hsm.key-missing', 'hsm.key-mismatch')) return false;
+      throw error;
+    }
   }
 
   #labelOf(generation: number): string {
@@ -132,7 +156,7 @@ export class Pkcs11Slot implements SlotKey {
   async unwrap(envelope: Envelope): Promise<SecretBytes> {
     const { context, wrapped } = envelope;
     if (this.#nodeId !== undefined) {
-      await refuseGone(this.#token, wrapMechanism(context), this.#clusterId, this.#nodeId);
+      await refuseGone(this.#token, this.#clusterId, this.#nodeId);
     }
     return SecretBytes.take(
       await this.#token.unwrap(kekOf(context), wrapped, contextBytes(context)),
@@ -178,6 +202,11 @@ export class Pkcs11Slot implements SlotKey {
       await this.#discard(kek);
       throw error;
     });
+    for (const { check, answer } of findings.filter(({ isUntried }) => isUntried === true))
+      this.#log.warn(
+        { slot: this.name, check, answer },
+        'A forbidden use of the new key could not be tried',
+      );
     const failed = findings.filter((finding) => !finding.passed);
     if (failed.length === 0) return;
     const allowed = failed.map((finding) => finding.check).join(', ');

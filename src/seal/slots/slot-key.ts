@@ -14,6 +14,8 @@ export interface ExpectedKek {
   readonly serial?: string | undefined;
   /** Fingerprint of a key that is in the token already, and is used instead of creating one. */
   readonly fingerprint?: Uint8Array | undefined;
+  /** That key's canary, if its HSM chooses the IV, because the fingerprint alone does not find it then. */
+  readonly canary?: Uint8Array | undefined;
 }
 
 /** A slot that opens without people: it wraps and unwraps by itself. */

@@ -4,6 +4,8 @@ import { name, path } from './fields.ts';
 /** The name of an environment variable. Both cases are allowed, as in Luna's ChrystokiConfigurationPath. */
 const variable = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of a variable');
 
+const timeout = z.int().min(100).max(900_000).exactOptional();
+
 /** How a node reaches one token, and where it gets the PIN. */
 export const tokenFields = {
   module: path.describe('The PKCS#11 module, a shared library'),
@@ -15,6 +17,9 @@ export const tokenFields = {
   environment: z.record(variable, z.string().max(4096)).optional(),
   passEnvironment: z.array(variable).max(64).optional(),
   libraryParameters: z.string().min(1).max(4096).optional(),
+  timeouts: z
+    .strictObject({ openMs: timeout, loginMs: timeout, generateMs: timeout, callMs: timeout })
+    .optional(),
 } as const;
 
 interface PinFrom {

@@ -33,6 +33,7 @@ const pkcs11Slot = z
     kind: z.literal('pkcs11'),
     ...tokenFields,
     mechanism: z.enum(['aes-gcm', 'rsa-oaep-sha1', 'rsa-oaep-sha256']).optional(),
+    rsaBits: z.literal([2048, 3072, 4096]).optional(),
     allowLaxToken: z.boolean().optional(),
   })
   .refine(hasOnePinSource, ONE_PIN_SOURCE);
