@@ -18,7 +18,7 @@ export function randomLetters(random: Random, count: number): string {
 }
 
 /** 128 random bits in the form of a UUID (RFC 9562 5.4), as clients expect ids to look. */
-export function newUuid(random: Random): string {
+export function newUuid(random: Pick<Random, 'bytes'>): string {
   const bytes = Buffer.from(random.bytes(16));
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;

@@ -66,6 +66,8 @@ import { RecordCache } from './storage/record-cache.ts';
 import { storageAccess } from './storage/storage-access.ts';
 import { TransactionRunner } from './storage/transaction-runner.ts';
 import { Authenticator } from './tokens/authenticator.ts';
+import { LocalTokens } from './tokens/local/local-tokens.ts';
+import { LoginReports } from './tokens/local/login-reports.ts';
 import { SignedCallers } from './tokens/signed/signed-callers.ts';
 import { SignedTokens } from './tokens/signed/signed-tokens.ts';
 import type { TokenForm } from './tokens/token-name.ts';
@@ -156,6 +158,7 @@ export interface RunningVault extends Vault {
   hasRateQuotas(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
   reportsAllowances(): boolean;
+  readonly loginReports: Pick<LoginReports, 'link' | 'flush' | 'store'>;
   /** Records which policy rules have allowed a request. */
   readonly ruleUses: {
     /** Returns the rule uses that this node has recorded since the last call. */
@@ -223,6 +226,14 @@ export function createVault<Features extends VaultFeatures>(
   const profiles = new OAuthProfiles(records);
   const callers = new SignedCallers({ profiles, identities, acls });
   const { signedTokens: verifier } = options;
+  const loginReports = new LoginReports({ backend, records, runner, namespaces, mounts, random });
+  const localTokens = new LocalTokens({
+    backend,
+    storage,
+    mounts,
+    random,
+    outageRoles: (mount) => freshness.ruleOf(mount).outageRoles,
+  });
   const authenticator = new Authenticator(
     records,
     namespaces,
@@ -230,6 +241,7 @@ export function createVault<Features extends VaultFeatures>(
     mounts,
     identities,
     clock,
+    { tokens: localTokens, reports: loginReports },
     options.tokenForm,
     { callers, tokens: verifier && new SignedTokens({ profiles, callers, verifier, log }) },
   );
@@ -435,6 +447,7 @@ export function createVault<Features extends VaultFeatures>(
         }
       },
     },
+    loginReports,
     traffic: requests.traffic,
     appendAudit: (record) => deps.auditor.append(record),
     serves() {

@@ -73,7 +73,7 @@ export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
-export { IGNORED_PARAMETERS, UNTESTED_PASSWORD } from './plugin/advice.ts';
+export { IGNORED_PARAMETERS, REPLICATED_SECRET_IDS, UNTESTED_PASSWORD } from './plugin/advice.ts';
 export { authResponse } from './plugin/auth-response.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
 export {

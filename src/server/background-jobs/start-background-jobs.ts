@@ -21,6 +21,7 @@ import {
   signNotices,
   spreadSealWrap,
 } from './leading.ts';
+import { reportLogins } from './login-reports.ts';
 import {
   advertise,
   enterFounder,
@@ -76,6 +77,7 @@ export async function startBackgroundJobs(
     renewCertificate(foundation, service),
     requestHosts(foundation, service),
     gatherRuleUses(foundation, service),
+    reportLogins(foundation, service),
     reportDeliveries(foundation, service),
     countLag(foundation, service),
     watchOwnRemoval(foundation, service),

@@ -101,6 +101,8 @@ const usedRuleSchema = z.strictObject({
 
 /** Maximum number of secret reads in one report to the leader. */
 export const DELIVERIES_AT_ONCE = 500;
+/** Each report of a login has at most 4 KiB. */
+export const LOGINS_AT_ONCE = 50;
 const uuidSchema = z.string().regex(/^[0-9a-f]{32}$/);
 const deliverySchema = z.strictObject({
   namespace: uuidSchema,
@@ -139,6 +141,8 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     kind: z.literal('deliveries'),
     deliveries: z.array(deliverySchema).max(DELIVERIES_AT_ONCE),
   }),
+  /** Callers that this node has logged in, for the leader to store and count. */
+  z.strictObject({ kind: z.literal('logins'), reports: z.array(z.string()).max(LOGINS_AT_ONCE) }),
   /** Traces that the sender stores. The other node has parts that belong to them. */
   z.strictObject({
     kind: z.literal('keep-traces'),

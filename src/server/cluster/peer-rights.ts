@@ -53,6 +53,7 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   /** The right to report the member's own observations, for which it must be able to read the state. */
   'rule-uses': unsealed,
   deliveries: unsealed,
+  logins: unsealed,
   /** The right to have traces stored. A member knows only the ids of requests that it has forwarded. */
   'keep-traces': unsealed,
   alive: always,

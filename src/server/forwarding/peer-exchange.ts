@@ -52,6 +52,7 @@ export interface PeerHandlers {
   ) => Promise<void>;
   readonly ruleUses: (request: PeerRequest & { kind: 'rule-uses' }) => Promise<void>;
   readonly deliveries: (request: PeerRequest & { kind: 'deliveries' }) => Promise<void>;
+  readonly logins: (request: PeerRequest & { kind: 'logins' }) => Promise<void>;
   readonly storeTraces: (request: PeerRequest & { kind: 'keep-traces' }) => void;
   readonly showKeys: (
     from: number,
@@ -188,6 +189,9 @@ export async function handlePeer(
       return {};
     case 'deliveries':
       await handlers.deliveries(request);
+      return {};
+    case 'logins':
+      await handlers.logins(request);
       return {};
     case 'keep-traces':
       handlers.storeTraces(request);

@@ -133,6 +133,11 @@ function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
       if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
       await vault.ruleUses.store(uses, AbortSignal.timeout(WRITE_MS));
     },
+    async logins({ reports }) {
+      const vault = deps.vault();
+      if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
+      await vault.loginReports.store(reports, AbortSignal.timeout(WRITE_MS));
+    },
     async deliveries({ deliveries }) {
       const stored = deps.deliveries();
       if (stored === undefined) throw new StrongroomError('node.stopping', 'The node is starting');

@@ -2,6 +2,7 @@ import type { Uuid } from '../../barrier/index.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { dropAiAgentIndex } from './ai-agents.ts';
+import { raiseAliasEpoch } from './alias-epoch.ts';
 import {
   type AliasRecord,
   type EntityRecord,
@@ -32,6 +33,7 @@ export function dropAliasIndex(
   namespace: Uuid,
   { id, mount, name }: AliasRecord,
 ): void {
+  raiseAliasEpoch(storage, namespace, { mount, name });
   storage.delete(identityArea(namespace, identityKind.alias), [id]);
   const names = identityArea(namespace, identityKind.aliasName);
   storage.delete(names, [mount.uuid, aliasKey(name)]);

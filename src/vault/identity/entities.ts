@@ -36,8 +36,7 @@ export function readEntity(
 }
 
 /** An empty entity with a new id. */
-export function newEntityRecord(random: Random, nowMs: number): EntityRecord {
-  const id = newUuid(random);
+export function newEntityRecord(random: Random, nowMs: number, id = newUuid(random)): EntityRecord {
   return {
     id,
     name: `entity_${id.slice(0, 8)}${id.slice(-12)}`,

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Uuid } from '../../barrier/index.ts';
 import { newUuid, type Random, StrongroomError } from '../../lib/index.ts';
@@ -27,6 +28,8 @@ export interface LoginScope {
   readonly mount: AliasMount;
   readonly random: Random;
   readonly nowMs: number;
+  /** The id for a new entity, if other nodes must arrive at the same one. By default, it is random. */
+  readonly newId?: (aliasName: string) => string | undefined;
 }
 
 /**
@@ -65,11 +68,12 @@ export function entityOfLogin(
 
 function newEntity(
   storage: StorageTransaction,
-  { namespace, mount, random, nowMs }: LoginScope,
+  { namespace, mount, random, nowMs, newId }: LoginScope,
   { name, metadata = {} }: LoginAlias,
 ): EntityRecord {
+  const id = newId?.(name);
   const alias: AliasRecord = {
-    id: newUuid(random),
+    id: id === undefined ? newUuid(random) : uuidOf(`alias ${id}`),
     name,
     mount,
     metadata,
@@ -77,9 +81,16 @@ function newEntity(
     createdAtMs: nowMs,
     updatedAtMs: nowMs,
   };
-  const entity = { ...newEntityRecord(random, nowMs), aliases: [alias] };
+  const entity = { ...newEntityRecord(random, nowMs, id), aliases: [alias] };
   putAliasIndex(storage, namespace, alias, entity.id);
   return entity;
+}
+
+/** An id in the usual form that depends only on the text. */
+export function uuidOf(text: string): string {
+  return newUuid({
+    bytes: (count) => createHash('sha256').update(text).digest().subarray(0, count),
+  });
 }
 
 /** Updates the alias with what the auth method reports. Returns the same object if nothing changed. */

@@ -2,6 +2,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
+import type { LoginRead } from '../records/token-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { TokenGrant } from './token-grant.ts';
 
@@ -41,6 +42,11 @@ export interface Renewing {
    * for proofs that work once, or that people could guess.
    */
   readonly onAnyNode?: true;
+  /**
+   * A token from an outage ends when anything that its login has read changes, and a login that lists a folder gets
+   * none. This exempts the reads and lists on which the decision for a role doesn't depend.
+   */
+  readonly isIncidental?: (read: LoginRead, role: string) => boolean;
   /**
    * Repeats the checks of the login before its token is renewed. Without it, no token of the method can be renewed.
    * @throws StrongroomError `auth.wrong-credentials` if the person couldn't log in any more.

@@ -34,6 +34,8 @@ export interface TokenGrant {
   readonly subject?: string;
   /** The names of all groups of the person in the auth method. If absent, there are none. */
   readonly groups?: readonly string[];
+  /** The role that accepted the caller, for methods whose `roleOf` can't always know it. */
+  readonly role?: string;
   /** Set by the vault: the name in the path of the login. */
   readonly loginName?: string;
   /** Set by the vault: the role of the login, if a quota counts it. */

@@ -45,6 +45,10 @@ export interface TokenRecord {
   readonly lastRenewedAtMs: number;
   /** The entity behind the token, in the token's namespace; absent if unknown. */
   readonly entityId?: string;
+  /** Set for a batch token whose login found facts that its node couldn't store. */
+  readonly carried?: CarriedIdentity;
+  /** Set for a batch token that was issued during an outage. */
+  readonly outage?: OutageStamp;
   /** Set for a signed token of an OAuth issuer, which is verified instead of being stored. */
   readonly signed?: SignedToken;
   /** The owner of a token that doesn't get the owner's permissions. The token ends with the owner. */
@@ -54,6 +58,27 @@ export interface TokenRecord {
    * the record is deleted last.
    */
   readonly revoked?: 'with-children' | 'leaving-orphans';
+}
+
+/** What an auth method reported about a caller. */
+export interface CarriedIdentity {
+  readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> };
+  /** Only the names that are aliases of groups. */
+  readonly groups: readonly string[];
+  /** For a first-time caller: see `aliasEpoch`. */
+  readonly epoch?: number;
+}
+
+/** A location in the mount of an auth method. */
+export type LoginRead = readonly [kind: number, path: readonly string[]];
+
+/** What allowed a login on old state. Its token is valid only where that is unchanged. */
+export interface OutageStamp {
+  readonly role: string;
+  /** Whether the role was among the outage roles. */
+  readonly isListed: boolean;
+  readonly reads: readonly LoginRead[];
+  readonly digest: string;
 }
 
 /** The claims of a verified token from an OAuth issuer. */

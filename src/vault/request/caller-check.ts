@@ -48,7 +48,7 @@ export class CallerCheck {
     );
   }
 
-  #authenticate(resolved: ResolvedRequest): ReturnType<CallerCheck['check']> {
+  #authenticate(resolved: ResolvedRequest, isStored = false): ReturnType<CallerCheck['check']> {
     const { request, operation, namespace, nowMs } = resolved;
     let caller: Caller;
     try {
@@ -58,6 +58,15 @@ export class CallerCheck {
     } catch (error) {
       return this.#refuse(resolved, undefined, error);
     }
+    const storing =
+      !isStored && operation.local === undefined && operation.run.kind !== 'node'
+        ? this.#deps.authenticator.whenStored(caller, request.signal)
+        : undefined;
+    if (storing !== undefined)
+      return storing.then(
+        () => this.#authenticate(resolved, true),
+        (error: unknown) => this.#refuse(resolved, caller, error),
+      );
     // For an approved request, the use was counted when it was submitted.
     return caller.record.usesLeft > 0 && request.approved === undefined && !operation.takesUse
       ? this.#countUse(resolved, caller)

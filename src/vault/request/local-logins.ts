@@ -1,25 +1,49 @@
-import { type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
+import { hex, type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
+import type { Admitted } from '../contract/vault.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
+import { failedCheck } from '../plugin/wrong-credentials.ts';
 import type { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
+import type { TokenRecord } from '../records/token-record.ts';
+import type { StorageView } from '../storage/storage.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
+import {
+  issueLocally,
+  NeedsLeader,
+  type OutageTerms,
+  StoresTokens,
+} from '../tokens/local/issue-locally.ts';
+import { isListed } from '../tokens/local/local-tokens.ts';
+import { digestOfReads, LoginReads } from '../tokens/local/login-reads.ts';
+import { noteAge, PROVEN } from './freshness-rules.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { resolveRequest } from './resolve-request.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
-import { WriteRunner } from './write-runner.ts';
+import { type Issuing, WriteRunner } from './write-runner.ts';
 
-/** Roles whose last login needed the leader, and for how long their logins go there directly. */
+/** Roles that issue service tokens, and for how long their logins go to the leader directly. */
 const ROLES_MAX = 1_000;
 const LEADER_MS = 60_000;
+/** A shorter lifetime would be shown as 0 seconds, which clients take for unlimited. */
+const TTL_MS_MIN = 1_000;
 
-/** Thrown if a login would change something, such as a token that has to be stored. */
-class NeedsLeader extends Error {}
+type Decision =
+  | { readonly kind: 'let-in'; readonly response: Payload }
+  /** `why` is only for operators. */
+  | { readonly kind: 'for-leader'; readonly why: string };
+
+interface LocalLogin extends ResolvedRequest {
+  readonly mount: MountRef;
+  readonly admitted: Admitted;
+  /** The role that the request names; "" if only the auth method can find it. */
+  readonly role: string;
+}
 
 /**
- * Decides logins on a node that doesn't lead. This works for a login that changes nothing: its role issues batch
- * tokens, and its entity is known and was already counted this month. The client has accepted that the state may be as
- * old as for a read, so a role that was just removed still lets its callers in for that time.
+ * Decides logins on a node that doesn't lead, if the auth method writes nothing and the token is a batch token. The
+ * operator or the client has accepted that the state may be as old as for a read. See docs/design/region-outages.md.
  *
- * Only the leader refuses anybody. It knows the latest state, counts failures and writes them to its audit log.
+ * Only the leader declares credentials wrong, because they may be newer than this node's state.
  */
 export class LocalLogins {
   readonly #deps: RequestDeps;
@@ -31,42 +55,43 @@ export class LocalLogins {
   constructor(deps: RequestDeps, guard: LoginGuard) {
     this.#deps = deps;
     this.#guard = guard;
-    const refuse = () => Promise.reject(new NeedsLeader('The login changes something'));
+    const refuse = () =>
+      Promise.reject(new NeedsLeader('The login changes a record, such as a count of uses'));
     this.#writes = new WriteRunner(deps, new TransactionRunner(deps.storage, refuse), refuse);
   }
 
-  /** Tries a login on this node. @returns undefined if the leader has to decide. */
-  async decide(resolved: ResolvedRequest, mountOf: () => MountRef): Promise<Payload | undefined> {
-    const { request, operation } = resolved;
-    // Only the leader knows all failures of a name, so only it can lock one out.
-    if (operation.locksOut === 'by-default') return undefined;
+  async decide(
+    { operation, request, payload }: ResolvedRequest,
+    mountOf: (resolved: ResolvedRequest) => MountRef,
+  ): Promise<Decision> {
+    const { freshness, clock } = this.#deps;
     try {
-      await this.#deps.backend.freshen(request.consistency ?? LINEARIZABLE, request.signal);
-      const mount = mountOf();
-      if (lockoutOf(resolved, mount.tuning) !== undefined) return undefined;
-      const role = this.#roleAt(resolved, mount);
-      if ((this.#atLeader.get(role) ?? 0) > this.#deps.clock.monotonicMs()) return undefined;
-      return await this.#guarded(resolved, mount, role);
-    } catch {
-      return undefined;
+      const admitted = await freshness.admit(operation, request, payload);
+      // The namespace and the time may have changed during the wait.
+      const resolved = resolveRequest(this.#deps, operation, request, payload);
+      const mount = mountOf(resolved);
+      if (operation.locksOut === 'by-default' || lockoutOf(resolved, mount.tuning) !== undefined)
+        throw new NeedsLeader('Only the leader knows all failed logins, which the lockout needs');
+      const login = { ...resolved, mount, admitted, role: this.#roleOf(resolved, mount) };
+      if (!admitted.inOutage && (this.#atLeader.get(keyOf(login)) ?? 0) > clock.monotonicMs())
+        throw new NeedsLeader('The role issues service tokens');
+      return { kind: 'let-in', response: await this.#guarded(login) };
+    } catch (error) {
+      noteAge(request, PROVEN);
+      const isOwn = error instanceof NeedsLeader || error instanceof StrongroomError;
+      return { kind: 'for-leader', why: failedCheck(error) || (isOwn ? error.message : '') };
     }
   }
 
-  async #guarded(resolved: ResolvedRequest, mount: MountRef, role: string): Promise<Payload> {
-    const { request } = resolved;
-    const decided = await this.#guard.enter(request.remoteAddress);
+  async #guarded(login: LocalLogin): Promise<Payload> {
+    const decided = await this.#guard.enter(login.request.remoteAddress);
     let isRefused = false;
     try {
-      return await this.#writes.run({
-        ...resolved,
-        // A retry gets another token, because the first one was not stored.
-        request: { ...request, requestId: undefined },
-        mount,
-        beforeCommit: () => Promise.resolve(),
-      });
+      return await this.#run(login);
     } catch (error) {
-      if (error instanceof NeedsLeader)
-        this.#atLeader.set(role, this.#deps.clock.monotonicMs() + LEADER_MS);
+      // Logins that name no role may lead to different ones.
+      if (error instanceof StoresTokens && login.role !== '')
+        this.#atLeader.set(keyOf(login), this.#deps.clock.monotonicMs() + LEADER_MS);
       isRefused = error instanceof StrongroomError && error.traits.retry === 'never';
       throw error;
     } finally {
@@ -74,10 +99,68 @@ export class LocalLogins {
     }
   }
 
-  #roleAt({ operation, payload, namespace }: ResolvedRequest, mount: MountRef): string {
+  async #run(login: LocalLogin): Promise<Payload> {
+    const { request, namespace, admitted } = login;
+    const { backend, authenticator } = this.#deps;
+    const { reports } = authenticator.local;
+    let record: TokenRecord | undefined;
+    const issuing: Issuing = (storage, issuer) => {
+      const reads = admitted.inOutage && issuer.hasRule ? new LoginReads(storage) : undefined;
+      return {
+        storage: reads?.storage ?? storage,
+        issueToken: (grant) => {
+          const role = grant.role ?? login.role;
+          const terms = reads && this.#outageTerms({ ...login, role }, storage, reads);
+          using scratch = this.#deps.storage.transaction();
+          const { issued, unreported } = issueLocally(scratch, issuer, grant, terms);
+          // Without a rule, the leader may run a release that takes no reports, so they are only a last resort.
+          const mayReport =
+            reports.link !== undefined && (issuer.hasRule || backend.stateAge().inOutage);
+          if (unreported !== undefined && !mayReport)
+            throw new NeedsLeader('The caller has to be counted');
+          record = unreported;
+          return issued;
+        },
+      };
+    };
+    const response = await this.#writes.run({
+      ...login,
+      // A retry gets another token, because the first one was not stored.
+      request: { ...request, requestId: undefined },
+      beforeCommit: () => Promise.resolve(),
+      issuing,
+    });
+    if (record !== undefined) reports.add({ namespace, record });
+    return response;
+  }
+
+  /** @param storage the view in which the auth method has checked the login. @throws NeedsLeader */
+  #outageTerms(
+    { mount, role, admitted, operation: { run } }: LocalLogin,
+    storage: StorageView,
+    recorded: LoginReads,
+  ): OutageTerms {
+    const { freshness, backend } = this.#deps;
+    const rule = freshness.ruleOf(mount);
+    const leftMs = Math.max(rule.stalenessMs, rule.outageMs) - backend.stateAge().ageMs;
+    const listed = leftMs >= TTL_MS_MIN && isListed(rule.outageRoles, role);
+    if (!listed && admitted.usesOutageLimit)
+      throw new NeedsLeader('The role is not among the outage roles, or the limit has passed');
+    const isIncidental = run.kind === 'login' ? run.isIncidental : undefined;
+    const reads = recorded.records((read) => isIncidental?.(read, role) !== true);
+    if (reads === undefined) throw new NeedsLeader('The login could not be checked again later');
+    return {
+      stamp: { role, isListed: listed, reads, digest: digestOfReads(storage, mount, reads) },
+      ttlMsMax: Math.floor(Math.min(rule.outageTokenTtlMs, leftMs)),
+    };
+  }
+
+  #roleOf({ operation, payload }: ResolvedRequest, mount: MountRef): string {
     using storage = this.#deps.storage.view();
-    return [namespace.path, mount.path, operation.roleOf(storage, mount, payload)].join('\n');
+    return operation.roleOf(storage, mount, payload);
   }
 }
 
-const LINEARIZABLE = { kind: 'linearizable' } as const;
+function keyOf({ mount, role }: LocalLogin): string {
+  return `${hex(mount.uuid)} ${role}`;
+}

@@ -61,11 +61,27 @@ export class Logins {
   /** Tries a login on a node that doesn't lead. @returns undefined if the leader has to decide. */
   async handleHere(resolved: ResolvedRequest): Promise<Payload | undefined> {
     this.#local ??= new LocalLogins(this.#deps, this.#guard);
-    const response = await this.#local.decide(resolved, () => this.#mountOf(resolved));
-    if (response === undefined) return undefined;
-    await this.#auditOf(resolved).both(response);
+    const decision = await this.#local.decide(resolved, (current) => this.#mountOf(current));
+    if (decision.kind === 'for-leader') return await this.#forwardIfCutOff(resolved, decision.why);
+    await this.#auditOf(resolved).both(decision.response);
     this.#count(resolved, 'let-in');
-    return response;
+    return decision.response;
+  }
+
+  /** Records a login that the leader will never see. Its caller only learns that the leader is unreachable. */
+  async #forwardIfCutOff(resolved: ResolvedRequest, why: string): Promise<Payload | undefined> {
+    const { backend, refusals } = this.#deps;
+    if (backend.stateAge().isCutOff !== true) return undefined;
+    try {
+      return (await backend.forward(resolved.request)).payload;
+    } catch (error) {
+      if (backend.forwardsAfter?.(error) === true) throw error;
+      const at = this.#refusedLoginOf(resolved);
+      const failure = refusals.ofLogin(error, { ...resolved, policyPath: at?.path ?? '' }, why);
+      this.#count(resolved, 'refused');
+      await this.#auditRefusal(resolved, { audit: undefined, at }, failure);
+      throw failure;
+    }
   }
 
   async handle(resolved: ResolvedRequest): Promise<Payload> {

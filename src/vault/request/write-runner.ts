@@ -16,7 +16,7 @@ import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
-import { issueToken } from '../tokens/issue-token.ts';
+import { issueToken, type LoginIssuer } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
 import { HandlerContext, WritingContext } from './handler-context.ts';
 import { Proofs, type Proven } from './proofs.ts';
@@ -32,6 +32,19 @@ import {
 } from './resolved-request.ts';
 
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
+
+/** Gives an auth method its storage, and the function that issues its token. */
+export type Issuing = (
+  storage: StorageTransaction,
+  issuer: LoginIssuer,
+) => Pick<LoginContext, 'storage' | 'issueToken'>;
+
+type Login = LoginRequest & { readonly issuing?: Issuing };
+
+const issuingAtLeader: Issuing = (storage, issuer) => ({
+  storage,
+  issueToken: (grant) => issueToken(storage, issuer, grant),
+});
 
 /** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
 export class WriteRunner {
@@ -61,7 +74,7 @@ export class WriteRunner {
     this.#runner = runner;
   }
 
-  run(resolved: AllowedRequest | LoginRequest): Promise<Payload> {
+  run(resolved: AllowedRequest | Login): Promise<Payload> {
     const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
     if (renewal === undefined) return this.#run(resolved);
     // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
@@ -156,45 +169,39 @@ export class WriteRunner {
   }
 
   async #decide(
-    resolved: LoginRequest,
+    resolved: Login,
     requestId: Uint8Array | undefined,
     decide: (context: LoginContext) => Payload | Promise<Payload>,
   ): Promise<Payload> {
     const { namespace, mount, nowMs, request } = resolved;
-    const { authenticator, random, log, records } = this.#deps;
+    const { authenticator, random, log, records, freshness } = this.#deps;
+    const { remoteAddress } = request;
+    const { stalenessMs, outageMs } = freshness.ruleOf(mount);
+    const hasRule = stalenessMs + outageMs > 0;
+    const issuer = { authenticator, namespace, mount, random, nowMs, remoteAddress, hasRule };
     const isNamed = resolved.operation.guessedName(resolved.payload) !== undefined;
     const work = async (storage: StorageTransaction) => {
       const countedRole = countedRoleOf(records, () =>
         resolved.operation.roleOf(storage, mount, resolved.payload),
       );
+      const issuing = (resolved.issuing ?? issuingAtLeader)(storage, issuer);
       const response = await decide({
-        storage: new MountStorage(storage, mount.area(0)),
+        storage: new MountStorage(issuing.storage, mount.area(0)),
         log,
         signal: request.signal,
         nowMs,
         namespace,
         mount,
         random,
-        remoteAddress: request.remoteAddress,
+        remoteAddress,
         clientCertificates: request.clientCertificates ?? [],
         activePerson: (home, id) => activePerson(storage, home, id),
         issueToken: (grant) =>
-          issueToken(
-            storage,
-            {
-              authenticator,
-              namespace,
-              mount,
-              random,
-              nowMs,
-              remoteAddress: request.remoteAddress,
-            },
-            {
-              ...grant,
-              ...(countedRole === undefined ? {} : { countedRole }),
-              ...(isNamed && grant.alias !== undefined ? { loginName: grant.alias.name } : {}),
-            },
-          ),
+          issuing.issueToken({
+            ...grant,
+            ...(countedRole === undefined ? {} : { countedRole }),
+            ...(isNamed && grant.alias !== undefined ? { loginName: grant.alias.name } : {}),
+          }),
       });
       await resolved.beforeCommit(storage);
       return response;

@@ -1,5 +1,12 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { type Clock, fromHex, hex, type Random, StrongroomError } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  type Clock,
+  fromHex,
+  hex,
+  type Random,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { IdentitySource } from '../identity/identity-source.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import { type NamespaceRegistry, relativePath } from '../namespaces/namespace-registry.ts';
@@ -13,6 +20,8 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { isBatchToken, openBatchToken, sealBatchToken } from './batch-token.ts';
 import { isWithin } from './bound-addresses.ts';
 import { foreignToken } from './foreign-token.ts';
+import type { LocalTokens } from './local/local-tokens.ts';
+import type { LoginReports } from './local/login-reports.ts';
 import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
 import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
@@ -37,6 +46,12 @@ export interface SignedAuthentication {
   readonly callers: SignedCallers;
   /** Verifies signed tokens; absent if the node has no verifier. */
   readonly tokens?: SignedTokens | undefined;
+}
+
+/** Accepts tokens that were issued without the leader. */
+interface LocalAuthentication {
+  readonly tokens: LocalTokens;
+  readonly reports: LoginReports;
 }
 
 /** Details about a refused token, which its holder must not see. */
@@ -84,6 +99,7 @@ export class Authenticator {
   readonly #identities: IdentitySource;
   readonly #life: TokenLife;
   readonly #form: TokenForm;
+  readonly local: LocalAuthentication;
   readonly #signed: SignedAuthentication | undefined;
   /** Hashes of valid tokens, so that the next request with the same token needs no HMAC. */
   #known = new Map<string, KnownToken>();
@@ -98,11 +114,13 @@ export class Authenticator {
     mounts: MountTable,
     identities: IdentitySource,
     clock: Clock,
+    local: LocalAuthentication,
     form: TokenForm = 'srt',
     signed?: SignedAuthentication,
   ) {
     this.#signed = signed;
     this.#form = form;
+    this.local = local;
     this.#records = records;
     this.#namespaces = namespaces;
     this.#acls = acls;
@@ -208,10 +226,9 @@ export class Authenticator {
     if (fault !== undefined) return { fault, holder };
     // The token's record is gone, so it ended early.
     if (stored === undefined) return { fault: record.usesLeft > 0 ? 'used-up' : 'revoked', holder };
-    const { entityId } = record;
-    if (entityId === undefined) return { fault: 'of-another-namespace', holder };
-    const identity = this.#identities.find(namespace, entityId);
-    if (identity === undefined) return { fault: 'entity-disabled', holder };
+    const identity = this.#ownerOf(record, namespace);
+    if (identity === undefined) return { fault: 'of-another-namespace', holder };
+    if (typeof identity === 'string') return { fault: identity, holder };
     return {
       fault: isOfRemovedAiAgent(record, identity) ? 'unregistered' : 'of-another-namespace',
       holder,
@@ -284,9 +301,31 @@ export class Authenticator {
 
   #identityOf(record: TokenRecord, namespace: NamespaceRef, nowMs: number) {
     if (this.#life.faultOf(record, nowMs) !== undefined) return 'invalid';
-    if (record.entityId === undefined) return undefined;
-    const identity = this.#identities.find(namespace, record.entityId);
-    return identity === undefined || isOfRemovedAiAgent(record, identity) ? 'invalid' : identity;
+    const identity = this.#ownerOf(record, namespace);
+    if (identity === undefined) return undefined;
+    return typeof identity === 'string' || isOfRemovedAiAgent(record, identity)
+      ? 'invalid'
+      : identity;
+  }
+
+  /** The identity behind a token, if it has one, or why the token is refused. */
+  #ownerOf(record: TokenRecord, namespace: NamespaceRef): ReturnType<LocalTokens['check']> {
+    const { entityId, carried, outage } = record;
+    const stored = entityId === undefined ? undefined : this.#identities.find(namespace, entityId);
+    const isMissing = entityId !== undefined && stored === undefined;
+    if (outage === undefined && !isMissing) return stored;
+    if (outage === undefined && carried === undefined) return 'entity-disabled';
+    const verdict = this.local.tokens.check(record, namespace);
+    if (isMissing && typeof verdict === 'object') this.local.reports.add({ record, namespace });
+    return verdict;
+  }
+
+  /** Has a first-time caller's entity stored, for operations that may refer to it. Await the result if there is one. */
+  whenStored(caller: Caller, signal: Cancellation): Promise<void> | undefined {
+    const { carried, entityId } = caller.record;
+    if (carried === undefined || entityId === undefined) return undefined;
+    if (this.#identities.find(caller.namespace, entityId) !== undefined) return undefined;
+    return this.local.reports.storeNow(caller, signal);
   }
 
   #callerOf(

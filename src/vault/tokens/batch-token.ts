@@ -15,9 +15,13 @@ export function isBatchToken(token: string): boolean {
   return token.startsWith(PREFIX);
 }
 
+/** Each format has its own key, because earlier releases would ignore the fields that restrict a token. */
+const KEY_LABELS = { 1: 'batch tokens', 2: 'batch tokens 2' } as const;
+type Format = keyof typeof KEY_LABELS;
+
 /** The content of a batch token. Its fields never move, because these tokens must survive upgrades. */
 type Content = readonly [
-  format: 1,
+  format: Format,
   namespace: string,
   policies: TokenRecord['policies'],
   meta: TokenRecord['meta'],
@@ -30,6 +34,7 @@ type Content = readonly [
   entityId: string | null,
   boundCidrs: NonNullable<TokenRecord['boundCidrs']> | null,
   role: string | null,
+  local?: Pick<TokenRecord, 'carried' | 'outage' | 'aliasMetadata' | 'holder'>,
 ];
 
 /**
@@ -43,9 +48,11 @@ export function sealBatchToken(
   namespace: Uuid,
   record: TokenRecord,
 ): string {
-  const { parent, issuer, entityId, boundCidrs, role } = record;
-  const content: Content = [
-    1,
+  const { parent, issuer, entityId, boundCidrs, role, carried, outage, aliasMetadata, holder } =
+    record;
+  const format = carried === undefined && outage === undefined ? 1 : 2;
+  const common: Content = [
+    format,
     hex(namespace),
     record.policies,
     record.meta,
@@ -59,9 +66,10 @@ export function sealBatchToken(
     boundCidrs ?? null,
     role ?? null,
   ];
+  const content = format === 1 ? common : [...common, { carried, outage, aliasMetadata, holder }];
   const seed = random.bytes(SEED_BYTES);
   // Safe without a nonce, because each token has its own key, which is derived from its seed.
-  const cipher = createCipheriv(CIPHER, keyOf(barrier, seed), NO_NONCE);
+  const cipher = createCipheriv(CIPHER, keyOf(barrier, seed, format), NO_NONCE);
   const sealed = Buffer.concat([cipher.update(JSON.stringify(content), 'utf8'), cipher.final()]);
   const text = PREFIX + Buffer.concat([seed, cipher.getAuthTag(), sealed]).toString('base64url');
   if (text.length <= TEXT_BYTES_MAX) return text;
@@ -79,9 +87,13 @@ export function openBatchToken(
 ): { readonly namespace: Uuid; readonly record: TokenRecord } | undefined {
   const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url');
   if (bytes.length <= SEED_BYTES + TAG_BYTES) return undefined;
+  return openAs(1, barrier, bytes) ?? openAs(2, barrier, bytes);
+}
+
+function openAs(format: Format, barrier: Barrier, bytes: Buffer) {
   const decipher = createDecipheriv(
     CIPHER,
-    keyOf(barrier, bytes.subarray(0, SEED_BYTES)),
+    keyOf(barrier, bytes.subarray(0, SEED_BYTES), format),
     NO_NONCE,
     { authTagLength: TAG_BYTES },
   );
@@ -119,11 +131,12 @@ function readContent(content: Content) {
     ...(entityId === null ? {} : { entityId }),
     ...(boundCidrs === null ? {} : { boundCidrs }),
     ...(role === null ? {} : { role }),
+    ...content[13],
   };
   return { namespace: fromHex(namespace), record };
 }
 
-function keyOf(barrier: Barrier, seed: Uint8Array): Buffer {
-  using secret = barrier.deriveSecret('batch tokens');
+function keyOf(barrier: Barrier, seed: Uint8Array, format: Format): Buffer {
+  using secret = barrier.deriveSecret(KEY_LABELS[format]);
   return createHmac('sha256', secret.reveal()).update(seed).digest();
 }

@@ -89,7 +89,7 @@ export function countClient(
 }
 
 /** Tokens without an identity count as one client if they have the same policies. */
-function clientIdOf({ entityId, policies }: TokenRecord): string {
+export function clientIdOf({ entityId, policies }: TokenRecord): string {
   if (entityId !== undefined) return `${ENTITY}${entityId}`;
   return `token-${createHash('sha256').update(policies.join()).digest('base64url')}`;
 }

@@ -1,4 +1,5 @@
 import { hex, invalidRequest, type Random } from '../../lib/index.ts';
+import { derivedEntityId } from '../identity/carried-identity.ts';
 import { putWaiting, wantedFactors } from '../identity/factors/waiting-login.ts';
 import { aliasMountOf } from '../identity/identity-records.ts';
 import { entityOfLogin } from '../identity/login-entity.ts';
@@ -31,6 +32,12 @@ export interface Issuer {
   readonly nowMs: number;
 }
 
+export interface LoginIssuer extends Issuer {
+  readonly remoteAddress: string;
+  /** Whether the mount has a consistency rule, so that other nodes admit first-time callers, too. */
+  readonly hasRule: boolean;
+}
+
 /** The warning for a login that still needs a second factor, for clients that would use the empty token. */
 const WAITS =
   'A login request was issued that is subject to MFA validation: send the code to sys/mfa/validate to get the token';
@@ -43,30 +50,44 @@ export type IssuedToken = ReturnType<LoginContext['issueToken']>;
  */
 export function issueToken(
   storage: StorageTransaction,
-  issuer: Issuer & { readonly remoteAddress: string },
+  issuer: LoginIssuer,
   grant: TokenGrant,
 ): IssuedToken {
   const { namespace, random, nowMs } = issuer;
-  // If the token wouldn't be accepted from this address, the caller must not learn that the password was right.
-  if (!isWithin(grant.boundCidrs ?? [], issuer.remoteAddress))
-    throw wrongCredentials('The address is not in token_bound_cidrs');
-  const mount = aliasMountOf(issuer.mount);
-  const at = { namespace: namespace.uuid, mount, random, nowMs };
-  const { alias, groups, ...rest } = grant;
-  const identity = alias === undefined ? undefined : entityOfLogin(storage, at, alias, groups);
-  const wanted = wantedFactors(storage, namespace.uuid, mount, identity);
+  const { identity, wanted } = admitCaller(storage, issuer, grant);
   if (wanted.length === 0) return makeLoginToken(storage, issuer, grant, identity);
   // Without an identity, there can't be a second factor.
   if (identity === undefined)
     throw wrongCredentials(
       'A second factor is required, but the auth method identifies no person who could have one',
     );
-  const login = { entityId: identity.id, mount, wanted, grant: rest };
+  const { alias: _alias, groups: _groups, ...rest } = grant;
+  const login = { entityId: identity.id, mount: aliasMountOf(issuer.mount), wanted, grant: rest };
   return {
     mfaRequestId: putWaiting(storage, namespace.uuid, random, nowMs, login),
     mfaConstraints: wanted,
     warnings: [WAITS],
   };
+}
+
+/** Finds or creates the identity of a login, and the second factors it needs. @throws `auth.wrong-credentials` */
+export function admitCaller(
+  storage: StorageTransaction,
+  issuer: LoginIssuer,
+  { alias, groups, boundCidrs = [] }: TokenGrant,
+) {
+  const { authenticator, random, nowMs, hasRule } = issuer;
+  // If the token wouldn't be accepted from this address, the caller must not learn that the password was right.
+  if (!isWithin(boundCidrs, issuer.remoteAddress))
+    throw wrongCredentials('The address is not in token_bound_cidrs');
+  const namespace = issuer.namespace.uuid;
+  const mount = aliasMountOf(issuer.mount);
+  const hash = (text: string) => authenticator.hash(text);
+  const newId = (name: string) =>
+    hasRule ? derivedEntityId(storage, { namespace, mount }, name, hash) : undefined;
+  const scope = { namespace, mount, random, nowMs, newId };
+  const identity = alias && entityOfLogin(storage, scope, alias, groups);
+  return { identity, wanted: wantedFactors(storage, namespace, mount, identity) };
 }
 
 /**
@@ -75,10 +96,28 @@ export function issueToken(
  */
 export function makeLoginToken(
   storage: StorageTransaction,
-  { authenticator, namespace, mount, random, nowMs }: Issuer,
+  issuer: Issuer,
   grant: TokenGrant,
   identity: KnownIdentity | undefined,
 ): IssuedToken {
+  const { authenticator, namespace, random, nowMs } = issuer;
+  const { record, warnings } = loginRecord(issuer, grant, identity);
+  const isBatch = record.type === 'batch';
+  const token = isBatch
+    ? authenticator.sealBatch(random, namespace, record)
+    : authenticator.newToken(random, namespace);
+  const location = { namespace: namespace.uuid, hash: authenticator.hash(token) };
+  if (!isBatch) addToken(storage, location, record);
+  countClient(storage, namespace.uuid, record, nowMs);
+  return { ...describedToken(record, record.expiresAtMs, nowMs, identity), token, warnings };
+}
+
+/** The token that a grant leads to. @throws StrongroomError `request.invalid`, `request.too-large` */
+export function loginRecord(
+  { namespace, mount, random, nowMs }: Issuer,
+  grant: TokenGrant,
+  identity: KnownIdentity | undefined,
+): { readonly record: TokenRecord; readonly warnings: readonly string[] } {
   const { meta = {}, numUses = 0, periodMs = 0, explicitMaxTtlMs = 0, ttlMs = 0 } = grant;
   const policies = new Set(
     grant.policies.map((name) => checkPolicyName(name, 'policies').toLowerCase()),
@@ -116,19 +155,13 @@ export function makeLoginToken(
     ...(identity === undefined ? {} : { entityId: identity.id }),
     ...(grant.subject === undefined || isBatch ? {} : { subject: grant.subject }),
     ...(grant.holder === undefined ? {} : { holder: grant.holder }),
-    ...(grant.aliasMetadata === undefined ? {} : { aliasMetadata: grant.aliasMetadata }),
+    ...(grant.aliasMetadata === undefined || isBatch ? {} : { aliasMetadata: grant.aliasMetadata }),
     ...(grant.credentialMadeBy === undefined ? {} : { credentialMadeBy: grant.credentialMadeBy }),
     ...(grant.loginName === undefined ? {} : { loginName: grant.loginName }),
     ...(grant.countedRole === undefined ? {} : { countedRole: grant.countedRole }),
     issuer: { namespace: hex(namespace.uuid), path: mount.path, mount: hex(mount.uuid) },
   };
-  const token = isBatch
-    ? authenticator.sealBatch(random, namespace, record)
-    : authenticator.newToken(random, namespace);
-  const location = { namespace: namespace.uuid, hash: authenticator.hash(token) };
-  if (!isBatch) addToken(storage, location, record);
-  countClient(storage, namespace.uuid, record, nowMs);
-  return { ...describedToken(record, record.expiresAtMs, nowMs, identity), token, warnings };
+  return { record, warnings };
 }
 
 /**

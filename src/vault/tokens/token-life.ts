@@ -20,6 +20,8 @@ export type TokenFault =
   | 'used-up'
   /** The auth method that issued the token is no longer mounted. */
   | 'method-gone'
+  /** The token is from an outage, and what allowed its login has changed. */
+  | 'login-withdrawn'
   /** The token's owner is disabled or was deleted. */
   | 'entity-disabled'
   /** One of these reasons applies to the token's parent, or to the parent's owner. */

@@ -1,6 +1,7 @@
 import {
   IGNORED_PARAMETERS,
   isAboutAbsentPolicy,
+  REPLICATED_SECRET_IDS,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
 import type { Reply } from '../route.ts';
@@ -38,6 +39,7 @@ export function onlyWarnings(
       (text) =>
         text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
+        text === REPLICATED_SECRET_IDS ||
         isAboutAbsentPolicy(text),
     );
   return isAdvice ? { headerWarnings: warnings } : { headerWarnings: warnings, warnings };

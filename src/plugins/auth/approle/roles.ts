@@ -5,6 +5,7 @@ import {
   encodeRecord,
   type MessageOf,
   type Operation,
+  REPLICATED_SECRET_IDS,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { checkNetworks } from '../bound-addresses.ts';
@@ -24,6 +25,8 @@ export function roleOperations(): readonly Operation[] {
         indexRoleId(c, name, roleId, before);
         return role;
       },
+      warnings: (_c, _role, _name, { localSecretIds }) =>
+        localSecretIds === true ? [REPLICATED_SECRET_IDS] : [],
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',

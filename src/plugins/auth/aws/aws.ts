@@ -107,6 +107,7 @@ function login(): Operation {
         return (login) =>
           login.issueToken({
             ...grantOf(role),
+            role: name,
             meta: { ...alias.metadata, role_id: role.roleId },
             displayName: `aws-${caller.name}`,
             subject: JSON.stringify(subject),

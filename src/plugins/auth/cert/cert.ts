@@ -145,6 +145,9 @@ function login(checker: CertificateChecker): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      // Other roles were only tried, and the lists have a version that stands for all of them.
+      isIncidental: ([kind, [name]], role) =>
+        kind === kinds.crl || (kind === kinds.role && name !== role),
       async prove(c, request) {
         const presented = await checker.presented(c);
         const questions = checker.questions(c);
@@ -165,6 +168,7 @@ function login(checker: CertificateChecker): Operation {
           const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
           const grant: TokenGrant = {
             ...grantOf(role),
+            role: name,
             meta: { ...certificateMetadata, cert_name: name },
             displayName: role.displayName,
             subject: fingerprint(der),

@@ -69,12 +69,34 @@ const lists = new NamedRecords<StoredList>({
   readableFields: { crl, url },
 });
 
+/** A record that changes whenever a list is written, or downloaded with other contents. */
+const VERSION_PATH = ['crl-version'];
+
+function versionOfLists(storage: Pick<StorageView, 'get'>, mount: MountRef): number {
+  const bytes = storage.get(mount.area(kinds.config), VERSION_PATH);
+  return bytes === undefined ? 0 : decodeRecord<{ readonly version: number }>(bytes).version;
+}
+
+function putList(
+  c: { readonly storage: StorageTransaction; readonly mount: MountRef },
+  name: string,
+  stored: StoredList,
+  due: { readonly expiresAtMs?: number } = {},
+): void {
+  const { storage, mount } = c;
+  if (stored.fetchedAtMs === undefined || lists.read(c, name)?.crl !== stored.crl) {
+    const version = versionOfLists(storage, mount) + 1;
+    storage.put(mount.area(kinds.config), VERSION_PATH, encodeRecord({ version }));
+  }
+  storage.put(mount.area(kinds.crl), [name], encodeRecord(stored), due);
+}
+
 /** The lists of another vault. One with an address is downloaded at once, and then replaces the serial numbers. */
 export const listImporter: Importer<Pick<StoredList, 'serials' | 'url'>> = {
   put({ storage, mount, namespace, nowMs }, name, sent) {
     const stored: StoredList = { ...sent, crl: '', isOutsideOnly: namespace.path !== '' };
     const due = sent.url === undefined ? {} : { expiresAtMs: nowMs };
-    storage.put(mount.area(kinds.crl), [lists.spelled(name)], encodeRecord(stored), due);
+    putList({ storage, mount }, lists.spelled(name), stored, due);
   },
   remove: ({ storage, mount }, name) =>
     storage.delete(mount.area(kinds.crl), [lists.spelled(name)]),
@@ -157,7 +179,7 @@ export class RevokedCertificates {
       throw refused(`the limit of ${LISTS_MAX} lists is reached`);
     const { fetchedAtMs } = stored;
     if (fetchedAtMs === undefined) {
-      storage.put(area, [name], encodeRecord(stored));
+      putList({ storage, mount }, name, stored);
       return;
     }
     // A trusted CA must have signed the list, or an attacker on the network could make revoked certificates valid.
@@ -171,7 +193,7 @@ export class RevokedCertificates {
       (await this.#open(before.crl)).thisUpdateMs > revoked.thisUpdateMs;
     if (isOlder) throw refused('it is older than the stored one');
     const expiresAtMs = nextFetchMs(fetchedAtMs, revoked.nextUpdateMs);
-    storage.put(area, [name], encodeRecord(stored), { expiresAtMs });
+    putList({ storage, mount }, name, stored, { expiresAtMs });
   }
 
   async #isOfRole(
@@ -197,6 +219,8 @@ export class RevokedCertificates {
     chain: readonly Certificate[],
     nowMs: number,
   ): Promise<boolean> {
+    // A token from an outage ends when a record that its login has read changes.
+    versionOfLists(storage, mount);
     const { names } = await storage.list(mount.area(kinds.crl), [], { limit: LISTS_MAX });
     for (const name of names) {
       const stored = lists.read({ storage, mount }, name);

@@ -51,6 +51,11 @@ const WORDS: Readonly<
     reason: `Its token was issued by the auth method at "${record?.issuer?.path}", which is not mounted any more`,
     remedy: 'Log in with another auth method',
   }),
+  'login-withdrawn': () => ({
+    reason:
+      'Its token was issued during an outage, and the credential, role or settings that allowed the login have changed or cannot be read',
+    remedy: 'Log in again',
+  }),
   'ended-with-parent': () => ({
     reason: "Its token's parent, or the parent's entity, is no longer valid",
     remedy: 'Create a new token from a longer-lived parent, or as an orphan (--orphan)',

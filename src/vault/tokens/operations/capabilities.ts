@@ -20,6 +20,7 @@ export function capabilitiesOperation(deps: TokenDeps): Operation {
     alsoAt: ({ token, accessor }) =>
       token === '' && accessor === '' ? [] : ['sys/capabilities', 'sys/capabilities-accessor'],
     capability: 'update',
+    local: { by: 'caller', when: ({ token, accessor }) => token === '' && accessor === '' },
     request: messages.capabilitiesRequest,
     response: messages.capabilitiesResponse,
     run: {

@@ -44,6 +44,7 @@ export function lookupOperations(deps: TokenDeps): readonly Operation[] {
       name: 'token.lookupSelf',
       summary: 'Shows the properties of the calling token',
       pathTemplate: 'auth/token/lookup-self',
+      local: { by: 'caller' },
       capability: 'read',
       request: messages.selfRequest,
       response: messages.lookupResponse,

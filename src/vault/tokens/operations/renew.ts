@@ -5,6 +5,7 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import { type CurrentGrant } from '../../plugin/proof.ts';
 import type { Caller } from '../../records/caller.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
+import { isBatchToken } from '../batch-token.ts';
 import { countClient } from '../client-records.ts';
 import { withCurrentLimits } from '../current-limits.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
@@ -68,6 +69,8 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
       name: 'token.renewSelf',
       summary: 'Renews the calling token',
       pathTemplate: 'auth/token/renew-self',
+      // A batch token is refused, which needs no leader.
+      local: { by: 'caller', when: (_, { token = '' }) => isBatchToken(token) },
       capability: 'update',
       request: messages.renewSelfRequest,
       response: authResponse,

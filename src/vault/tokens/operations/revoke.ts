@@ -5,6 +5,7 @@ import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import { isDamaged } from '../../storage/damaged.ts';
+import { isBatchToken } from '../batch-token.ts';
 import { replaceDamaged } from '../damaged-token.ts';
 import { byTokenOrAccessor, findToken, locationOf, type TokenDeps } from '../find-token.ts';
 import * as messages from '../token-messages.ts';
@@ -75,6 +76,8 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
       name: 'token.revokeSelf',
       summary: 'Revokes the calling token and all its children',
       pathTemplate: 'auth/token/revoke-self',
+      // A batch token is refused, which needs no leader.
+      local: { by: 'caller', when: (_, { token = '' }) => isBatchToken(token) },
       capability: 'update',
       http: { responseForm: 'nothing' },
       request: messages.selfRequest,

@@ -1,0 +1,90 @@
+import { type Random, StrongroomError } from '../../../lib/index.ts';
+import type { VaultBackend } from '../../contract/vault-backend.ts';
+import { activePerson } from '../../identity/active-person.ts';
+import { storeCarried } from '../../identity/carried-identity.ts';
+import { wantedFactors } from '../../identity/factors/waiting-login.ts';
+import { aliasMountOf } from '../../identity/identity-records.ts';
+import { learnOfRenewal } from '../../identity/login-entity.ts';
+import type { MountTable } from '../../mounts/mount-table.ts';
+import type { KnownIdentity } from '../../records/known-identity.ts';
+import type { MountRef } from '../../records/mount-record.ts';
+import type { NamespaceRef } from '../../records/namespace-record.ts';
+import type { TokenRecord } from '../../records/token-record.ts';
+import type { StorageAccess } from '../../storage/storage-access.ts';
+import { digestOfReads } from './login-reads.ts';
+
+interface LocalTokenDeps {
+  readonly backend: Pick<VaultBackend, 'store'>;
+  readonly storage: StorageAccess;
+  readonly mounts: MountTable;
+  readonly random: Random;
+  readonly outageRoles: (mount: MountRef) => readonly string[];
+}
+
+/** The identity of a valid token, if it has one, or why the token is refused. */
+type Verdict = KnownIdentity | undefined | 'entity-disabled' | 'login-withdrawn';
+
+/** Checks tokens that carry an identity or an outage stamp against this node's state. */
+export class LocalTokens {
+  readonly #deps: LocalTokenDeps;
+  /** A verdict holds for one revision, because the record cache doesn't follow the records of auth methods. */
+  readonly #verdicts = new WeakMap<TokenRecord, { revision: number; verdict: Verdict }>();
+
+  constructor(deps: LocalTokenDeps) {
+    this.#deps = deps;
+  }
+
+  check(record: TokenRecord, namespace: NamespaceRef): Verdict {
+    const { revision } = this.#deps.backend.store;
+    const known = this.#verdicts.get(record);
+    if (known?.revision === revision) return known.verdict;
+    try {
+      const verdict = this.#judge(record, namespace);
+      this.#verdicts.set(record, { revision, verdict });
+      return verdict;
+    } catch (error) {
+      // A record that can't be read confirms nothing.
+      if (error instanceof StrongroomError) return 'login-withdrawn';
+      throw error;
+    }
+  }
+
+  #judge(record: TokenRecord, namespace: NamespaceRef): Verdict {
+    const { entityId, carried, outage, createdAtMs: nowMs } = record;
+    const { storage, mounts, random, outageRoles } = this.#deps;
+    const mount = issuingMount(mounts, namespace, record);
+    if (mount === undefined) return 'login-withdrawn';
+    const scope = { namespace: namespace.uuid, mount: aliasMountOf(mount), random, nowMs };
+    // Never committed. It shows the identity as it would be if the leader had handled the login.
+    using scratch = storage.transaction();
+    if (entityId !== undefined && carried !== undefined) {
+      storeCarried(scratch, scope, entityId, carried);
+      if (outage?.isListed === true) learnOfRenewal(scratch, scope, entityId, carried);
+    }
+    const identity =
+      entityId === undefined ? undefined : activePerson(scratch, namespace.uuid, entityId);
+    if (entityId !== undefined && identity === undefined) return 'entity-disabled';
+    if (outage === undefined) return identity;
+    const isAllowed =
+      (!outage.isListed || isListed(outageRoles(mount), outage.role)) &&
+      digestOfReads(scratch, mount, outage.reads) === outage.digest &&
+      wantedFactors(scratch, namespace.uuid, scope.mount, identity).length === 0;
+    return isAllowed ? identity : 'login-withdrawn';
+  }
+}
+
+export function isListed(outageRoles: readonly string[], role: string): boolean {
+  return outageRoles.some((name) => name === '*' || name.toLowerCase() === role);
+}
+
+/** The auth method that issued a token, if it is still mounted. */
+export function issuingMount(
+  mounts: MountTable,
+  namespace: NamespaceRef,
+  { issuer }: TokenRecord,
+): MountRef | undefined {
+  if (issuer === undefined || !mounts.isThere(namespace, issuer.path, issuer.mount))
+    return undefined;
+  const found = mounts.mountOf(namespace, issuer.path);
+  return found && mounts.find(namespace, found.mount, found.type);
+}
