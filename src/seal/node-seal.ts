@@ -39,6 +39,7 @@ import type { SlotConfig } from './slot-config.ts';
 import { SlotSet } from './slot-set.ts';
 import { shareSetOf } from './slots/shamir-slot.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
+import { objectionTo } from './slots/voter-trial.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 
@@ -85,6 +86,7 @@ class NodeSeal implements Seal {
     this.#keys = new OpenKeys(this.#deps, this.#held, {
       sealWrap: this.#sealWrap,
       layout: () => this.#layout(),
+      askVoters: options.askVoters,
       adopt: (root) => this.#adoptIfWanted(root),
     });
     this.#readyGauge = metrics.gauge({
@@ -300,6 +302,10 @@ class NodeSeal implements Seal {
     if (!isLoginOfHsm(slot)) requireSlot(this.#layout(), slot);
     await this.#options.records.write(new Map([[pinRecord(slot), undefined]]));
     this.#unsealLoop.kick();
+  }
+
+  objectionTo(slot: string, envelope: Uint8Array): Promise<string> {
+    return objectionTo(this.#slots.key(slot), this.#options.records, envelope);
   }
 
   pinGuardOfHsm(hsm: string): PinGuard {

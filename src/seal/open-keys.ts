@@ -16,6 +16,7 @@ import type { SealWrap } from './seal-wrap.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
+import { type AskVoters, requireVotersOpen } from './slots/voter-trial.ts';
 
 export interface RootRotation {
   readonly reseal: AlongWithRoot;
@@ -27,6 +28,7 @@ interface Hooks {
   /** Makes `root` this node's root key. @returns false if the cluster was sealed by hand meanwhile. */
   adopt(root: Root): boolean;
   readonly sealWrap: SealWrap;
+  readonly askVoters: AskVoters | undefined;
 }
 
 /**
@@ -95,6 +97,7 @@ export class OpenKeys {
     using _next = slots.expect(slot, next);
     const layout = this.#hooks.layout();
     const prepared = await prepareKek(this.#deps, layout, root, slot, counts);
+    await requireVotersOpen(slots.key(slot), prepared.envelope, this.#hooks.askVoters);
     await prepared.adopt(layout);
     await this.#proveChanged(root);
     return { fingerprint: prepared.fingerprint, shares: prepared.shares };

@@ -39,6 +39,7 @@ import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { SlotHealth } from './slot-health.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
+import type { AskVoters } from './slots/voter-trial.ts';
 
 /** The opened keys of the seal-wrapped mounts in a snapshot. */
 export interface OpenedSealWrap extends Disposable {
@@ -76,6 +77,7 @@ export interface SealOptions {
   /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   readonly deadlines?: Partial<TokenDeadlines>;
+  readonly askVoters?: AskVoters;
   readonly prestarted?: PrestartedProcesses;
   /** Called when an HSM reports that this node was permanently removed from the cluster. */
   readonly onWrittenOff?: () => void;
@@ -206,6 +208,8 @@ export interface Seal extends AsyncDisposable {
    * @throws StrongroomError `seal.sealed`, `hsm.*` if the record could not be written to one of them
    */
   markGone(node: number): Promise<void>;
+  /** Why this node would lose a slot if it switched to this envelope; empty if it would not. */
+  objectionTo(slot: string, envelope: Uint8Array): Promise<string>;
   /**
    * Does not destroy the token's key, because that is a separate ceremony.
    * @throws StrongroomError `seal.last-slot` if no other slot is proved to open.

@@ -150,6 +150,12 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   }),
   /** Asks for proof that the node is unsealed: see `KeyProof`. */
   z.strictObject({ kind: z.literal('show-keys'), challenge: z.string().max(64) }),
+  /** Asks a voter to open a slot's next envelope, in base64, before the leader switches to it. */
+  z.strictObject({
+    kind: z.literal('try-envelope'),
+    slot: z.string().max(64),
+    envelope: z.string().max(16_384),
+  }),
   /** Asks which CAs the node trusts, and which one signed its certificate. */
   z.strictObject({ kind: z.literal('authority') }),
   z.strictObject({ kind: z.literal('renew-certificate'), csr: z.string().max(16_384) }),

@@ -56,6 +56,8 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   logins: unsealed,
   /** The right to have traces stored. A member knows only the ids of requests that it has forwarded. */
   'keep-traces': unsealed,
+  /** The right to learn whether a node's HSM opens an envelope. */
+  'try-envelope': rightOf('unsealed', 'never'),
   alive: always,
   'show-keys': always,
   authority: always,

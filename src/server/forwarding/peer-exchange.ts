@@ -58,6 +58,7 @@ export interface PeerHandlers {
     from: number,
     request: PeerRequest & { kind: 'show-keys' },
   ) => z.infer<typeof keyProofSchema>;
+  readonly objectionTo: (slot: string, envelope: Uint8Array) => Promise<string>;
   readonly authority: () => CaTrust;
   readonly renewCertificate: (from: PeerCaller, csr: string) => Promise<string>;
   readonly allowHosts: (from: number, hosts: readonly string[], proof: string) => Promise<void>;
@@ -198,6 +199,13 @@ export async function handlePeer(
       return {};
     case 'show-keys':
       return handlers.showKeys(from, request);
+    case 'try-envelope':
+      return {
+        objection: await handlers.objectionTo(
+          request.slot,
+          Buffer.from(request.envelope, 'base64'),
+        ),
+      };
     case 'authority':
       return handlers.authority();
     case 'renew-certificate':

@@ -58,10 +58,14 @@ export function tokenAddresses(config: NodeConfig): readonly TokenAddress[] {
   return config.seal.slots.flatMap((slot) => (slot.kind === 'pkcs11' ? [addressOf(slot)] : []));
 }
 
-export function addressOf(slot: Omit<HsmConfig, 'name'>): TokenAddress {
+export function addressOf(
+  slot: Omit<HsmConfig, 'name'> & { readonly rsaBits?: number | undefined },
+): TokenAddress {
   return {
     module: slot.module,
     label: slot.token,
+    ...(slot.timeouts === undefined ? {} : { deadlines: slot.timeouts }),
+    ...(slot.rsaBits === undefined ? {} : { rsaBits: slot.rsaBits }),
     ...(slot.serial === undefined ? {} : { serial: slot.serial }),
     ...(slot.environment === undefined ? {} : { environment: slot.environment }),
     ...(slot.passEnvironment === undefined ? {} : { passEnvironment: slot.passEnvironment }),

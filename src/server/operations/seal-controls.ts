@@ -170,6 +170,7 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
         {
           serial: tokenSerial || undefined,
           fingerprint: kekFingerprint === '' ? undefined : fingerprintIn(kekFingerprint),
+          canary: request.kekCanary ? Buffer.from(request.kekCanary, 'hex') : undefined,
         },
       );
       return {

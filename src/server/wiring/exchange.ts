@@ -30,6 +30,7 @@ export interface Exchange extends AsyncDisposable {
 interface ExchangeDeps {
   readonly admission: Admission;
   readonly sealRecords: ReplicatedSealRecords;
+  readonly objectionTo: PeerHandlers['objectionTo'];
   readonly report: () => NodeReport;
   readonly vault: () => RunningVault | undefined;
   readonly deliveries: () => Deliveries | undefined;
@@ -126,6 +127,7 @@ function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
   });
   return {
     report: deps.report,
+    objectionTo: deps.objectionTo,
     digests: (request) => foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS)),
     auditHead: (from, { head }) => heads.accept(from, head),
     async ruleUses({ uses }) {

@@ -53,6 +53,7 @@ import { createRecoveryControls } from '../operations/recovery-controls.ts';
 import { createSealControls, isLifter } from '../operations/seal-controls.ts';
 import { Workers } from '../workers/workers.ts';
 import { clientCaOf, listenForClients, openApi } from './api.ts';
+import { askVoters } from './ask-voters.ts';
 import { followDevices, openAuditLog } from './audit-log.ts';
 import { followAuthority, openAdmission, openCaRotation } from './authority.ts';
 import { openBackups } from './backup-controls.ts';
@@ -133,7 +134,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     },
   });
   const pinGuard = createPinGuard(random);
-  const seal = openSeal(foundation, { keyring, records: sealRecords, pinGuard }, closers);
+  const seal = openSeal(foundation, { keyring, records: sealRecords, pinGuard, late }, closers);
   late.seal = seal;
   const hsms = closers.own('HSMs', openHsms(foundation, seal));
   keyring.onBarrier((barrier) => foundation.keys.use(barrier));
@@ -162,6 +163,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       admission,
       sealRecords,
       report,
+      objectionTo: (slot, envelope) => seal.objectionTo(slot, envelope),
       vault: vaultOf,
       deliveries: () => late.service?.deliveries,
     }),
@@ -372,6 +374,7 @@ function openSeal(
     readonly keyring: KeyringKeeper;
     readonly records: ReplicatedSealRecords;
     readonly pinGuard: PinGuard;
+    readonly late: { readonly exchange?: Exchange };
   },
   closers: Closers,
 ): Seal {
@@ -391,6 +394,7 @@ function openSeal(
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,
+    askVoters: (slot, envelope) => askVoters(foundation, deps.late.exchange?.calls, slot, envelope),
     isSealWrapUnused: (isEpoch) => isSealWrapUnused(foundation, keyring, isEpoch),
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>

@@ -189,6 +189,11 @@ export const sealRotateKekRequest = {
   slot: { type: 'string', max: 128, about: 'The slot whose wrapping key is replaced' },
   shares: { type: 'uint32', about: 'Number of shares to create for a shamir slot' },
   threshold: { type: 'uint32', about: 'Number of shares that are needed to unseal' },
+  kekCanary: {
+    type: 'string',
+    about:
+      'With kekFingerprint, for an HSM that chooses its own IVs: the canary of that key, in hex',
+  },
   kekFingerprint: {
     type: 'string',
     max: 64,
