@@ -23,7 +23,7 @@ export async function switchRegion(
   const client = caller as { readonly call: CallOperation<Options> };
   const options = { timeoutMs: CHANGE_MS, ...(signal === undefined ? {} : { signal }) };
   const members = async () => (await client.call('cluster.status', {}, options)).members;
-  const all = await members();
+  const { members: all, preferredRegion } = await client.call('cluster.status', {}, options);
   const here = all.filter((member) => member.region === region);
   if (here.length === 0) {
     const regions = [...new Set(all.map((member) => member.region))].join(', ');
@@ -38,6 +38,9 @@ export async function switchRegion(
     await untilDone(() => client.call('cluster.promote', { node }, options), signal);
     onStep(name, 'votes');
   }
+  // A preference moves along, because it would take leadership back.
+  if (preferredRegion && preferredRegion !== region)
+    await untilDone(() => client.call('cluster.preferRegion', { region }, options), signal);
   const moveLeader = async () => {
     const next = nextLeader((await members()).filter((member) => member.region === region));
     if (next.role !== 'leader') await client.call('cluster.stepDown', { node: next.node }, options);

@@ -2,6 +2,7 @@ import { createHash, createHmac, scrypt } from 'node:crypto';
 import type { PinGuard, TokenFacts } from '../hsm/index.ts';
 import {
   type Cancellation,
+  CancelSource,
   type Clock,
   guessCosts,
   hasCode,
@@ -10,16 +11,19 @@ import {
   type Random,
   type SecretBytes,
   StrongroomError,
+  type Timer,
   utf8Bytes,
 } from '../lib/index.ts';
 import { PinRecord, REJECTED_MAX } from './pin-record.ts';
 import type { SealRecords } from './records.ts';
+import { isLoginLost, type RegionalPinGuard } from './regional-pin-guard.ts';
 
 /** The most time from writing a claim to the login itself. A node that takes longer writes a new claim. */
 const CLAIM_TO_LOGIN_MS = 5_000;
 /** Some tokens do not report that they count wrong PINs, and lock after three. */
 const LOST_LOGINS_MAX = 2;
 const SETTLE_AGAIN_MS = 1_000;
+const CUT_OFF_LOOK_MS = 250;
 /** How many bytes of the digest of the node's secret are in a PIN's mark. */
 const KEY_BYTES = 4;
 
@@ -32,6 +36,8 @@ export interface ClusterPinGuardOptions {
   readonly random: Random;
   /** The PIN guard of this process, which is checked in addition to the cluster's record. */
   readonly local: PinGuard;
+  /** Takes over while the node cannot write a claim. */
+  readonly regional?: RegionalPinGuard | undefined;
   /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   /** How long a login may take. */
@@ -49,7 +55,7 @@ export interface ClusterPinGuardOptions {
  *
  * The tag must not help to guess PINs, which have few digits, so it is a single byte of scrypt over cluster, token and
  * PIN. A reader of the record learns 8 bits of a PIN that is *wrong*, and nothing about a right one, because its tag is
- * never stored. The price is that one PIN in 256 has the same tag as a refused one; `Seal.forgetRejectedPins` is for
+ * never replicated. The price is that one PIN in 256 has the same tag as a refused one; `Seal.forgetRejectedPins` is for
  * that case.
  */
 export class ClusterPinGuard implements PinGuard {
@@ -64,6 +70,8 @@ export class ClusterPinGuard implements PinGuard {
   #accepted: string | undefined;
   /** Another node's claim that is older than a login may take, so that node will not report the outcome. */
   #unanswered: string | undefined;
+  /** The token and the PIN's tag at the last attempt. */
+  #last: { readonly token: TokenFacts; readonly tag: string } | undefined;
 
   constructor(options: ClusterPinGuardOptions) {
     this.#options = options;
@@ -72,30 +80,90 @@ export class ClusterPinGuard implements PinGuard {
   }
 
   async present(token: TokenFacts, pin: SecretBytes, login: () => Promise<void>): Promise<void> {
-    const { clusterId, nodeSecret } = this.#options;
+    const { clusterId, nodeSecret, local, regional } = this.#options;
     const { tag, mark } = await describePin(clusterId, token.serial, pin, nodeSecret);
-    const claim = await this.#claim(token, tag, mark);
+    const guarded = () => local.present(token, pin, login);
+    this.#last = { token, tag };
+    const claim = await this.#claimUnlessCutOff(token, tag, mark);
     try {
-      await this.#options.local.present(token, pin, login);
+      await (typeof claim === 'string' ? guarded() : claim.present(token, tag, guarded));
     } catch (error) {
       // If the HSM process died, the claim stays, because the token's own counter will show how the login ended.
-      if (hasCode(error, 'hsm.timeout', 'hsm.module-crashed', 'hsm.closed')) throw error;
-      await this.#settle(claim, hasCode(error, 'hsm.pin-rejected') ? tag : undefined);
+      if (isLoginLost(error)) throw error;
+      const isRefused = hasCode(error, 'hsm.pin-rejected');
+      if (typeof claim === 'string') {
+        if (isRefused) await regional?.record(token, { state: 'refused' });
+        await this.#settle(claim, isRefused ? tag : undefined);
+      } else if (isRefused) void this.#repeat(() => this.#publishRefusal(token));
       throw error;
     }
     this.#accepted = tag;
+    this.#last = { token: { ...token, pinCountLow: false }, tag };
+    if (typeof claim !== 'string') return;
     // The login succeeded, so the claim is deleted in the background.
     void this.#settle(claim, undefined);
+    await regional?.record(token, { state: 'idle', acceptedTag: tag });
+  }
+
+  /** Why an outage would prevent a login with the last PIN now; undefined if there is none, or it would not. */
+  outageObstacle(): string | undefined {
+    const { regional } = this.#options;
+    if (this.#last === undefined || regional?.isCutOff !== true) return undefined;
+    const { token, tag } = this.#last;
+    if (this.#isRejected(tag)) return 'the token has refused this PIN';
+    return regional.expectedObstacle(token, tag);
+  }
+
+  #isRejected(tag: string): boolean {
+    return this.#record.read().state.rejected.includes(tag);
+  }
+
+  /** @returns the claim, or the regional guard as soon as that may take over. */
+  async #claimUnlessCutOff(
+    token: TokenFacts,
+    tag: string,
+    mark: string | undefined,
+  ): Promise<string | RegionalPinGuard> {
+    const { clock, regional } = this.#options;
+    const wanted = new CancelSource();
+    if (regional === undefined) return this.#claim(token, tag, mark, wanted);
+    const mayTakeOver = () =>
+      regional.isCutOff && !this.#isRejected(tag) && regional.ownObstacle(token, tag) === undefined;
+    if (mayTakeOver()) return regional;
+    const claiming = this.#claim(token, tag, mark, wanted);
+    let timer: Timer | undefined;
+    const cutOff = new Promise<undefined>((resolve) => {
+      const look = (): void => {
+        if (mayTakeOver()) resolve(undefined);
+        else timer = clock.after(CUT_OFF_LOOK_MS, look);
+      };
+      look();
+    });
+    const claim = await Promise.race([claiming, cutOff]).finally(() => timer?.cancel());
+    if (claim !== undefined) return claim;
+    wanted.abort(this.#closed(token));
+    claiming.then((late) => this.#settle(late, undefined)).catch(() => undefined);
+    return regional;
   }
 
   /** Claims the right to log in. @returns the claim, which no other node holds now. */
-  async #claim(token: TokenFacts, tag: string, mark: string | undefined): Promise<string> {
-    const { clock } = this.#options;
+  async #claim(
+    token: TokenFacts,
+    tag: string,
+    mark: string | undefined,
+    wanted: Cancellation,
+  ): Promise<string> {
+    const { clock, regional } = this.#options;
+    const attempt = regional?.lastAttempt(token);
+    if (attempt?.refusedTag !== undefined) await this.#publishRefusal(token);
+    const wasLost = attempt?.state === 'open' && attempt.acceptedTag === tag;
+    if (wasLost && token.pinCountLow) throw this.#loginInterrupted(token);
     const refusedAtFirst = this.#record.read().state.rejected;
     for (;;) {
+      wanted.throwIfAborted();
       const before = this.#record.read();
       const { claim, rejected } = before.state;
-      let lost = 0;
+      let lost = wasLost ? 1 : 0;
       if (rejected.includes(tag)) throw this.#refused(token);
       if (rejected.some((one) => !refusedAtFirst.includes(one))) {
         throw this.#recheck(token, 'has just had a PIN refused');
@@ -146,7 +214,7 @@ export class ClusterPinGuard implements PinGuard {
     const { clock, loginMs, signal } = this.#options;
     const before = this.#record.read();
     if (before.state.claim !== claim) return;
-    const ms = loginMs + CLAIM_TO_LOGIN_MS;
+    const ms = (token.loginMs ?? loginMs) + CLAIM_TO_LOGIN_MS;
     const isUnanswered = await this.#record.unchangedFor(ms, before, clock, signal);
     if (signal.aborted) throw this.#closed(token);
     if (!isUnanswered) return;
@@ -160,7 +228,30 @@ export class ClusterPinGuard implements PinGuard {
     void this.#settleLater(claim, refusedTag);
   }
 
-  async #settleLater(claim: string, refusedTag: string | undefined): Promise<void> {
+  /** A node that stops leaves its claim, and recognizes it as its own after the restart. */
+  #settleLater(claim: string, refusedTag: string | undefined): Promise<void> {
+    return this.#repeat(() => this.#trySettle(claim, refusedTag));
+  }
+
+  /** Adds a PIN that was refused during an outage to the cluster's record. */
+  async #publishRefusal(token: TokenFacts): Promise<true> {
+    const { regional } = this.#options;
+    for (;;) {
+      const tag = regional?.lastAttempt(token).refusedTag;
+      if (tag === undefined) return true;
+      const before = this.#record.read();
+      const { rejected } = before.state;
+      if (rejected.includes(tag)) await regional?.record(token, { state: 'refused' });
+      else
+        await this.#record.replace(before, {
+          ...before.state,
+          rejected: [...rejected, tag].slice(-REJECTED_MAX),
+        });
+    }
+  }
+
+  /** Repeats `isDone` with pauses, until it returns true or the node stops. */
+  async #repeat(isDone: () => Promise<boolean>): Promise<void> {
     const { clock, signal } = this.#options;
     do {
       await new Promise<void>((resolve) => {
@@ -173,8 +264,7 @@ export class ClusterPinGuard implements PinGuard {
         signal.addEventListener('abort', end);
         if (signal.aborted) end();
       });
-      // A node that stops leaves its claim, and recognizes it as its own after the restart.
-    } while (!signal.aborted && !(await this.#trySettle(claim, refusedTag)));
+    } while (!signal.aborted && !(await isDone().catch(() => false)));
   }
 
   async #trySettle(claim: string, refusedTag: string | undefined): Promise<boolean> {

@@ -13,6 +13,7 @@ export {
   PIN_RECORDS,
   type SealRecords,
 } from './records.ts';
+export { RegionalPinGuard } from './regional-pin-guard.ts';
 export { RetainedRoot } from './retained-root.ts';
 export { checkRootProof, proveRoot, rootChallenge } from './root-proof.ts';
 export type {

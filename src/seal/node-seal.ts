@@ -107,6 +107,7 @@ class NodeSeal implements Seal {
     );
     this.#isByHand = records.read(MANUAL_RECORD) !== undefined;
     this.#stopWatching = records.onChange(() => this.#recordsChanged());
+    options.regionalPins?.onChecked(() => this.#showReadiness());
   }
 
   state(): SealState {
@@ -266,7 +267,8 @@ class NodeSeal implements Seal {
 
   async prove(): Promise<void> {
     return this.#exclusively(async () => {
-      this.#readyGauge.set((await this.#keys.prove()) ? 1 : 0);
+      await this.#keys.prove();
+      this.#showReadiness();
     });
   }
 
@@ -434,6 +436,12 @@ class NodeSeal implements Seal {
     this.#unsealLoop.settled();
     // Seal-wrap keys are opened right after the root, because the node should be unsealed first.
     if (this.#sealWrap.hasChanged) this.#unsealLoop.kick();
+  }
+
+  #showReadiness(): void {
+    if (this.#held.root === undefined) return;
+    const layout = this.#seen && readableLayout(this.#seen);
+    this.#readyGauge.set(layout !== undefined && this.#slots.isRestartReady(layout) ? 1 : 0);
   }
 
   #close(reason: string): void {

@@ -107,8 +107,8 @@ export class OpenKeys {
     return prepareKek(this.#deps, this.#hooks.layout(), this.#requireRoot(), slot, counts);
   }
 
-  /** Checks that the slots still open. @returns whether this node could unseal after a restart. */
-  async prove(): Promise<boolean> {
+  /** Checks that the slots still open. */
+  async prove(): Promise<void> {
     const layout = this.#hooks.layout();
     const root = this.#requireRoot();
     const { slots, log } = this.#deps;
@@ -120,7 +120,6 @@ export class OpenKeys {
     await dropSpentCatchUps(this.#deps, layout).catch((error: unknown) => {
       if (!hasCode(error, 'seal.changed-meanwhile')) throw error;
     });
-    return slots.isProven(layout);
   }
 
   /** Creates the first keys for seal-wrapped mounts (see `SealWrap.prepare`). */

@@ -34,6 +34,7 @@ import type { Clock, Random, SecretBytes } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { Agreement } from './agreement.ts';
 import type { SealRecords, SlotKind } from './records.ts';
+import type { RegionalPinGuard } from './regional-pin-guard.ts';
 import type { RetainedRoot } from './retained-root.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
@@ -74,6 +75,8 @@ export interface SealOptions {
   readonly metrics: Metrics;
   /** The PIN guard that everything in this process shares when it logs in to tokens. */
   readonly pinGuard: PinGuard;
+  /** Guards logins while the node is cut off from the leader. */
+  readonly regionalPins?: RegionalPinGuard;
   /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   readonly deadlines?: Partial<TokenDeadlines>;

@@ -51,6 +51,7 @@ export class SlotSet implements AsyncDisposable {
   readonly #keys = new Map<string, SlotKey>();
   readonly #findings = new Map<string, SlotFinding>();
   readonly #proofs = new Map<string, Proof>();
+  readonly #pinGuards = new Map<string, ClusterPinGuard>();
   readonly #slotOk: Gauge;
   readonly #stopping = new AbortController();
 
@@ -125,6 +126,17 @@ export class SlotSet implements AsyncDisposable {
       const opens = health === 'ok' || health === 'stale';
       return name !== except && opens && proof !== undefined && now - proof.atMs < PROOF_VALID_MS;
     });
+  }
+
+  /** Whether a slot has recently opened here, and would also open with a new login. */
+  isRestartReady(layout: SealLayout): boolean {
+    const slots = layout.slots.filter(({ name }) => this.outageObstacle(name) === undefined);
+    return this.isProven({ ...layout, slots });
+  }
+
+  /** Why an outage prevents a new login to the slot's token. */
+  outageObstacle(name: string): string | undefined {
+    return this.#pinGuards.get(name)?.outageObstacle();
   }
 
   /** Wall time at which any slot last opened; 0 for never. */
@@ -286,7 +298,7 @@ export class SlotSet implements AsyncDisposable {
   pinGuardFor(slot: string): PinGuard {
     const { clock, random, deadlines, clusterId, nodeId, records, pinGuard, nodeSecret } =
       this.#options;
-    return new ClusterPinGuard({
+    const guard = new ClusterPinGuard({
       slot,
       clusterId,
       nodeId,
@@ -294,9 +306,12 @@ export class SlotSet implements AsyncDisposable {
       clock,
       random,
       local: pinGuard,
+      regional: this.#options.regionalPins,
       ...(nodeSecret === undefined ? {} : { nodeSecret }),
       loginMs: deadlines?.loginMs ?? defaultDeadlines.loginMs,
       signal: this.#stopping.signal,
     });
+    this.#pinGuards.set(slot, guard);
+    return guard;
   }
 }

@@ -52,13 +52,14 @@ export function describeSeal(facts: Facts): SealStatus {
   const slotStatuses = layout.slots.map((slot) => describeSlot(facts, layout, slot));
   const manuallySealed = records.read(MANUAL_RECORD) !== undefined;
   const bySelf = slots.reachable(layout).length > 0 && !manuallySealed;
-  const restartReady = slots.isProven(layout);
+  const restartReady = slots.isRestartReady(layout);
+  const problems = slotStatuses.flatMap((slot) => problemOf(slot, slots) ?? []).join('; ');
   return {
     ...blank,
     state: unsealed ? 'unsealed' : bySelf ? 'waiting' : 'sealed',
     initialized: true,
     sealed: !unsealed,
-    reason: reasonOf({ unsealed, manuallySealed, bySelf, restartReady, slotStatuses }),
+    reason: reasonOf({ unsealed, manuallySealed, bySelf, restartReady, problems }),
     slots: slotStatuses,
     ...sharesOf(options, layout),
     rootId: layout.rootId,
@@ -143,17 +144,21 @@ function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {
   }
 }
 
+function problemOf({ name, kind, health, reason }: SlotStatus, slots: SlotSet): string | undefined {
+  const obstacle = slots.outageObstacle(name);
+  if (obstacle !== undefined && (health === 'ok' || health === 'unknown'))
+    return `slot ${name}: the node has no contact with a leader, and ${obstacle}`;
+  return kind === 'shamir' || health === 'ok' ? undefined : `slot ${name} (${health}): ${reason}`;
+}
+
 function reasonOf(facts: {
   readonly unsealed: boolean;
   readonly manuallySealed: boolean;
   readonly bySelf: boolean;
   readonly restartReady: boolean;
-  readonly slotStatuses: readonly SlotStatus[];
+  readonly problems: string;
 }): string {
-  const problems = facts.slotStatuses
-    .filter((slot) => slot.kind !== 'shamir' && slot.health !== 'ok')
-    .map((slot) => `slot ${slot.name} (${slot.health}): ${slot.reason}`)
-    .join('; ');
+  const { problems } = facts;
   if (facts.unsealed) {
     if (facts.restartReady) return '';
     return problems === ''

@@ -87,6 +87,22 @@ it('passes no check of every node while one is unreachable', async () => {
   expect(out).not.toMatch(/^ok .*\b(?:every|all|no) nodes?\b/im);
 });
 
+it('suggests local reads for a remote region, without failing', async () => {
+  const withLimit = (outageLeftMs: number) => {
+    const regions = ['east', 'west'].map((name) => ({ name, serves: 'all', outageLeftMs }));
+    return doctor({ 'cluster.status': { members, regions } });
+  };
+  expect(await withLimit(0)).toMatchObject({ status: 0, results: { 'local-reads': 'advice' } });
+  expect(await withLimit(5_000)).toMatchObject({ status: 0, results: { 'local-reads': 'ok' } });
+});
+
+it('sends a cut-off node no request that would wait for the leader', async () => {
+  const cutOff = { node: 4, members: [{ node: 4, name: 'd', role: 'replica', outage: true }] };
+  const { calls, status } = await run(['doctor'], { ...sound, 'cluster.status': cutOff });
+  expect(calls.map(([operation]) => operation)).toEqual(['cluster.status', 'seal.status']);
+  expect(status).toBe(3);
+});
+
 it('reports nothing for a healthy cluster', async () => {
   expect(await doctor()).toMatchObject({ status: 0, troubles: {}, results: { alerts: 'skipped' } });
   expect((await run(['doctor'], sound)).out).toMatch(

@@ -505,6 +505,7 @@ const clusterPort = {
   remove: done,
   stepDown: done,
   finishUpgrade: done,
+  preferRegion: done,
 } satisfies ClusterControls;
 
 function auditPort(): AuditControls {

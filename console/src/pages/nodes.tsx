@@ -6,8 +6,9 @@ import { Sparkline, useHistory } from '../components/sparkline.tsx';
 import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
-import { When } from '../components/when.tsx';
+import { lengthOf, When } from '../components/when.tsx';
 import { Numbers } from '../operation/numbers.tsx';
+import { Regions } from '../operation/regions.tsx';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 
 type Member = ResponseFields<'cluster.status'>['members'][number];
@@ -15,6 +16,8 @@ type Member = ResponseFields<'cluster.status'>['members'][number];
 const EVERY_MS = 5_000;
 /** A node counts as late from this replication delay on, because people then notice that a change is missing. */
 const LATE_MS = 2_000;
+
+const UNKNOWN = 'Unknown';
 
 const names = new Intl.ListFormat('en');
 
@@ -38,18 +41,22 @@ function Nodes() {
   const { members, node } = loaded.value;
   // A read replica knows the leader only from the other nodes.
   const isLed = members.some(({ role }) => role === 'leader');
-  const ill = members.filter(({ healthy }) => !healthy);
+  const ill = members.filter(({ healthy, outage }) => !healthy || outage);
   const voters = members.filter(({ kind }) => kind === 'voter');
   const living = voters.filter(({ role }) => role !== 'unreachable').length;
   const spare = living - (Math.floor(voters.length / 2) + 1);
-  const slowest = Math.max(0, ...members.map(({ lagMs }) => lagMs));
+  const slowest = Math.max(
+    0,
+    ...members.map(({ lagMs, outage, stateAgeMs }) => (outage ? (stateAgeMs ?? lagMs) : lagMs)),
+  );
+  const isLagKnown = members.every((member) => behind(member) !== UNKNOWN);
   return (
     <>
       {!isLed && (
         <Notice kind="problem">
-          The cluster has no leader, so writes fail and only stale reads are served. The vault needs{' '}
-          {Math.floor(voters.length / 2) + 1} of its {voters.length} voters. Start the unreachable
-          ones.
+          This node reaches no leader, so writes fail and only stale reads are served. The vault
+          needs {Math.floor(voters.length / 2) + 1} of its {voters.length} voters. Start the
+          unreachable ones, or repair the network.
         </Notice>
       )}
       {isLed && ill.length > 0 && (
@@ -78,12 +85,20 @@ function Nodes() {
           },
           {
             title: 'Highest replication lag',
-            value: slowest < 1 ? 'None' : lag(slowest),
+            value: isLagKnown ? lagOrNone(slowest) : UNKNOWN,
             note:
-              slowest < LATE_MS ? 'Changes reach every node quickly' : 'Some reads may be stale',
+              isLagKnown && slowest < LATE_MS
+                ? 'Changes reach every node quickly'
+                : 'Some reads may be stale',
           },
         ]}
       />
+      {(loaded.value.regions.length > 1 || members.some(({ kind }) => kind === 'replica')) && (
+        <Regions
+          status={loaded.value}
+          describe={(member) => <TreeEntry member={member} members={members} />}
+        />
+      )}
       <Table
         caption="Nodes"
         rows={[...members].sort(
@@ -128,6 +143,24 @@ function Nodes() {
   );
 }
 
+function TreeEntry(props: { readonly member: Member; readonly members: readonly Member[] }) {
+  const { member, members } = props;
+  const { role, lastContactMs } = member;
+  const source = members.find(({ node }) => node === member.source);
+  const contact = typeof lastContactMs === 'number' ? `${lengthOf(lastContactMs)} ago` : 'unknown';
+  const facts = [
+    roleOf(member),
+    source && `fed by ${calledBy(source)}`,
+    role === 'unreachable' ? `last contact ${contact}` : `lag: ${behind(member).toLowerCase()}`,
+  ];
+  return (
+    <span class="two-lines">
+      {calledBy(member)}
+      <span class="soft">{facts.filter(Boolean).join(', ')}</span>
+    </span>
+  );
+}
+
 function calledBy({ name, node }: Member): string {
   return name === '' ? `node ${node}` : name;
 }
@@ -146,6 +179,7 @@ function roleOf({ role, kind }: Member): string {
 
 function Health({ member }: { readonly member: Member }) {
   const { healthy, role, sealState, reason } = member;
+  if (healthy && member.outage) return <State kind="warning">Cut off or catching up</State>;
   if (healthy) return <State kind="good">Healthy</State>;
   const isAway = role === 'unreachable';
   if (isAway)
@@ -161,14 +195,20 @@ function Health({ member }: { readonly member: Member }) {
   );
 }
 
-function behind({ role, lagMs, lagEntries }: Member): string {
-  if (role === 'unreachable') return 'Unknown';
+function behind({ role, lagMs, lagEntries, outage, stateAgeMs }: Member): string {
+  if (role === 'unreachable') return UNKNOWN;
+  if (outage) return typeof stateAgeMs === 'number' ? lengthOf(stateAgeMs) : UNKNOWN;
   if (role === 'leader' || (lagMs === 0 && lagEntries === 0)) return 'None';
   if (lagEntries === 0) return lag(lagMs);
   const changes = `${lagEntries.toLocaleString('en')} changes`;
   return lagMs === 0 ? changes : `${lag(lagMs)}, ${changes}`;
 }
 
+function lagOrNone(ms: number): string {
+  return ms < 1 ? 'None' : lag(ms);
+}
+
 function lag(ms: number): string {
+  if (ms >= 120_000) return lengthOf(ms);
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }

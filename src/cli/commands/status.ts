@@ -5,7 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { flag } from '../input/flag.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
-import { timeText } from '../output/times.ts';
+import { durationText, timeText } from '../output/times.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
 import { vaultStatus } from '../vault-compat/seal.ts';
@@ -106,6 +106,8 @@ export function printSealStatus(cli: Cli, response: SealStatus): void {
 
 function sealTables(response: SealStatus): string[] {
   const { slots, nodes, backups, sharesNeeded: needed } = response;
+  const age =
+    typeof response.stateAgeMs === 'number' ? durationText(response.stateAgeMs) : 'unknown';
   const parts = [
     renderKeyValues({
       initialized: response.initialized,
@@ -114,6 +116,9 @@ function sealTables(response: SealStatus): string[] {
       ...(response.reason === '' ? {} : { reason: response.reason }),
       ...(response.refusal ? { not_serving: response.refusal } : {}),
       ...(response.warnings.length > 0 ? { warnings: response.warnings.join('; ') } : {}),
+      ...(response.outage
+        ? { outage: `cut off or catching up; the age of its state is ${age}` }
+        : {}),
       ...(response.manuallySealed ? { sealed_by_hand: true } : {}),
       ...(needed > 0 ? { unseal_progress: `${response.sharesGiven}/${needed}` } : {}),
       ...(response.sharesMadeAtMs > 0
@@ -141,12 +146,17 @@ function sealTables(response: SealStatus): string[] {
       node.state,
       node.restartReady ? 'yes' : 'no',
       timeText(node.lastProofAtMs),
+      node.name,
+      node.region,
       node.reason,
     ]);
     parts.push(
       renderSection(
         'Nodes',
-        renderTable(['Node', 'State', 'Restart-ready', 'Verified at', 'Reason'], rows),
+        renderTable(
+          ['Node', 'State', 'Restart-ready', 'Verified at', 'Name', 'Region', 'Reason'],
+          rows,
+        ),
       ),
     );
   }

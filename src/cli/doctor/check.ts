@@ -20,6 +20,8 @@ export interface Check {
   readonly isOfCluster?: true;
   /** Whether the check needs a response of every node. It cannot pass without one. */
   readonly isOfEachNode?: true;
+  /** Whether the findings are only suggestions, which never change the exit status. */
+  readonly isAdvice?: true;
   /** What is checked, as a noun. It is printed if the check was not made, so it must claim nothing. */
   readonly subject: string;
   /** The sentence that is printed if the check finds no problem. */

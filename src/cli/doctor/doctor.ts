@@ -10,11 +10,13 @@ import { clusterChecks } from './cluster-checks.ts';
 import { Facts } from './facts.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
+import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
 import { upgradeCheck } from './upgrade-check.ts';
 
 const checks: readonly Check[] = [
   ...clusterChecks,
+  ...regionChecks,
   recordsCheck,
   alertCheck,
   azureRolesCheck,
@@ -25,13 +27,19 @@ const checks: readonly Check[] = [
 ];
 
 interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
-  readonly result: 'ok' | 'trouble' | 'unknown' | 'skipped';
+  readonly result: 'ok' | 'advice' | 'trouble' | 'unknown' | 'skipped';
   /** States the result. `about` states the goal, whether or not it is met. */
   readonly title: string;
   readonly troubles: readonly Trouble[];
 }
 
-const MARKS = { ok: 'ok', trouble: 'TROUBLE', unknown: 'UNKNOWN', skipped: 'skipped' };
+const MARKS = {
+  ok: 'ok',
+  advice: 'advice',
+  trouble: 'TROUBLE',
+  unknown: 'UNKNOWN',
+  skipped: 'skipped',
+};
 
 /** Runs the checks of `doctor`. Returns exit status 3 if there is a problem, or if a check could not run. */
 export async function doctor(cli: Cli): Promise<number> {
@@ -46,7 +54,7 @@ export async function doctor(cli: Cli): Promise<number> {
       (await applies(check, facts))
     )
       results.push(await resultOf(check, facts));
-  const isFine = results.every(({ result }) => result === 'ok' || result === 'skipped');
+  const isFine = results.every(({ result }) => result !== 'trouble' && result !== 'unknown');
   cli.print({
     document: { ok: isFine, checks: results },
     table: () => `${results.map(lineOf).join('')}\n${summary(results)}\n`,
@@ -65,7 +73,8 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
   try {
     const troubles = await check.look(facts);
     if (troubles === 'skipped') return { ...known, result: 'skipped', troubles: [] };
-    if (troubles.length > 0) return { ...known, result: 'trouble', title: check.problem, troubles };
+    const result = check.isAdvice === true ? 'advice' : 'trouble';
+    if (troubles.length > 0) return { ...known, result, title: check.problem, troubles };
     const unchecked = check.isOfEachNode === true ? await unreachableNodes(facts) : [];
     if (unchecked.length > 0) return { ...known, result: 'unknown', troubles: unchecked };
     return { ...known, result: 'ok', title: about, troubles };
@@ -80,9 +89,15 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
 
 async function unreachableNodes(facts: Facts): Promise<readonly Trouble[]> {
   const { members } = await facts.query('cluster.status', {});
-  return members
-    .filter(({ role }) => role === 'unreachable')
-    .map(({ name }) => ({ found: `Node ${name} is unreachable`, mend: 'start it, or remove it' }));
+  return members.flatMap(({ name, role, outage }) => {
+    if (outage)
+      return [
+        { found: `Node ${name} is cut off or catching up`, mend: 'strongroom operator regions' },
+      ];
+    return role === 'unreachable'
+      ? [{ found: `Node ${name} is unreachable`, mend: 'start it, or remove it' }]
+      : [];
+  });
 }
 
 function mendOf(error: StrongroomError): string {
@@ -90,6 +105,7 @@ function mendOf(error: StrongroomError): string {
     return 'use a token with the required permissions: strongroom doctor --show-policy';
   if (hasCode(error, 'client.unreachable'))
     return 'run it from a machine that can reach every node';
+  if (hasCode(error, 'replication.unreachable')) return 'strongroom operator regions';
   // A usage error can only concern the address of Prometheus, because no other value comes from the arguments.
   return hasCode(error, 'cli.usage')
     ? 'check the --prometheus URL, such as http://prometheus:9090'
@@ -102,7 +118,7 @@ function lineOf({ result, title, why, troubles }: Result): string {
   const lines = troubles.map(
     ({ found, mend }) => `         - ${safeForTerminal(found)}\n           fix: ${mend}\n`,
   );
-  const risk = result === 'trouble' ? `         ${why}.\n` : '';
+  const risk = result === 'unknown' ? '' : `         ${why}.\n`;
   return `${head}${risk}${lines.join('')}`;
 }
 
@@ -113,5 +129,5 @@ function summary(results: readonly Result[]): string {
     .filter((check) => results.some(({ id, result }) => id === check.id && result === 'skipped'))
     .map(({ toInclude }) => toInclude);
   const skipped = hints.length === 0 ? '' : ` ${hints.length} skipped: ${hints.join('; ')}.`;
-  return `${count('ok')} of ${results.length} checks passed, ${count('trouble')} failed, ${count('unknown')} could not be checked.${skipped}`;
+  return `${count('ok') + count('advice')} of ${results.length} checks passed, ${count('trouble')} failed, ${count('unknown')} could not be checked.${skipped}`;
 }

@@ -2,6 +2,10 @@ import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CallOptions } from '../io.ts';
+import { bestView, seesLeader } from '../requests/cluster-status.ts';
+
+/** The operations that a node answers while it is cut off. */
+const ALWAYS_ANSWERED: readonly string[] = ['cluster.status', 'seal.status'];
 
 /** The response that `--show-policy` assumes, so that the other requests are made, too. */
 const assumed = {
@@ -24,6 +28,8 @@ export class Facts {
   readonly cli: Cli;
   readonly nowMs: number;
   readonly #responses = new Map<string, Promise<unknown>>();
+  /** The name of the responding node, if it is in an outage and no address leads to a leader. */
+  #cutOff: string | undefined;
   /** Whether any node has answered. */
   isReached = false;
 
@@ -37,27 +43,49 @@ export class Facts {
     request: RequestOf<Name>,
   ): Promise<ResponseOf<Name>> {
     const key = JSON.stringify([operation, request]);
-    const answer =
-      this.#responses.get(key) ??
-      this.cli.call(operation, request, assumed as HandlerResponseOf<Name>);
+    const answer = this.#responses.get(key) ?? this.#request(operation, request);
     this.#responses.set(key, answer);
     const response = (await answer) as ResponseOf<Name>;
     this.isReached = true;
     return response;
   }
 
+  /** Fails at once where a request would only be retried until its timeout. */
+  requireLeader(): void {
+    if (this.#cutOff !== undefined) throw inOutage(this.#cutOff);
+  }
+
+  async #request<Name extends string>(
+    operation: Name & KnownName<Name>,
+    request: RequestOf<Name>,
+  ): Promise<unknown> {
+    const name: string = operation;
+    if (!ALWAYS_ANSWERED.includes(name)) this.requireLeader();
+    const response: unknown = await this.cli.call(
+      operation,
+      request,
+      assumed as HandlerResponseOf<Name>,
+    );
+    if (name !== 'cluster.status') return response;
+    const status = await bestView(this.cli, response as ResponseOf<'cluster.status'>);
+    const own = status.members.find(({ node }) => node === status.node);
+    if (own?.outage === true && !seesLeader(status)) this.#cutOff = own.name;
+    return status;
+  }
+
   /**
-   * Returns the response of every node, by the node's name. Nodes that do not answer are left out, so the
+   * Returns the response of every node, by the node's name. Unreachable and stale nodes are left out, so the
    * check has to be marked `isOfEachNode`, or hold without them.
    */
   async ofEachNode<Name extends string>(
     operation: Name & KnownName<Name>,
   ): Promise<ReadonlyMap<string, OfNode<Name>>> {
     const { members } = await this.query('cluster.status', {});
+    this.requireLeader();
     const client = await this.cli.client();
     const responses = new Map<string, OfNode<Name>>();
     for (const member of members) {
-      if (member.role === 'unreachable') continue;
+      if (member.role === 'unreachable' || member.outage) continue;
       const options: CallOptions & { readonly address: string } = {
         address: member.apiAddress,
         signal: this.cli.io.signal,
@@ -75,4 +103,8 @@ export class Facts {
     }
     return responses;
   }
+}
+
+function inOutage(node: string): StrongroomError {
+  return new StrongroomError('replication.unreachable', `Node ${node} reaches no leader`);
 }

@@ -17,7 +17,9 @@ export const recordsCheck: Check = {
   problem: 'Some stored records cannot be decrypted',
   why: 'Requests that need them fail, and new backups cannot bring them back',
   toInclude: 'records needs "read" on sys/damaged-records, and nodes of this release',
-  async look({ cli }) {
+  async look(facts) {
+    const { cli } = facts;
+    facts.requireLeader();
     const troubles: Trouble[] = [];
     let more = 0;
     try {

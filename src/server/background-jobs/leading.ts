@@ -1,5 +1,7 @@
+import { withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RaftNode } from '../../raft/index.ts';
+import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
 import { clockFault } from '../clock/clock-fault.ts';
 import { knownVersions } from '../cluster/known-versions.ts';
 import { DigestRounds, digestsOf } from '../integrity/digest-rounds.ts';
@@ -8,6 +10,11 @@ import { rotateAfterBreakGlass } from '../keys/rotate-root.ts';
 import { leadOnlyFit } from '../leader-fitness/fit-leader.ts';
 import { unfitness } from '../leader-fitness/fitness.ts';
 import { replaceOlderLeader } from '../leader-fitness/older-leader.ts';
+import {
+  PreferredRegion,
+  preferredNodes,
+  readPreference,
+} from '../leader-fitness/preferred-region.ts';
 import { markGoneNodes, signEndNotices } from '../lost-majority/sign-notices.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { Service } from '../wiring/service.ts';
@@ -19,6 +26,7 @@ const SPREAD_LOOK_MS = 10_000;
 const GLASS_LOOK_MS = 10_000;
 const FIT_LEADER_MS = 500;
 const OLDER_LEADER_MS = 2_000;
+const PREFERRED_REGION_MS = 1_000;
 const RESPONSE_MS = 5_000;
 
 /** On a voter: hands leadership to a node that can serve. */
@@ -29,6 +37,7 @@ export function fitLeader(foundation: Foundation, service: Service, raft: RaftNo
     raft,
     unfitness: () => unfitness(seal, sinks, foundation.space.lack, clockFault(clock)),
     reports: async (signal) => (await service.reports(signal)).values(),
+    preferred: () => preferredNodes(foundation),
     clock,
     log,
     metrics,
@@ -64,6 +73,33 @@ export function newestLeads(
     async run(signal) {
       await check(signal);
     },
+  });
+}
+
+/** On a voter: returns leadership to the preferred region. */
+export function preferredLeads(
+  foundation: Foundation,
+  service: Service,
+  raft: RaftNode,
+): BackgroundJob {
+  const { records, members, clock, log } = foundation;
+  const preferred = new PreferredRegion({
+    raft,
+    preference: () => readPreference(records),
+    regionOf: (node) => members.get(node)?.region,
+    own: service.report,
+    async query(node, signal) {
+      using limit = withTimeout(signal, RESPONSE_MS);
+      return await service.contacts.query(node, limit);
+    },
+    isRestoring: () => records.get(RESTORING_RECORD) !== undefined,
+    clock,
+    log,
+  });
+  return new BackgroundJob(foundation, {
+    name: 'preferred-region',
+    everyMs: PREFERRED_REGION_MS,
+    run: (signal) => preferred.check(signal),
   });
 }
 

@@ -8,6 +8,7 @@ import { probeServing } from '../monitoring/serving-probe.ts';
 import { openChangeWebhooks } from '../webhooks/change-webhooks.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import type { NodeAddresses } from '../wiring/open-identity.ts';
+import { refreshContacts } from '../wiring/reports.ts';
 import type { Service } from '../wiring/service.ts';
 import { renewCertificate, requestHosts, watchCaKey } from './certificates.ts';
 import { countLag, reportDeliveries } from './delivery-reports.ts';
@@ -16,6 +17,7 @@ import {
   fitLeader,
   markGone,
   newestLeads,
+  preferredLeads,
   recoverFromBreakGlass,
   rewrap,
   signNotices,
@@ -53,6 +55,7 @@ export async function startBackgroundJobs(
       keeper,
       fitLeader(foundation, service, participation.raft),
       newestLeads(foundation, service, participation.raft),
+      preferredLeads(foundation, service, participation.raft),
       digestRounds(foundation, service, participation.raft),
     );
   }
@@ -89,6 +92,7 @@ export async function startBackgroundJobs(
     spreadSealWrap(foundation, service),
     noteFormatsInUse(foundation),
     exchangeRecoveryNotices(foundation, service),
+    refreshContacts(foundation, service.contacts),
     followKind(foundation),
     probeServing(foundation, service),
     await openChangeWebhooks(foundation, service),

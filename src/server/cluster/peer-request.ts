@@ -3,6 +3,12 @@ import { invalidRequest } from '../../lib/index.ts';
 import { outcomeSchema } from '../backups/backup-record.ts';
 import { address } from '../config/index.ts';
 
+/** See `PinAttempt`. */
+export const pinAttemptSchema = z.object({
+  state: z.enum(['idle', 'claimed', 'open', 'refused']).catch('open'),
+  refusedTag: z.string().max(2).optional(),
+});
+
 /**
  * Fields that were added to the report after the first release. Its nodes reject unknown fields, so these are sent only
  * on request. None is required, because older nodes do not send them.
@@ -27,6 +33,16 @@ const reportDetailsSchema = z.object({
   dataFormat: z.number().optional(),
   /** When the sources of the node's build were last changed. Older builds do not report it. */
   sourceDateMs: z.number().optional(),
+  /** The node that feeds this replica now. */
+  source: z.number().optional(),
+  /** See `StateAge`. An unknown age is absent. */
+  stateAgeMs: z.number().optional(),
+  inOutage: z.boolean().optional(),
+  /** What the node serves now, and how much longer it could without a leader: see `RunningVault`. */
+  serves: z.string().optional(),
+  outageLeftMs: z.number().optional(),
+  /** The last login to each HSM token. */
+  pinAttempts: z.record(z.string(), pinAttemptSchema).optional(),
   /** The clock of the node's machine: see `ClockReading`. */
   clock: z
     .object({

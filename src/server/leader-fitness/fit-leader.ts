@@ -18,6 +18,8 @@ export function leadOnlyFit(parts: {
   readonly unfitness: () => Unfitness | undefined;
   /** The report of every node. */
   readonly reports: (signal: Cancellation) => Promise<Iterable<NodeReport | undefined>>;
+  /** The nodes of the preferred region. */
+  readonly preferred?: () => readonly number[];
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -48,7 +50,7 @@ export function leadOnlyFit(parts: {
     if (found === undefined || raft.status().role !== 'leader') return;
     const reports = await parts.reports(signal);
     const { node, role, membership } = raft.status();
-    const better = bestOf(reports, membership.voters, node);
+    const better = bestOf(reports, membership.voters, node, parts.preferred?.());
     // This node may have recovered, or lost leadership, while it waited for the reports.
     if (better === undefined || role !== 'leader' || unfit() === undefined) return;
     if (found.isForSealWrap === true && !opensSealWrapped(better)) return;

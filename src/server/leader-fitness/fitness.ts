@@ -73,27 +73,30 @@ export function isFit(report: NodeReport): boolean {
 }
 
 /**
- * The fit voter, not `except`, with the least to catch up. Those that open the seal-wrapped mounts come first, and then
- * those with the newest build.
+ * The fit voter, not `except`, with the least to catch up. Those that open the seal-wrapped mounts come first, then
+ * those with the newest build, and then the `preferred` ones.
  */
 export function bestOf(
   reports: Iterable<NodeReport | undefined>,
   voters: readonly number[],
   except: number,
+  preferred: readonly number[] = [],
 ): NodeReport | undefined {
   let best: NodeReport | undefined;
   for (const report of reports) {
     if (report === undefined || !isFit(report)) continue;
     if (report.node === except || !voters.includes(report.node)) continue;
-    if (best === undefined || isBetter(report, best)) best = report;
+    if (best === undefined || isBetter(report, best, preferred)) best = report;
   }
   return best;
 }
 
-function isBetter(one: NodeReport, other: NodeReport): boolean {
+function isBetter(one: NodeReport, other: NodeReport, preferred: readonly number[]): boolean {
   if (opensSealWrapped(one) !== opensSealWrapped(other)) return opensSealWrapped(one);
   if (isNewerBuild(one, other)) return true;
-  return one.applied > other.applied && !isNewerBuild(other, one);
+  if (isNewerBuild(other, one)) return false;
+  const isPreferred = preferred.includes(one.node);
+  return isPreferred === preferred.includes(other.node) ? one.applied > other.applied : isPreferred;
 }
 
 export function opensSealWrapped({ details }: NodeReport): boolean {

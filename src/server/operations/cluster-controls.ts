@@ -1,18 +1,34 @@
-import { type Cancellation, StrongroomError, withTimeout } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  invalidRequest,
+  StrongroomError,
+  utf8Bytes,
+  withTimeout,
+} from '../../lib/index.ts';
 import type { NodeId, RaftNode } from '../../raft/index.ts';
 import type { ClusterControls } from '../../vault/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { allowedFormat, finishUpgrade } from '../cluster/formats-in-use.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
+import type { LastContacts } from '../cluster/last-contacts.ts';
 import type { Member } from '../cluster/member.ts';
 import { encodeMember, type Members, memberRecord } from '../cluster/members.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import { bestOf, isFit, whyUnfit } from '../leader-fitness/fitness.ts';
+import {
+  HOLD_DOWN,
+  PREFERENCE_RECORD,
+  preferredNodes,
+  readPreference,
+} from '../leader-fitness/preferred-region.ts';
+import { describeMember, describeRegions } from './describe-members.ts';
 
 const CHANGE_MS = 20_000;
 const WRITE_MS = 15_000;
+const RETURNS =
+  'Leadership returns to the preferred region after its hold-down time; "strongroom operator prefer-region --clear" prevents that';
 
 export interface ClusterControlsDeps {
   readonly self: { readonly clusterId: string; readonly node: number };
@@ -27,6 +43,7 @@ export interface ClusterControlsDeps {
   readonly members: Members;
   readonly records: SystemRecords;
   readonly admission: Admission;
+  readonly contacts: Pick<LastContacts, 'of'>;
   readonly leader: () => number;
   readonly report: () => NodeReport;
   /** The report of every node; undefined for one that does not answer. */
@@ -46,6 +63,12 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         ...[...reports.values()].map((report) => report?.commit ?? 0),
         own.commit,
       );
+      const members = deps.members
+        .all()
+        .map((member) =>
+          describeMember(member, reports.get(member.node), commit, deps.contacts.of(member.node)),
+        );
+      const preference = readPreference(deps.records);
       return {
         revision: own.applied,
         clusterId: deps.self.clusterId,
@@ -53,9 +76,10 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         term: own.term,
         commit,
         node: deps.self.node,
-        members: deps.members
-          .all()
-          .map((member) => describe(member, reports.get(member.node), commit)),
+        members,
+        regions: describeRegions(members),
+        preferredRegion: preference?.region ?? '',
+        holdDownMs: preference?.holdDownMs ?? 0,
       };
     },
     async createJoinToken(_context, request) {
@@ -90,7 +114,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         caCertificate: deps.caPem,
         kind: member.kind,
         region: member.region,
-        members: deps.members.all().map((one) => describe(one, undefined, 0)),
+        members: deps.members.all().map((one) => describeMember(one, undefined, 0)),
         keyProof: await deps.admission.proofFor(input, certificate),
       };
     },
@@ -130,6 +154,12 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       const isChanged = await finishUpgrade(deps, limit);
       return { isChanged, dataFormat: allowedFormat(deps.records) };
     },
+    async preferRegion({ signal }, { region, holdDownMs }) {
+      const record = region === '' ? undefined : encodePreference(deps, region, holdDownMs);
+      using limit = withTimeout(signal, WRITE_MS);
+      await deps.records.write(new Map([[PREFERENCE_RECORD, record]]), new Map(), limit);
+      return {};
+    },
     async stepDown(context, { node }) {
       const raft = requireRaft(deps);
       // A client repeats the request if the transfer took long, and the repetition then reaches the new leader.
@@ -141,8 +171,12 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       if (node !== 0) requireMember(deps, node);
       const reports = await deps.reports(context.signal);
       if (node !== 0) refuseUnfit(node, reports.get(node));
-      await raft.transferLeadership(node === 0 ? fittest(deps, reports) : (node as NodeId));
-      return {};
+      const next = node === 0 ? fittest(deps, reports) : (node as NodeId);
+      const preferred = preferredNodes(deps).filter((id) =>
+        membership(deps).voters.includes(id as NodeId),
+      );
+      await raft.transferLeadership(next);
+      return preferred.length === 0 || preferred.includes(next ?? 0) ? {} : { warnings: [RETURNS] };
     },
   };
 }
@@ -173,29 +207,22 @@ async function removeMember(
   });
 }
 
-function describe(member: Member, report: NodeReport | undefined, commit: number) {
-  const { node, name, region, kind, apiAddress, peerAddress, metricsAddress } = member;
-  return {
-    node,
-    name,
-    region,
-    kind,
-    role: report?.role ?? 'unreachable',
-    apiAddress,
-    peerAddress,
-    metricsAddress,
-    applied: report?.applied ?? 0,
-    commit: report?.commit ?? 0,
-    term: report?.term ?? 0,
-    // A node that does not answer gets the full lag, because nothing is known about it.
-    lagEntries: Math.max(0, commit - (report?.applied ?? 0)),
-    lagMs: report?.lagMs ?? 0,
-    sealState: report?.seal.state ?? 'unknown',
-    healthy: report !== undefined && isFit(report),
-    reason: report === undefined ? 'it is unreachable' : whyUnfit(report),
-    version: report?.version ?? member.version,
-    certificateEndsMs: report?.details.certificateEndsMs ?? 0,
-  };
+function encodePreference(
+  deps: ClusterControlsDeps,
+  region: string,
+  requestedMs: number,
+): Uint8Array {
+  const holdDownMs =
+    requestedMs || (readPreference(deps.records)?.holdDownMs ?? HOLD_DOWN.defaultMs);
+  if (holdDownMs < HOLD_DOWN.minMs || holdDownMs > HOLD_DOWN.maxMs)
+    throw invalidRequest('Cannot prefer the region: the hold-down time must be from 1s to 1h');
+  const voters = deps.members.all().filter(({ kind }) => kind === 'voter');
+  const regions = new Set(voters.map((voter) => voter.region));
+  if (!regions.has(region))
+    throw invalidRequest(
+      `Cannot prefer region "${region}": it has no voter. Voters are in ${[...regions].join(', ')}; "strongroom operator members promote" adds one`,
+    );
+  return utf8Bytes(JSON.stringify({ region, holdDownMs }));
 }
 
 function requireMember(deps: ClusterControlsDeps, node: number): Member {
@@ -259,7 +286,9 @@ function fittest(
   reports: ReadonlyMap<number, NodeReport | undefined>,
 ): NodeId | undefined {
   const { voters } = membership(deps);
-  return bestOf(reports.values(), voters, deps.self.node)?.node as NodeId | undefined;
+  return bestOf(reports.values(), voters, deps.self.node, preferredNodes(deps))?.node as
+    | NodeId
+    | undefined;
 }
 
 /** Refuses to hand leadership to an unfit node, which would hand it back. If the node does not answer, Raft decides. */

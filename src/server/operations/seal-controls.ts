@@ -6,6 +6,7 @@ import {
   fromHex,
   invalidRequest,
   KeyedMutex,
+  type StateAge,
   StrongroomError,
   sha256,
   sleep,
@@ -16,6 +17,7 @@ import { KEYRING_RECORD, ROOT_NAMESPACE, type SealControls } from '../../vault/i
 import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { CaRotation, CaStatus } from '../cluster/ca-rotation.ts';
 import { formatStatus } from '../cluster/formats-in-use.ts';
+import type { Members } from '../cluster/members.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
@@ -46,6 +48,8 @@ export interface SealControlsDeps {
   readonly node: number;
   readonly version: string;
   readonly clock: Clock;
+  readonly members: Pick<Members, 'get'>;
+  readonly stateAge: () => StateAge;
   readonly health: Pick<NodeHealth, 'refusal' | 'warnings'>;
   /** The report of every node, including this one. */
   readonly reports: (signal: Cancellation) => Promise<Reports>;
@@ -286,6 +290,7 @@ async function replaceShares(seal: Seal, counts: ShareCounts): Promise<readonly 
 
 function statusOf(deps: SealControlsDeps, reports: Reports) {
   const own = deps.seal.status();
+  const { ageMs, inOutage } = deps.stateAge();
   const barrier = deps.keyring.barrier();
   return {
     initialized: own.initialized,
@@ -310,7 +315,12 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     manuallySealed: own.manuallySealed,
     ...kindsOf(deps),
     node: deps.node,
-    nodes: [...reports].map(([node, report]) => (report === undefined ? silent(node) : of(report))),
+    ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
+    outage: inOutage,
+    nodes: [...reports].map(([node, report]) => {
+      const { name = '', region = '' } = deps.members.get(node) ?? {};
+      return { ...(report === undefined ? silent(node) : of(report)), name, region };
+    }),
   };
 }
 

@@ -13,6 +13,8 @@ export interface Position {
   readonly commit: number;
   readonly applied: number;
   readonly lagMs: number;
+  /** The node that feeds a read replica now. */
+  readonly source?: number | undefined;
   /** How long ago this node had everything that was committed anywhere; infinite if never in this process. */
   readonly completeAgoMs: number;
   readonly healthy: boolean;

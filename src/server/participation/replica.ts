@@ -104,11 +104,12 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     stateAge: () => age.state(),
     age,
     position() {
-      const { state, sourceCommit, appliedIndex } = follower.status();
+      const { state, source, sourceCommit, appliedIndex } = follower.status();
       const lag = follower.lag();
       return {
         role: 'replica',
         term: 0,
+        source: state === 'following' || state === 'snapshot' ? source : undefined,
         commit: sourceCommit,
         applied: appliedIndex,
         lagMs: Number.isFinite(lag.ms) ? Math.round(lag.ms) : 0,

@@ -1,6 +1,9 @@
 import { type Cancellation, withTimeout } from '../../lib/index.ts';
-import type { Seal } from '../../seal/index.ts';
+import { BackgroundJob } from '../../lib/jobs/index.ts';
+import type { RegionalPinGuard, Seal } from '../../seal/index.ts';
+import type { RunningVault } from '../../vault/index.ts';
 import { describeCertificate } from '../certificates/index.ts';
+import type { LastContacts } from '../cluster/last-contacts.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { DATA_FORMAT } from '../data-directory/format.ts';
 import { noSpaceReason } from '../leader-fitness/fitness.ts';
@@ -8,17 +11,21 @@ import type { NodeHealth } from '../monitoring/node-health.ts';
 import type { Foundation } from './foundation.ts';
 
 const REPORT_MS = 1_000;
+const CONTACTS_MS = 5_000;
 
-/**
- * This node's report about itself.
- * @param isSealing whether a worker may still have the root key, which the main process has dropped.
- */
-export function reportOf(
-  foundation: Foundation,
-  seal: Seal,
-  health: Pick<NodeHealth, 'fault'>,
-  isSealing: boolean,
-): NodeReport {
+interface ReportParts {
+  readonly seal: Seal;
+  readonly regionalPins: Pick<RegionalPinGuard, 'report'>;
+  readonly health: Pick<NodeHealth, 'fault' | 'healthy'>;
+  /** Undefined while the node starts. */
+  readonly vault: Pick<RunningVault, 'serves' | 'outageLeftMs'> | undefined;
+  /** Whether a worker may still have the root key, which the main process has dropped. */
+  readonly isSealing: boolean;
+}
+
+/** This node's report about itself. */
+export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport {
+  const { seal, regionalPins, health, vault, isSealing } = parts;
   const { participation, identity, version, sourceDateMs, clock } = foundation;
   const position = participation.position();
   const { space } = foundation;
@@ -29,6 +36,8 @@ export function reportOf(
   const status = seal.status();
   const crowds = [...foundation.gates].flatMap(({ crowd }) => crowd || []).join(', ');
   const log = participation.raft?.status();
+  const { ageMs, inOutage } = participation.stateAge();
+  const serving = health.healthy() ? vault : undefined;
   return {
     node: identity.node,
     leader: participation.leader(),
@@ -52,6 +61,12 @@ export function reportOf(
       completeAtMs: Number.isFinite(position.completeAgoMs)
         ? Math.round(clock.wallMs() - position.completeAgoMs)
         : 0,
+      source: position.source,
+      ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
+      inOutage,
+      serves: serving?.serves() ?? 'nothing',
+      outageLeftMs: Math.round(serving?.outageLeftMs() ?? 0),
+      pinAttempts: regionalPins.report(),
       ...(space.lack === undefined ? {} : { lacksRoom: space.lack }),
       ...(Number.isFinite(space.roomBytes) ? { roomBytes: space.roomBytes } : {}),
     },
@@ -89,4 +104,21 @@ export async function collectReports(
     return [node, report] as const;
   });
   return new Map(await Promise.all(queries));
+}
+
+/** Keeps the last contacts current while nobody requests a status. */
+export function refreshContacts(foundation: Foundation, contacts: LastContacts): BackgroundJob {
+  const { members, identity } = foundation;
+  return new BackgroundJob(foundation, {
+    name: 'last-contacts',
+    everyMs: CONTACTS_MS,
+    first: 'again',
+    async run(signal) {
+      using limit = withTimeout(signal, CONTACTS_MS);
+      await contacts.refresh(
+        members.all().filter(({ node }) => node !== identity.node),
+        limit,
+      );
+    },
+  });
 }

@@ -5,12 +5,19 @@ import {
   CancelSource,
   equalBytes,
   invariant,
+  StrongroomError,
   utf8Bytes,
 } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Deliveries, DueNamespaces, Inventory } from '../../plugins/features/index.ts';
-import { Agreement, createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
+import {
+  Agreement,
+  createSeal,
+  proofOfRoot,
+  type RegionalPinGuard,
+  type Seal,
+} from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { type RunningVault, watchForNode } from '../../vault/index.ts';
 import { OwnCertificate } from '../api-certificate.ts';
@@ -29,6 +36,7 @@ import {
   PLUGINS,
   prepareFormat,
 } from '../cluster/formats-in-use.ts';
+import { LastContacts } from '../cluster/last-contacts.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
@@ -67,6 +75,7 @@ import { openMemberSearch } from './member-search.ts';
 import { forgetCaKey, readCaKey } from './open-identity.ts';
 import { openVault } from './open-vault.ts';
 import { otherNodes } from './other-nodes.ts';
+import { openRegionalPins } from './regional-pins.ts';
 import { retireIfRemoved } from './removal-watch.ts';
 import { collectReports, reportOf } from './reports.ts';
 import { openSurvivors } from './survivors.ts';
@@ -96,6 +105,8 @@ export interface Service {
   readonly authority: AuthorityFollower;
   /** The report of every node; undefined for one that does not answer. */
   readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
+  readonly report: () => NodeReport;
+  readonly contacts: LastContacts;
   readonly health: NodeHealth;
   /** Changes the Raft configuration until it matches the member records. Set by the node's background jobs. */
   keeper: MembershipKeeper | undefined;
@@ -134,7 +145,17 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     },
   });
   const pinGuard = createPinGuard(random);
-  const seal = openSeal(foundation, { keyring, records: sealRecords, pinGuard, late }, closers);
+  const contacts = new LastContacts(clock, (node, signal) => {
+    if (late.exchange === undefined)
+      throw new StrongroomError('node.stopping', 'The node is starting');
+    return late.exchange.calls.report(node, signal);
+  });
+  const regionalPins = await openRegionalPins(foundation, contacts, closers);
+  const seal = openSeal(
+    foundation,
+    { keyring, records: sealRecords, pinGuard, regionalPins, late },
+    closers,
+  );
   late.seal = seal;
   const hsms = closers.own('HSMs', openHsms(foundation, seal));
   keyring.onBarrier((barrier) => foundation.keys.use(barrier));
@@ -156,7 +177,14 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     'health',
     new NodeHealth(foundation, { gate, seal, sinks, isBootstrapped }),
   );
-  const report = () => reportOf(foundation, seal, health, late.workers?.isSealing === true);
+  const report = () =>
+    reportOf(foundation, {
+      seal,
+      regionalPins,
+      health,
+      vault: vaultOf(),
+      isSealing: late.workers?.isSealing === true,
+    });
   const exchange = closers.own(
     'exchange',
     openExchange(foundation, {
@@ -177,7 +205,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     collectReports(
       foundation,
       report,
-      (node, limit) => exchange.calls.report(node, limit),
+      (node, limit) => contacts.query(node, limit),
       signal,
       timeoutMs,
     );
@@ -233,6 +261,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       bootstrap: () => bootstrap(foundation, admission, vault),
       isBootstrapped,
       health,
+      members: foundation.members,
+      stateAge: () => participation.stateAge(),
       workersSealed: async () => await late.workers?.sealed(),
     }),
     cluster: createClusterControls({
@@ -248,6 +278,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       members: foundation.members,
       records,
       admission,
+      contacts,
       leader: () => participation.leader(),
       report,
       reports,
@@ -336,6 +367,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       },
     }),
     reports,
+    report,
+    contacts,
     health,
     keeper: undefined,
   };
@@ -375,10 +408,11 @@ function openSeal(
     readonly records: ReplicatedSealRecords;
     readonly pinGuard: PinGuard;
     readonly late: { readonly exchange?: Exchange };
+    readonly regionalPins: RegionalPinGuard;
   },
   closers: Closers,
 ): Seal {
-  const { keyring, records, pinGuard } = deps;
+  const { keyring, records, pinGuard, regionalPins } = deps;
   const { identity, clock, random, log, metrics } = foundation;
   const config = foundation.live.current;
   const seal = createSeal({
@@ -391,6 +425,7 @@ function openSeal(
     log: log.child({ part: 'seal' }),
     metrics,
     pinGuard,
+    regionalPins,
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,

@@ -32,6 +32,8 @@ test('a member that waits for its seal is not listed as healthy, and says what i
   const port = createClusterControls({
     self: { clusterId: 'c', node: 1 },
     members: { all: () => [member] },
+    records: { get: () => undefined },
+    contacts: { of: () => undefined },
     leader: () => 1,
     report: () => report,
     reports: async () => new Map([[1, report]]),

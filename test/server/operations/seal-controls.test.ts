@@ -37,6 +37,7 @@ describe('the seal of a cluster', () => {
     seals.push(made);
     return made;
   };
+  const connected = { members: new Map(), stateAge: () => ({ ageMs: 0, inOutage: false }) };
   const health = { refusal: () => '', warnings: () => [] };
   const reports = async () =>
     new Map(
@@ -53,6 +54,7 @@ describe('the seal of a cluster', () => {
       reports,
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      ...connected,
       records: { get: () => undefined },
     } as unknown as SealControlsDeps);
   const leader = async () => {
@@ -85,6 +87,7 @@ describe('the seal of a cluster', () => {
       reports,
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      ...connected,
       records: { get: () => undefined },
     } as unknown as SealControlsDeps);
     const unseal = async (share = '', reset = false) =>
@@ -143,6 +146,7 @@ describe('the seal of a cluster', () => {
       seal: await leader(),
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      ...connected,
       records: { get: () => undefined },
       reports: () => new Promise(() => {}),
     } as unknown as SealControlsDeps);
@@ -156,6 +160,7 @@ describe('the seal of a cluster', () => {
       seal: await leader(),
       keyring: { barrier: () => undefined, epochs: [] },
       health,
+      ...connected,
       records: { get: () => undefined },
       reports: async () => {
         rounds++;

@@ -9,6 +9,7 @@ import { damagedCommands } from './damaged.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
 import { recoverCommand } from './recover.ts';
+import { regionsCommands } from './regions.ts';
 import { rekeyCommands } from './rekey.ts';
 import { rotateCommands, slotCommands } from './rotate.ts';
 import { sealCommands } from './seal.ts';
@@ -27,6 +28,7 @@ export const operatorCommands: CommandTable = {
   ...generateRootCommand,
   ...consentCommand,
   ...recoverCommand,
+  ...regionsCommands,
   ...switchRegionCommand,
   ...raftCommands,
   ...autopilotCommands,

@@ -7,31 +7,16 @@ import { flag } from '../../input/flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { printItems } from '../../output/print-items.ts';
 import { renderKeyValues } from '../../output/table.ts';
-import { durationText, timeText } from '../../output/times.ts';
+import { timeText } from '../../output/times.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
+import { clusterStatus } from '../../requests/cluster-status.ts';
 import { required } from '../../vault-compat/failures.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
 import { nodeId } from '../node-id.ts';
 import { admissionCommands } from './admission.ts';
+import { contactText, lagText, sourceText, stateText } from './member-text.ts';
 import { snapshotCommands } from './snapshot.ts';
-
-const printMembers = printItems<ResponseOf<'cluster.status'>, 'members'>('members', {
-  Id: 'node',
-  Name: 'name',
-  Region: 'region',
-  Kind: 'kind',
-  Role: 'role',
-  Term: 'term',
-  Applied: 'applied',
-  Lag: lagText,
-  Seal: 'sealState',
-  API: 'apiAddress',
-  Version: 'version',
-  'Certificate expires': (member) =>
-    timeText(member.certificateEndsMs).slice(0, 'yyyy-mm-dd'.length),
-  State: stateOf,
-});
 
 type Change = 'cluster.promote' | 'cluster.demote' | 'cluster.remove';
 
@@ -73,8 +58,7 @@ export const membersCommands: CommandTable = {
   'operator members list': {
     about: 'list the nodes with their roles and progress',
     isDefault: true,
-    operation: 'cluster.status',
-    print: printMembers,
+    run: listMembers,
   },
   'operator members join-token': {
     about: 'create a token that lets one node join',
@@ -113,8 +97,7 @@ export const raftCommands: CommandTable = {
   'operator raft': { about: "members and snapshots, under Vault's command names" },
   'operator raft list-peers': {
     about: 'the same as "operator members list"',
-    operation: 'cluster.status',
-    print: printMembers,
+    run: listMembers,
     vault: vaultForm({
       about: 'list the nodes',
       flags: { format: printed.format },
@@ -154,20 +137,29 @@ function peerForm(action: string, done: string, about: string) {
   });
 }
 
-/**
- * Describes a member's state. The seal is checked first, because the first release reports a sealed node as healthy.
- */
-function stateOf({ healthy, sealState, reason }: messages.ClusterMember): string {
-  if (healthy === true && sealState === 'unsealed') return 'ok';
-  return reason || (healthy === true ? `seal is ${sealState}` : 'unhealthy');
-}
-
-export function lagText(member: messages.ClusterMember): string {
-  // The lag of an unreachable node is computed as if it had no entries, so it is not shown.
-  if (member.role === 'unreachable') return 'unknown';
-  const entries = member.lagEntries;
-  const ms = member.lagMs;
-  return entries === 0 && ms === 0 ? '0' : `${entries} (${durationText(ms)})`;
+async function listMembers(cli: Cli): Promise<void> {
+  const status = await clusterStatus(cli);
+  const reported = (field: 'term' | 'applied') => (member: messages.ClusterMember) =>
+    member.role === 'unreachable' ? 'unknown' : String(member[field]);
+  const print = printItems<ResponseOf<'cluster.status'>, 'members'>('members', {
+    Id: 'node',
+    Name: 'name',
+    Region: 'region',
+    Kind: 'kind',
+    Role: 'role',
+    Term: reported('term'),
+    Applied: reported('applied'),
+    Lag: lagText,
+    Seal: 'sealState',
+    API: 'apiAddress',
+    Version: 'version',
+    'Certificate expires': (member) =>
+      timeText(member.certificateEndsMs).slice(0, 'yyyy-mm-dd'.length),
+    Source: (member) => sourceText(member, status.members),
+    'Last contact': contactText,
+    State: stateText,
+  });
+  print(cli, status);
 }
 
 async function makeJoinToken(cli: Cli): Promise<void> {

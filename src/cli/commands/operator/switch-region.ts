@@ -4,7 +4,7 @@ import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { renderTable, safeForTerminal } from '../../output/table.ts';
-import { lagText } from './members.ts';
+import { lagText } from './member-text.ts';
 
 /** The smallest number of voters that survives the loss of one. */
 const SAFE_VOTERS = 3;

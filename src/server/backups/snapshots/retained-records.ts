@@ -16,6 +16,7 @@ const operational = [
   'audit/',
   'cluster/hosts/',
   'cluster/next-node',
+  'cluster/preferred-region',
   'cluster/written-off/',
   'format/',
   'integrity/',

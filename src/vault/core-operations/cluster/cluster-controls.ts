@@ -33,6 +33,10 @@ export interface ClusterControls {
   demote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   remove(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   finishUpgrade(context: CallContext): ReplyOf<typeof messages.finishUpgradeResponse>;
+  preferRegion(
+    context: CallContext,
+    request: MessageOf<typeof messages.preferRegionRequest>,
+  ): ReplyOf<typeof messages.changeResponse>;
   stepDown(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
 }
 

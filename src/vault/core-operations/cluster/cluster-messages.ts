@@ -2,6 +2,18 @@ import { revision, warnings } from '../../plugin/common-fields.ts';
 import { message } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
 
+const serving = {
+  serves: {
+    type: 'string',
+    about:
+      'What it serves now to requests that name no consistency: all, allowed-mounts, nothing or unknown',
+  },
+  outageLeftMs: {
+    type: 'uint64',
+    about: 'How much longer it may serve without a leader, by its last report',
+  },
+} as const;
+
 const member = message('ClusterMember', {
   node: { type: 'uint64', about: 'Node id' },
   name: { type: 'string', about: 'Its name' },
@@ -24,6 +36,30 @@ const member = message('ClusterMember', {
     type: 'uint64',
     about: 'When its certificate expires; it is renewed long before; 0: unknown',
   },
+  source: {
+    type: 'uint64',
+    about: 'The node that feeds this replica, by its last report; 0: none',
+  },
+  stateAgeMs: { type: 'uint64', optional: true, about: 'Age of its state; absent: unknown' },
+  outage: { type: 'bool', about: 'Whether it cannot prove that its state is current' },
+  ...serving,
+  lastContactMs: {
+    type: 'uint64',
+    optional: true,
+    about:
+      'Time since the responding node last got its report; absent: not since that node started',
+  },
+});
+
+const treeNode = message('ClusterTreeNode', {
+  node: { type: 'uint64', about: 'Node id' },
+  depth: { type: 'uint32', about: 'Number of nodes of the region through which it is fed' },
+});
+
+const region = message('ClusterRegion', {
+  name: { type: 'string', about: 'Its name' },
+  ...serving,
+  tree: { type: { list: { message: treeNode } }, about: 'Its nodes, each after its source' },
 });
 
 export const clusterStatusRequest = {} as const satisfies MessageSpec;
@@ -36,6 +72,18 @@ export const clusterStatusResponse = {
   commit: { type: 'uint64', about: 'Revision known to be committed' },
   node: { type: 'uint64', about: 'The responding node' },
   members: { type: { list: { message: member } }, about: 'Every node' },
+  regions: { type: { list: { message: region } }, about: 'Every region' },
+  preferredRegion: { type: 'string', about: 'The region that should lead; empty: any' },
+  holdDownMs: { type: 'uint64', about: 'How long a voter there must be healthy before it leads' },
+} as const satisfies MessageSpec;
+
+export const preferRegionRequest = {
+  region: { type: 'string', max: 128, about: 'A region with a voter; empty: no preference' },
+  holdDownMs: {
+    type: 'uint64',
+    about:
+      'How long a voter there must be healthy before it leads, 1 s to 1 h; 0: unchanged, at first 30 s',
+  },
 } as const satisfies MessageSpec;
 
 export const createJoinTokenRequest = {

@@ -92,6 +92,7 @@ function clusterOperations(cluster: ClusterControls): readonly Operation[] {
     ...memberOperations(cluster),
     hostOperation(cluster),
     upgradeOperation(cluster),
+    preferenceOperation(cluster),
     ...snapshotOperations(),
   ];
 }
@@ -209,6 +210,24 @@ function upgradeOperation(cluster: ClusterControls): Operation {
     request: {},
     response: messages.finishUpgradeResponse,
     run: { kind: 'node', at: 'leader', handle: (context) => cluster.finishUpgrade(context) },
+  });
+}
+
+function preferenceOperation(cluster: ClusterControls): Operation {
+  return defineOperation({
+    name: 'cluster.preferRegion',
+    summary: 'Keeps the leader in a region while a voter there is healthy',
+    pathTemplate: 'sys/cluster/preferred-region',
+    capability: 'update',
+    needsSudo: always,
+    rootNamespaceOnly: true,
+    request: messages.preferRegionRequest,
+    response: messages.changeResponse,
+    run: {
+      kind: 'node',
+      at: 'leader',
+      handle: (context, request) => cluster.preferRegion(context, request),
+    },
   });
 }
 

@@ -53,6 +53,8 @@ const node = message('SealNodeStatus', {
   reason: { type: 'string', about: 'Why not' },
   slots: { type: { list: { message: slot } }, about: 'Slots as this node sees them' },
   lastProofAtMs: { type: 'uint64', about: 'When it last proved this' },
+  name: { type: 'string', about: 'Its name' },
+  region: { type: 'string', about: 'Its region' },
 });
 
 export const sealStatusRequest = {} as const satisfies MessageSpec;
@@ -98,6 +100,12 @@ export const sealStatusResponse = message('SealStatusResponse', {
     about: 'Why this node does not serve although it is unsealed; empty while it does',
   },
   warnings,
+  stateAgeMs: {
+    type: 'uint64',
+    optional: true,
+    about: "Age of this node's state; absent: unknown",
+  },
+  outage: { type: 'bool', about: 'Whether this node cannot prove that its state is current' },
 });
 
 export const sealInitRequest = {

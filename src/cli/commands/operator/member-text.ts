@@ -1,0 +1,31 @@
+import type { messages } from '../../../lib/wire/index.ts';
+import { durationText } from '../../output/times.ts';
+
+type Member = messages.ClusterMember;
+
+/** The seal is checked, too, because the first release reports a sealed node as healthy. */
+export function stateText({ healthy, sealState, reason, outage }: Member): string {
+  if (healthy && sealState === 'unsealed') return outage ? 'cut off or catching up' : 'ok';
+  return reason || (healthy ? `seal is ${sealState}` : 'unhealthy');
+}
+
+export function lagText(member: Member): string {
+  const { role, outage, healthy, stateAgeMs, lagEntries, lagMs } = member;
+  // The lag of an unreachable node is computed as if it had no entries, so it is not shown.
+  if (role === 'unreachable') return 'unknown';
+  // A node without a recent proof may lack entries that the responding node has not seen either.
+  if (outage || (role === 'replica' && !healthy && lagMs === 0)) {
+    const age = typeof stateAgeMs === 'number' ? durationText(stateAgeMs) : 'unknown';
+    return lagEntries === 0 ? age : `${lagEntries} (${age})`;
+  }
+  return lagEntries === 0 && lagMs === 0 ? '0' : `${lagEntries} (${durationText(lagMs)})`;
+}
+
+export function contactText({ role, lastContactMs }: Member): string {
+  if (role !== 'unreachable') return 'now';
+  return typeof lastContactMs === 'number' ? `${durationText(lastContactMs)} ago` : 'unknown';
+}
+
+export function sourceText({ source }: Member, members: readonly Member[]): string {
+  return members.find(({ node }) => node === source)?.name ?? '-';
+}
