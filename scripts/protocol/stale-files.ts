@@ -4,10 +4,11 @@ import type { Operation, Plugin } from '../../src/vault/index.ts';
 import { type Group, Messages } from './collect.ts';
 import { FieldNumbers } from './field-numbers.ts';
 import { callOf, protoFile } from './proto-file.ts';
+import { serviceConfigs } from './service-config.ts';
 
 /**
  * Generated files that no longer match the operations' declarations: the protocol files, the list of their
- * field numbers, and the list of operations that may be repeated.
+ * field numbers, and the lists of operations that may be repeated.
  */
 export function staleFiles(): ReadonlyMap<string, string> {
   const groups = allGroups();
@@ -20,6 +21,7 @@ export function staleFiles(): ReadonlyMap<string, string> {
   files.set(FieldNumbers.file, numbers.toString());
   const repeats = operations.map((one) => `  "${one.name}": "${one.repeat}"`).sort();
   files.set('proto/repeats.json', `{\n${repeats.join(',\n')}\n}\n`);
+  for (const [file, text] of serviceConfigs(groups)) files.set(file, text);
   return new Map([...files].filter(([file, text]) => readOrNothing(file) !== text));
 }
 

@@ -9,8 +9,6 @@ export { type ApiBounds, defaultApiBounds } from './calls/bounds.ts';
 export {
   consistencyMessage,
   consistencyOf,
-  formatConsistency,
-  parseConsistency,
 } from './calls/consistency.ts';
 export type { RestoreOptions, SnapshotControls } from './calls/snapshot-controls.ts';
 export type { StreamCaller } from './calls/stream-caller.ts';

@@ -12,6 +12,8 @@ export interface Target {
   readonly token: string | undefined;
   readonly namespace: string;
   readonly region: string | undefined;
+  /** Undefined: the operator's setting. */
+  readonly consistency?: Consistency | undefined;
   /** The name of the program that runs the command, such as "billing". */
   readonly consumer?: string | undefined;
   readonly deadlineMs: number;

@@ -1,12 +1,14 @@
 import { homedir, userInfo } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { addAbortSignal, type Readable } from 'node:stream';
+import type { Notice } from '../client/index.ts';
 import { StrongroomError } from '../lib/index.ts';
 import { unwritable } from './errors/file-trouble.ts';
 import { usageError } from './errors/usage.ts';
 import { textOf } from './input/secret-text.ts';
 import { Terminal } from './input/terminal.ts';
 import type { ApiClient, CliIo, Target } from './io.ts';
+import { noticePrinter } from './output/notices.ts';
 import { lookupOutside } from './requests/name-lookup.ts';
 
 const STDIN_BYTES_MAX = 16 * 1024 * 1024;
@@ -17,6 +19,7 @@ const QUIET_MS = 2_000;
 /** Returns the input, output and connections of the real process, for commands. */
 export function processIo(signal: AbortSignal): CliIo {
   const terminal = new Terminal(signal);
+  const onNotice = noticePrinter((text) => void process.stderr.write(text));
   return {
     out: (text) => {
       // A failed output ends the command, which would otherwise continue to write.
@@ -36,10 +39,10 @@ export function processIo(signal: AbortSignal): CliIo {
     askHidden: (question) => terminal.askHidden(question),
     askHiddenText: (question) => terminal.askHiddenText(question),
     ask: (question, more) => terminal.ask(question, more),
-    connect: connectTo,
+    connect: (target) => connectTo(target, onNotice),
     async request(target, request) {
       const { requestPath } = await import('./requests/http-request.ts');
-      return await requestPath(target, request, signal);
+      return await requestPath(target, request, signal, onNotice);
     },
     signal,
     nowMs: () => Date.now(),
@@ -69,7 +72,7 @@ function outBytes(chunk: Uint8Array): Promise<void> {
   });
 }
 
-async function connectTo(target: Target): Promise<ApiClient> {
+async function connectTo(target: Target, onNotice: (notice: Notice) => void): Promise<ApiClient> {
   // The client library is imported here, because completion and help start faster without it.
   const { connect, shareHostNames } = await import('../client/index.ts');
   shareHostNames(lookupOutside);
@@ -80,6 +83,10 @@ async function connectTo(target: Target): Promise<ApiClient> {
     token: target.token,
     namespace: target.namespace,
     region: target.region,
+    consistency: target.consistency,
+    // Most commands end after a call or two, and a watch discovers the nodes anyway.
+    discoversEarly: false,
+    onNotice,
     consumer: target.consumer,
     timeoutMs: target.deadlineMs,
     onWaiting: waitNotice(target.deadlineMs),
@@ -88,8 +95,8 @@ async function connectTo(target: Target): Promise<ApiClient> {
     call: (operation, payload, options) => client.call(operation, payload, options),
     watch: async function* (request, signal, options) {
       const changes = client.watch(request, { ...options, signal });
-      for await (const { events, revision } of changes) {
-        yield { events: events.map((event) => ({ ...event })), revision };
+      for await (const { events, ...batch } of changes) {
+        yield { ...batch, events: events.map((event) => ({ ...event })) };
       }
     },
     saveSnapshot: (signal) => client.saveSnapshot({ signal }),

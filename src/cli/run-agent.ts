@@ -23,13 +23,17 @@ type AgentFlag =
 export async function runAgentCommand(
   { io, options }: Invocation<AgentFlag>,
   configs: readonly string[],
-  greeting = '',
+  { greeting = '', consistency }: { readonly greeting?: string } & Pick<AgentFlags, 'consistency'>,
 ): Promise<number> {
   // The agent's code is imported here, so that every other command starts without it.
   const { agentLog, endAlike, planOf, readAgentConfig, runAgent, statusOf } = await import(
     '../delivery/index.ts'
   );
-  const { config, faults } = readAgentConfig(configs, agentFlagsOf(options), io.env);
+  const { config, faults } = readAgentConfig(
+    configs,
+    { ...agentFlagsOf(options), consistency },
+    io.env,
+  );
   const isValid = faults.every(({ isHarmless }) => isHarmless);
   const plan = isValid ? planOf(config, io.env) : { steps: [], faults: [] };
   const all = [...faults, ...plan.faults];

@@ -1,8 +1,6 @@
 import {
   CancelSource,
   type Consistency,
-  type Deferred,
-  deferred,
   hasCode,
   hex,
   type Payload,
@@ -18,12 +16,15 @@ import {
   type Input,
   type messages,
   methods,
-  WireFormatError,
 } from '../lib/wire/index.ts';
+import { Discovery } from './discovery.ts';
 import {
   abortFailure,
+  afterUnknownOutcome,
+  isOutage,
   lateFailure,
   mayBeApplied,
+  readResponse,
   tooLateToRepeat,
   unreachable,
 } from './failures.ts';
@@ -38,7 +39,9 @@ type WireCall = Input<messages.PipelineCall> & { readonly operation: string };
 interface Attempts {
   readonly call: WireCall;
   readonly repeat: AnyMethod['repeat'];
-  readonly isStaleFine: boolean;
+  /** Whether the call goes to the client's region first, and not to the leader. */
+  readonly isNear: boolean;
+  readonly isAboutNodes: boolean;
   /** The deadline of the call, on the monotonic clock. */
   readonly deadlineMs: number;
   readonly options: CallOptions;
@@ -56,18 +59,14 @@ export class Calls {
   /** Fires when the client is closed, because a stream outlives its channel unless it is cancelled. */
   readonly closing = new CancelSource();
   #seen = 0;
-  #learning: Promise<void> | undefined;
-  #hasLearned = false;
-  /** Whether the client should look for the leader again, because a node has failed since it was last known. */
-  #seeksLeader = false;
-  /** The earliest time of the next search for the leader, on the monotonic clock. */
-  #seekAgainMs = 0;
-  /** Resolves with the first response of the running `learn`, which may need longer to find the leader. */
-  #firstResponse: Deferred<void> | undefined;
+  readonly discovery: Discovery;
+  /** The revision of the last change that this client has made or was notified of. Its reads must include it. */
+  #changed = 0;
 
   constructor(addresses: readonly string[], settings: ClientSettings) {
     this.settings = settings;
     this.nodes = new Nodes(addresses, settings);
+    this.discovery = new Discovery(this.nodes, settings, this.closing);
   }
 
   /** The newest revision that a response to this client had. */
@@ -79,10 +78,14 @@ export class Calls {
     if (typeof revision === 'number' && revision > this.#seen) this.#seen = revision;
   }
 
+  sawChange(revision: number): void {
+    if (revision > this.#changed) this.#changed = revision;
+  }
+
   async close(): Promise<void> {
     this.closing.abort(unreachable('the client was closed', { isSent: false }));
     this.nodes.close();
-    await this.#learning;
+    await this.discovery.settled();
   }
 
   /**
@@ -101,27 +104,32 @@ export class Calls {
     if (method?.kind !== 'unary')
       throw new StrongroomError('request.unknown-operation', `Unknown operation "${operation}"`);
     const { clock, timeoutMs, region } = this.settings;
-    const level = options.consistency?.kind;
-    const isStaleFine = level !== undefined && level !== 'linearizable';
+    const isAboutNodes = ABOUT_NODES.test(operation);
+    const consistency =
+      options.consistency ?? (isAboutNodes ? undefined : this.settings.consistency);
+    const level = consistency?.kind;
+    const isNear =
+      level === undefined ? !isAboutNodes && this.nodes.hasRegion : level !== 'linearizable';
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? timeoutMs);
-    if (isStaleFine && region !== undefined && !this.#hasLearned) {
+    if (isNear && region !== undefined && !this.discovery.hasLearned) {
       const waitMs = Math.min(clientBounds.connectMs, (deadlineMs - clock.monotonicMs()) / 2);
-      if (options.isPressing === true) void this.learn();
-      else await this.#learnWithin(waitMs);
+      if (options.isPressing === true) void this.discovery.learn(options);
+      else await this.discovery.learnWithin(options, waitMs);
     }
     const encoded = encodeMessage(method.request, request);
     requireWholeNumbers(method.request, request, encoded);
     const send = () =>
       this.#retrying({
-        call: { ...this.#wireCall(operation, encoded, options), wrapTtlMs },
+        call: { ...this.#wireCall(operation, encoded, options, consistency), wrapTtlMs },
         repeat: method.repeat,
-        isStaleFine,
+        isAboutNodes,
+        isNear,
         deadlineMs,
         options,
         tried: new Set(),
         hopeless: new Set(),
       });
-    const bytes = await send().catch((error: unknown) => {
+    const { bytes, node } = await send().catch((error: unknown) => {
       // The caller named no revision, and the newest one that this client has seen is gone, because the cluster was
       // restored from a snapshot. Without a lower revision every read would be refused until the client restarts.
       if (level !== 'eventual' || !hasCode(error, 'replication.unknown-revision')) throw error;
@@ -133,7 +141,12 @@ export class Calls {
         ...readResponse(operation, () => decodeMessage(methods['wrapping.wrap'].response, bytes)),
       };
     const response = readResponse(operation, () => decodeMessage(method.response, bytes));
-    this.saw(response['revision']);
+    const { revision } = response;
+    this.saw(revision);
+    if (typeof revision === 'number' && !isAboutNodes) {
+      node.reached(revision);
+      if (method.repeat !== 'always') this.sawChange(revision);
+    }
     if (operation === 'cluster.status')
       this.nodes.learn(response['members'] as readonly messages.ClusterMember[]);
     return response;
@@ -142,64 +155,19 @@ export class Calls {
   /** Moves the node to the end of the order for a while. If it led, the client looks for the next leader. */
   failed(node: Node, { lacksLeader = false } = {}): void {
     this.nodes.failed(node, { lacksLeader });
-    this.#seeksLeader = true;
+    this.discovery.seeksLeader = true;
   }
 
-  /** Requests the members of the cluster and its leader. Concurrent callers share one response. */
-  learn(): Promise<void> {
-    if (this.closing.aborted || this.settings.token() === undefined) return Promise.resolve();
-    this.#learning ??= this.#learn().finally(() => {
-      this.#learning = undefined;
-    });
-    return this.#learning;
-  }
-
-  /** Waits a limited time for the list of members. At worst, the call then goes to a node that is not the nearest. */
-  async #learnWithin(waitMs: number): Promise<void> {
-    const { promise, resolve } = deferred<void>();
-    const timer = this.settings.clock.after(waitMs, resolve);
-    const learning = this.learn();
-    await Promise.race([this.#firstResponse?.promise, learning, promise]);
-    timer.cancel();
-  }
-
-  async #learn(): Promise<void> {
-    const { operation, request, response } = methods['cluster.status'];
-    const options = { consistency: { kind: 'eventual' }, namespace: '' } as const;
-    const call = this.#wireCall(operation, encodeMessage(request, {}), options);
-    const firstResponse = deferred<void>();
-    this.#firstResponse = firstResponse;
-    for (const node of this.nodes.inOrder(false)) {
-      try {
-        const cli = await node.cli(clientBounds.connectMs);
-        const deadlineMs = clientBounds.connectMs;
-        const bytes = await cli.call({ ...call, deadlineMs }, deadlineMs, undefined);
-        const { members } = readResponse(operation, () => decodeMessage(response, bytes));
-        this.nodes.learn(members);
-        this.#hasLearned = true;
-        firstResponse.resolve();
-        // Further nodes are queried until one names a leader, because a node that is cut off knows none.
-        if (members.some(({ role }) => role === 'leader')) return;
-      } catch (error) {
-        // If the node is sealed or the token may not read the members, the client continues with the nodes that it
-        // knows.
-        if (!(error instanceof StrongroomError)) throw error;
-        if (this.closing.aborted) return;
-        if (error.traits.retry !== 'never') continue;
-        // A refusal counts as final. Otherwise each read in a region would cost one more refused request for the
-        // members.
-        this.#hasLearned = true;
-        this.#seeksLeader = false;
-        return;
-      }
-    }
-  }
-
-  #wireCall(operation: string, request: Uint8Array, options: CallOptions): WireCall {
+  #wireCall(
+    operation: string,
+    request: Uint8Array,
+    options: CallOptions,
+    consistency: Consistency | undefined,
+  ): WireCall {
     const { random, settings } = { random: this.settings.random, settings: this.settings };
     const token = options.token ?? settings.token();
     const namespace = options.namespace ?? settings.namespace;
-    const level = wireConsistency(options.consistency, this.#seen);
+    const level = wireConsistency(consistency, this.#seen);
     const traceparent = options.traceparent ?? settings.traceparent();
     return {
       operation,
@@ -214,7 +182,9 @@ export class Calls {
     };
   }
 
-  async #retrying(attempts: Attempts): Promise<Uint8Array> {
+  async #retrying(
+    attempts: Attempts,
+  ): Promise<{ readonly bytes: Uint8Array; readonly node: Node }> {
     const { clock } = this.settings;
     const { call, options } = attempts;
     const attemptsMax = options.attemptsMax ?? clientBounds.attemptsMax;
@@ -244,12 +214,16 @@ export class Calls {
       const node = this.#nextNode(attempts);
       try {
         const ageMs = sentFirstMs === undefined ? 0 : Math.ceil(startedMs - sentFirstMs);
-        const response = await this.#attempt(node, attempts, leftMs, ageMs);
+        this.#discoverAt(node, attempts);
+        const bytes = await this.#attempt(node, attempts, leftMs, ageMs);
         this.nodes.worked(node);
-        if (!attempts.isStaleFine) this.#seekLeader();
-        return response;
+        this.#discoverAt(node, attempts);
+        if (!attempts.isNear) this.discovery.seekLeader(options);
+        return { bytes, node };
       } catch (error) {
-        if (!(error instanceof StrongroomError) || !mayRetry(error, attempts)) throw error;
+        if (!(error instanceof StrongroomError)) throw error;
+        if (!mayRetry(error, attempts))
+          throw sentFirstMs === undefined ? error : afterUnknownOutcome(error);
         if (mayBeApplied(error) && attempts.repeat !== 'always') {
           sentFirstMs ??= startedMs;
           knownUntilMs = sentFirstMs + clientBounds.repeatMs;
@@ -258,12 +232,17 @@ export class Calls {
         last = isLate ? lateFailure(call.operation, lastFailure) : error;
         if (!isLate) lastFailure = error;
         if (!isLate && error.code !== 'client.unreachable') answered = { error, at: count };
-        const nodes = this.nodes.inOrder(attempts.isStaleFine).length;
+        const nodes = this.nodes.inOrder(attempts.isNear).length;
         // A node that has just reported a problem of the cluster explains more than one that is down.
         if (answered !== undefined && !mayBeApplied(error) && count - answered.at < nodes) {
           last = answered.error;
         }
         if (count + 1 === attemptsMax) break;
+        // A write with an unknown outcome is retried instead, because the refusal would say that it did nothing.
+        if (isOutage(error) && sentFirstMs === undefined) {
+          if (await this.#hasAlternative(node, attempts)) continue;
+          throw error;
+        }
         if (this.#isHopeless(node, error, attempts)) throw error;
         this.settings.onWaiting(lastFailure ?? error, clock.monotonicMs() - sinceMs);
         if (!(await this.#beforeNext(node, error, attempts, count))) break;
@@ -272,21 +251,38 @@ export class Calls {
     throw last ?? lateFailure(call.operation);
   }
 
-  /**
-   * Looks for the leader in the background. Without this search, the client would stay with the node that answers first
-   * after an election, perhaps a distant replica.
-   */
-  #seekLeader(): void {
-    if (!this.#seeksLeader || this.nodes.knowsLeader) return;
-    const nowMs = this.settings.clock.monotonicMs();
-    if (nowMs < this.#seekAgainMs) return;
-    this.#seekAgainMs = nowMs + clientBounds.seekMs;
-    void this.learn();
+  #discoverAt(node: Node, { isAboutNodes, options }: Attempts): void {
+    if (this.settings.discoversEarly && !isAboutNodes && options.address === undefined)
+      this.discovery.refresh(node, options);
   }
 
-  #nextNode({ options, isStaleFine, tried }: Attempts): Node {
+  /**
+   * Whether a node is left to try after `cutOff` has reported an outage. The client is probably cut off with it, so the
+   * others are probed together instead of timing out one by one. `cutOff` stays first for what it can still serve.
+   */
+  async #hasAlternative(
+    cutOff: Node,
+    { hopeless, tried, options, deadlineMs }: Attempts,
+  ): Promise<boolean> {
+    if (options.address !== undefined) return false;
+    const leftMs = deadlineMs - this.settings.clock.monotonicMs();
+    const waitMs = Math.max(1, Math.ceil(Math.min(clientBounds.probeMs, leftMs / 3)));
+    if (!this.discovery.hasLearned) await this.discovery.learnWithin(options, waitMs);
+    hopeless.add(cutOff.target);
+    const others = this.nodes.inOrder(false).filter(({ target }) => !hopeless.has(target));
+    const silent = await this.discovery.silentOf(others, waitMs);
+    for (const node of silent) {
+      this.failed(node);
+      hopeless.add(node.target);
+    }
+    tried.clear();
+    for (const target of hopeless) tried.add(target);
+    return silent.length < others.length;
+  }
+
+  #nextNode({ options, isNear, tried }: Attempts): Node {
     if (options.address !== undefined) return this.nodes.at(options.address);
-    const order = this.nodes.inOrder(isStaleFine);
+    const order = this.nodes.inOrder(isNear);
     let next = order.find((node) => !tried.has(node.target));
     if (next === undefined) {
       tried.clear();
@@ -297,7 +293,31 @@ export class Calls {
     return next;
   }
 
-  async #attempt(
+  /**
+   * The operator's setting may let a node respond from older state. If it may lack a change that this client knows from
+   * another node, the read is linearizable. Naming the revision instead would weaken a linearizable default.
+   */
+  #attempt(node: Node, attempts: Attempts, leftMs: number, ageMs: number): Promise<Uint8Array> {
+    const { call, repeat, isAboutNodes, options } = attempts;
+    const changed = this.#changed;
+    if (node.revision >= changed || repeat !== 'always' || isAboutNodes || call.consistency)
+      return this.#send(node, attempts, leftMs, ageMs);
+    const strict = { ...attempts, call: { ...call, consistency: { linearizable: true } } };
+    return this.#send(node, strict, leftMs, ageMs).then(
+      (bytes) => {
+        node.reached(changed);
+        return bytes;
+      },
+      async (error: unknown) => {
+        if (!isOutage(error)) throw error;
+        await this.discovery.readRevision(node, options);
+        if (node.revision < changed) throw error;
+        return await this.#send(node, attempts, leftMs, ageMs);
+      },
+    );
+  }
+
+  async #send(
     node: Node,
     attempts: Attempts,
     leftMs: number,
@@ -311,16 +331,21 @@ export class Calls {
     );
     const deadlineMs = Math.max(1, Math.ceil(timeoutMs));
     const age = requestAgeMs === 0 ? {} : { requestAgeMs };
-    return cli.call({ ...call, deadlineMs, ...age }, timeoutMs, options.signal);
+    return cli.call(
+      { ...call, deadlineMs, ...age },
+      timeoutMs,
+      options.signal,
+      this.settings.onAnswer,
+    );
   }
 
   /** Whether every node that can be called fails for a reason that waiting does not cure, such as another CA. */
   #isHopeless(node: Node, error: StrongroomError, attempts: Attempts): boolean {
-    const { hopeless, isStaleFine, options } = attempts;
+    const { hopeless, isNear, options } = attempts;
     if (error.details['isLasting'] !== true) return false;
     hopeless.add(node.target);
     if (options.address !== undefined) return true;
-    return this.nodes.inOrder(isStaleFine).every(({ target }) => hopeless.has(target));
+    return this.nodes.inOrder(isNear).every(({ target }) => hopeless.has(target));
   }
 
   /**
@@ -330,19 +355,17 @@ export class Calls {
   async #beforeNext(
     node: Node,
     error: StrongroomError,
-    { deadlineMs, isStaleFine, options, tried }: Attempts,
+    { deadlineMs, isNear, options, tried }: Attempts,
     count: number,
   ): Promise<boolean> {
     const { clock, random } = this.settings;
-    if (isNodeAtFault(error)) {
+    if (isNodeAtFault(error) && !isOutage(error)) {
       this.failed(node, { lacksLeader: hasCode(error, 'raft.no-leader', 'raft.not-leader') });
     }
-    void this.learn();
+    void this.discovery.learn(options);
     // The other nodes are tried at once. After all have failed, the client waits with jitter, so that the cluster can
     // recover.
-    const hasOthers = this.nodes
-      .inOrder(isStaleFine)
-      .some((candidate) => !tried.has(candidate.target));
+    const hasOthers = this.nodes.inOrder(isNear).some((candidate) => !tried.has(candidate.target));
     if (isNodeAtFault(error) && hasOthers && options.address === undefined) return true;
     const retryAfterMs = Number(error.details['retryAfterMs'] ?? 0);
     const waitMs = retryAfterMs + spreadBackoffMs(clientBounds.backoff, count + 1, random);
@@ -353,6 +376,8 @@ export class Calls {
   }
 }
 
+/** Operations whose result depends on the node. The client's region and consistency don't apply to them. */
+const ABOUT_NODES = /^(?:audit|cluster|damage|hsm|recovery|seal)\./;
 const WAITING_FOR_NODES = new Set(['cluster.promote', 'recovery.survey', 'recovery.writeOff']);
 
 /** How long one attempt may take, if `leftMs` is left for it and all later ones. */
@@ -377,18 +402,6 @@ function mayRetry(error: StrongroomError, { repeat, options }: Attempts): boolea
   // A final failure is not retried, because no node remembers the outcome of the write any more.
   if (String(error.details['isFinal']) === 'true') return false;
   return repeat !== 'never' || !mayBeApplied(error);
-}
-
-/** Decodes a response. @throws StrongroomError `node.internal` if the node speaks another protocol. */
-function readResponse<T>(operation: string, read: () => T): T {
-  try {
-    return read();
-  } catch (cause) {
-    if (!(cause instanceof WireFormatError)) throw cause;
-    throw new StrongroomError('node.internal', `Cannot decode the response to "${operation}"`, {
-      cause,
-    });
-  }
 }
 
 /** Chooses the consistency of a read, so that even one that may be stale sees the writes of this client. */

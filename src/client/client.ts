@@ -145,7 +145,7 @@ class Cli implements StrongroomClient {
   }
 
   copies(options: SecretCopiesOptions = {}): SecretCopies {
-    return new SecretCopies(this, options);
+    return new SecretCopies(this, { consistency: this.#caller.settings.consistency, ...options });
   }
 
   #streamed<T>({ token }: CallOptions, open: () => AsyncIterable<T>): AsyncIterable<T> {
@@ -175,7 +175,8 @@ class Cli implements StrongroomClient {
     request: WatchRequest,
     options: CallOptions & WatchOptions = {},
   ): AsyncIterable<WatchBatch> {
-    return this.#streamed(options, () => watch(this.#caller, request, options));
+    const login = options.token === undefined ? this.#login : undefined;
+    return watch(this.#caller, request, options, login);
   }
 
   saveSnapshot(options: CallOptions = {}): AsyncIterable<Uint8Array> {

@@ -1,5 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { durationMs, errorMessage, invalidRequest, savedLines } from '../lib/index.ts';
+import {
+  consistencyIn,
+  durationMs,
+  errorMessage,
+  invalidRequest,
+  savedLines,
+} from '../lib/index.ts';
 import type { ClientOptions, ConnectOptions } from './options.ts';
 
 /** The longest delay of a Node timer. A longer one would fire immediately. */
@@ -27,6 +33,7 @@ export function withEnvironment(
     token: options.token ?? (options.login === undefined ? tokenIn(variable('TOKEN')) : undefined),
     namespace: options.namespace ?? variable('NAMESPACE')?.replace(/^\/+|\/+$/g, ''),
     region: options.region ?? variable('REGION'),
+    consistency: options.consistency ?? consistencyIn(environment),
     consumer: options.consumer ?? variable('CONSUMER'),
     timeoutMs: options.timeoutMs ?? timeoutIn(variable('TIMEOUT')),
   };

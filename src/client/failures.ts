@@ -1,6 +1,6 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { type Cancellation, hasCode, reportedError, StrongroomError } from '../lib/index.ts';
-import { api } from '../lib/wire/index.ts';
+import { anyMethods, api, WireFormatError } from '../lib/wire/index.ts';
 
 /** Converts a gRPC error of a connection or a call. */
 export function failureOfCall(error: ServiceError): StrongroomError {
@@ -67,6 +67,11 @@ export function notSent(failure: StrongroomError): StrongroomError {
  */
 export function lateFailure(operation: string, before?: StrongroomError): StrongroomError {
   const why = before === undefined ? '' : ` (previous error: ${before.code}, ${before.message})`;
+  if (anyMethods.get(operation)?.repeat === 'always')
+    return new StrongroomError('request.deadline-exceeded', `"${operation}" timed out${why}`, {
+      details: { isRead: true },
+      cause: before,
+    });
   return new StrongroomError(
     'request.deadline-exceeded',
     `"${operation}" timed out${why}; a write may or may not have been applied, retry it ` +
@@ -105,4 +110,31 @@ export function abortFailure(signal: Pick<Cancellation, 'reason'>): StrongroomEr
     isLate ? 'No node responded in time' : 'The request was cancelled',
     { cause: reason },
   );
+}
+
+/** Decodes a response. @throws StrongroomError `node.internal` if the node speaks another protocol. */
+export function readResponse<T>(operation: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    if (!(cause instanceof WireFormatError)) throw cause;
+    throw new StrongroomError('node.internal', `Cannot decode the response to "${operation}"`, {
+      cause,
+    });
+  }
+}
+
+/** Whether a node has refused a request because it is cut off. It may still serve others. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof StrongroomError && error.details['because'] === 'outage';
+}
+
+/** Marks the refusal of a retry, whose earlier attempt may have been carried out. */
+export function afterUnknownOutcome(cause: StrongroomError): StrongroomError {
+  const { code, message, details, traits } = cause;
+  return new StrongroomError(code, message, {
+    details: { ...details, mayBeApplied: true },
+    traits,
+    cause,
+  });
 }

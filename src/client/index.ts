@@ -25,6 +25,7 @@ export type { KvFacade, SecretRead } from './facade.ts';
 export { failureOfCall } from './failures.ts';
 export { type Lookup, systemLookup } from './names/host-names.ts';
 export { sharedLookup, shareHostNames } from './names/resolver.ts';
+export type { Notice } from './notice.ts';
 export type { CallOptions, ClientOptions, ConnectOptions } from './options.ts';
 export type { ClientLogin } from './own-identity/index.ts';
 export {

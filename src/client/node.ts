@@ -18,6 +18,8 @@ export class Node {
   avoidUntilMs = 0;
   /** Whether the node is avoided only because it knows no leader. It answers, and may become the leader soon. */
   lacksLeader = false;
+  /** A revision that the node is known to have applied. */
+  revision = 0;
   readonly #address: Address;
   readonly #settings: ClientSettings;
   #channel: Client | undefined;
@@ -31,6 +33,10 @@ export class Node {
     this.#address = parseAddress(address);
     this.target = this.#address.target;
     this.#settings = settings;
+  }
+
+  reached(revision: number): void {
+    if (revision > this.revision) this.revision = revision;
   }
 
   /** Whether calls wait for this node. */

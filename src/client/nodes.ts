@@ -5,6 +5,11 @@ import { type ClientSettings, clientBounds } from './options.ts';
 
 const isAddress = (text: string) => /:\d+$/.test(text);
 
+export type KnownMember = Pick<
+  messages.ClusterMember,
+  'apiAddress' | 'region' | 'kind' | 'role' | 'term'
+>;
+
 /** The known nodes, in the order in which they are tried. */
 export class Nodes {
   readonly #settings: ClientSettings;
@@ -19,10 +24,13 @@ export class Nodes {
   /** The node that is tried first: the leader, or else the one that answered last. */
   #preferred: string | undefined;
   #knowsLeader = false;
+  /** The client's region: the configured one, or else that of the replica at its first address. */
+  #region: string | undefined;
 
   /** @throws StrongroomError `request.invalid` */
   constructor(addresses: readonly string[], settings: ClientSettings) {
     this.#settings = settings;
+    this.#region = settings.region;
     this.#configured = new Set(addresses.map((address) => this.at(address).target));
     this.#learnsPlaintext = addresses.every((address) => isPlaintext(address, settings));
   }
@@ -32,19 +40,24 @@ export class Nodes {
     return this.#knowsLeader;
   }
 
+  get hasRegion(): boolean {
+    return this.#region !== undefined;
+  }
+
   /**
-   * Returns the nodes in the order to try. Reads that may be stale go to the client's region first. Everything else
-   * goes to voters first, because a replica only forwards it and is the first to be cut off. Nodes that failed recently
-   * come last.
+   * Returns the nodes in the order to try: with `isNear`, those of the client's region first. Of the others, voters
+   * come first, because a replica only forwards and is the first to be cut off. Nodes that failed recently come last.
    */
-  inOrder(isStaleFine: boolean): readonly Node[] {
+  inOrder(isNear: boolean): readonly Node[] {
     const nowMs = this.#settings.clock.monotonicMs();
-    const { region } = this.#settings;
-    const isFar = (node: Node) =>
-      isStaleFine ? region !== undefined && node.region !== region : node.isReplica;
+    const region = this.#region;
+    const distance = (node: Node) => {
+      if (isNear && (region === undefined || node.region === region)) return 0;
+      return node.isReplica ? 4 : 2;
+    };
     const rank = (node: Node) =>
-      (node.avoidUntilMs > nowMs ? 4 : 0) +
-      (isFar(node) ? 2 : 0) +
+      (node.avoidUntilMs > nowMs ? 8 : 0) +
+      distance(node) +
       (node.target === this.#preferred ? 0 : 1);
     return [...this.#nodes.values()].sort((a, b) => rank(a) - rank(b));
   }
@@ -74,24 +87,37 @@ export class Nodes {
     this.#knowsLeader = false;
   }
 
-  /** Updates the known nodes from a node's list of members. */
-  learn(members: readonly messages.ClusterMember[]): void {
+  /** Records what a node says about itself. Its address here may differ from the one that the cluster knows. */
+  identify(node: Node, { region, kind }: Pick<KnownMember, 'region' | 'kind'>): void {
+    node.region = region;
+    const [first] = this.#configured;
+    if (kind === 'replica' && node.target === first) this.#region ??= region;
+  }
+
+  /** Updates the known nodes from a node's list of members, and turns to the leader. */
+  learn(members: readonly KnownMember[]): void {
+    this.addSpares(members);
+    const usable = this.#usable(members);
+    for (const { apiAddress, kind } of usable) this.at(apiAddress).isReplica = kind === 'replica';
+    // The leader with the highest term counts, because a node that was cut off may still report itself as leader.
+    const [leader] = usable.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
+    if (leader !== undefined) this.#prefer(leader.apiAddress);
+  }
+
+  #usable(members: readonly KnownMember[]): readonly KnownMember[] {
+    return members
+      .slice(0, clientBounds.nodesMax)
+      .filter(({ apiAddress }) => this.#mayLearn(apiAddress));
+  }
+
+  /** Updates the known nodes, but stays with the present one. Behind a load balancer, the others may be unreachable. */
+  addSpares(members: readonly KnownMember[]): void {
     const current = new Set<string>();
-    for (const member of members.slice(0, clientBounds.nodesMax)) {
-      if (!this.#mayLearn(member.apiAddress)) continue;
+    for (const member of this.#usable(members)) {
       const node = this.at(member.apiAddress);
       node.region = member.region;
-      node.isReplica = member.kind === 'replica';
       current.add(node.target);
     }
-    // The leader with the highest term counts, because a node that was cut off may still report itself as leader.
-    const leader = members
-      .filter((member) => member.role === 'leader')
-      .reduce<messages.ClusterMember | undefined>(
-        (best, member) => (best === undefined || member.term > best.term ? member : best),
-        undefined,
-      );
-    if (leader !== undefined && this.#mayLearn(leader.apiAddress)) this.#prefer(leader.apiAddress);
     for (const [target, node] of this.#nodes) {
       // A node with running calls is not removed yet, because it may be a member under another name.
       if (current.has(target) || this.#configured.has(target) || node.isBusy) continue;
@@ -111,6 +137,8 @@ export class Nodes {
 
   #prefer(leader: string): void {
     const node = this.at(leader);
+    // Other nodes still name a leader for a moment after it has failed.
+    if (!node.lacksLeader && node.avoidUntilMs > this.#settings.clock.monotonicMs()) return;
     this.#preferred = node.target;
     this.#knowsLeader = true;
     // The new leader is tried first again if it was only avoided for knowing no leader during the election.

@@ -1,12 +1,14 @@
 import {
   type Clock,
   type Consistency,
+  parseConsistency,
   type Random,
   type StrongroomError,
   SystemRandom,
   waitingClock,
 } from '../lib/index.ts';
 import type { DeclaredOperation } from '../lib/wire/index.ts';
+import { type OnNotice, reportNotice } from './notice.ts';
 import type { ClientLogin } from './own-identity/index.ts';
 
 export interface ClientOptions {
@@ -33,7 +35,13 @@ export interface ClientOptions {
    * rights.
    */
   readonly consumer?: string | undefined;
-  /** Reads that may be stale go to a replica of this region, if there is one. */
+  /** How fresh reads must be, also as a text such as "bounded:5000". Default: the operator's setting. */
+  readonly consistency?: Consistency | string | undefined;
+  /** Called for each response that comes from a node in an outage, or has a warning. It must not throw. */
+  readonly onNotice?: OnNotice | undefined;
+  /** Whether the first call also requests the list of nodes, before any has failed. Default: true. */
+  readonly discoversEarly?: boolean | undefined;
+  /** Calls go to a node of this region, if there is one. Default: that of the first address, if it is a replica's. */
   readonly region?: string | undefined;
   /** Returns the `traceparent` of the program's current work, if any. It is called for each call that sets none. */
   readonly traceparent?: (() => string | undefined) | undefined;
@@ -86,6 +94,9 @@ export interface ClientSettings {
   readonly namespace: string | undefined;
   readonly consumer: string | undefined;
   readonly region: string | undefined;
+  readonly consistency: Consistency | undefined;
+  readonly onAnswer: OnNotice | undefined;
+  readonly discoversEarly: boolean;
   readonly traceparent: () => string | undefined;
   readonly timeoutMs: number;
   readonly onWaiting: (because: StrongroomError, elapsedMs: number) => void;
@@ -104,6 +115,7 @@ export function settingsFrom(
   options: ClientOptions,
   token: () => string | undefined = () => options.token,
 ): ClientSettings {
+  const { consistency, onNotice } = options;
   return {
     ca: options.ca,
     serverName: options.serverName,
@@ -112,6 +124,9 @@ export function settingsFrom(
     namespace: options.namespace,
     consumer: options.consumer || undefined,
     region: options.region,
+    consistency: typeof consistency === 'string' ? parseConsistency(consistency) : consistency,
+    onAnswer: onNotice && ((answer) => reportNotice(onNotice, answer)),
+    discoversEarly: options.discoversEarly ?? true,
     traceparent: options.traceparent ?? (() => undefined),
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
     onWaiting: options.onWaiting ?? (() => {}),
@@ -148,6 +163,8 @@ export const clientBounds = {
   /** A node that stays silent for this long after a call was cancelled counts as gone. */
   silenceMs: 3_000,
   connectMs: 3_000,
+  /** How long other nodes have to respond, after one has reported an outage. */
+  probeMs: 1_500,
   backoff: { minMs: 20, maxMs: 500 },
   /** How long a node that failed is tried last. */
   avoidMs: 5_000,

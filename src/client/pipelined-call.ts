@@ -17,6 +17,7 @@ import {
   methods,
 } from '../lib/wire/index.ts';
 import { abortFailure, failureOfCall, lateFailure, notSent, unreachable } from './failures.ts';
+import type { Notice, OnNotice } from './notice.ts';
 import { clientBounds } from './options.ts';
 
 const open = methods['pipeline.open'];
@@ -35,11 +36,11 @@ export interface PipelineProtocol {
     readonly cancel: readonly number[];
   }): Uint8Array;
   /** Decodes a frame of responses. @throws if the bytes are malformed. */
-  decode(bytes: Uint8Array): readonly {
+  decode(bytes: Uint8Array): readonly (Notice & {
     readonly id: number;
     readonly response: Uint8Array;
     readonly error?: ReportedFailure | undefined;
-  }[];
+  })[];
 }
 
 export const protocolOfClients: PipelineProtocol = {
@@ -90,6 +91,7 @@ interface Pending {
   readonly bytes: number;
   readonly resolve: (response: Uint8Array) => void;
   readonly reject: (failure: StrongroomError) => void;
+  readonly onAnswer: OnNotice | undefined;
   timer: Timer | undefined;
   unlisten: () => void;
   /** The call's id on the stream. It is set once the call is sent. */
@@ -170,6 +172,7 @@ export class PipelinedCall {
   /**
    * Sends a call.
    * @param timeoutMs undefined: no timeout, only `signal` ends the call.
+   * @param onAnswer called before the call settles with the node's response or refusal.
    * @returns the encoded response.
    * @throws StrongroomError
    */
@@ -177,6 +180,7 @@ export class PipelinedCall {
     call: PipelineCall,
     timeoutMs: number | undefined,
     signal: Cancellation | undefined,
+    onAnswer?: OnNotice,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw this.#errorForCaller(this.#lost(false), false);
@@ -189,7 +193,7 @@ export class PipelinedCall {
       if (this.#queue.length > 0 && this.#queuedBytes + bytes > waitingBytesMax)
         throw queueFull(this.#queue.length);
       const state = { timer: undefined, unlisten() {}, id: undefined };
-      const pending: Pending = { call, bytes, resolve, reject, ...state };
+      const pending: Pending = { call, bytes, resolve, reject, onAnswer, ...state };
       if (timeoutMs !== undefined) {
         const late = () => this.#giveUp(pending, lateFailure(call.operation));
         pending.timer = this.#clock.after(timeoutMs, late);
@@ -285,11 +289,13 @@ export class PipelinedCall {
       this.close();
       return;
     }
-    for (const { id, error, response } of responses) {
+    for (const answer of responses) {
+      const { id, error, response } = answer;
       const pending = this.#inFlight.get(id);
       if (pending === undefined) continue;
       this.#inFlight.delete(id);
       settle(pending);
+      pending.onAnswer?.(answer);
       if (error === undefined) pending.resolve(response);
       else pending.reject(reportedError(error));
     }

@@ -3,6 +3,7 @@ import { type Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import {
   asBuffer,
   deferred,
+  formatConsistency,
   hasCode,
   StrongroomError,
   sleep,
@@ -10,8 +11,10 @@ import {
 } from '../lib/index.ts';
 import { decodeMessage, encodeMessage, methods } from '../lib/wire/index.ts';
 import type { Calls } from './calls.ts';
-import { abortFailure, failureOfCall, unreachable } from './failures.ts';
+import { abortFailure, failureOfCall, isOutage, unreachable } from './failures.ts';
+import type { OwnLogin } from './login/own-login.ts';
 import { CONSUMER_HEADER, type Node } from './node.ts';
+import type { Notice } from './notice.ts';
 import { type CallOptions, clientBounds } from './options.ts';
 import { requireWholeNumbers } from './whole-numbers.ts';
 
@@ -26,7 +29,7 @@ export interface WatchRequest {
   readonly afterRevision?: number;
 }
 
-export interface WatchBatch {
+export interface WatchBatch extends Omit<Notice, 'warning'> {
   readonly events: readonly {
     readonly kind: string;
     readonly path: string;
@@ -50,11 +53,14 @@ const bytesAsTheyAre = (bytes: Buffer) => bytes;
 /**
  * Yields every change once and in order, over as many connections as it takes. The call's timeout applies only to the
  * first connection. After that, the watch waits for as long as necessary.
+ *
+ * @param login the client's own login, with which the watch outlives its token.
  */
 export async function* watch(
   caller: Calls,
   request: WatchRequest,
   options: CallOptions & WatchOptions,
+  login?: OwnLogin,
 ): AsyncGenerator<WatchBatch> {
   const { clock, random, timeoutMs } = caller.settings;
   const untilMs = clock.monotonicMs() + (options.timeoutMs ?? timeoutMs);
@@ -66,13 +72,20 @@ export async function* watch(
   let failures = 0;
   let isInterrupted = false;
   let hasReceived = false;
+  let mayLogIn = true;
   const isOver = () => options.signal?.aborted === true;
+  /** Nodes in an outage that have refused this watch. Other calls still use them. */
+  const cutOff = new Set<Node>();
   while (!isOver()) {
+    let token: string | undefined;
     try {
-      for await (const batch of watchOnce(caller, { ...request, afterRevision }, options)) {
+      await login?.ready();
+      token = login?.token;
+      for await (const batch of watchOnce(caller, { ...request, afterRevision }, options, cutOff)) {
         if (isInterrupted) options.onResumed?.();
         isInterrupted = false;
         hasReceived = true;
+        mayLogIn = true;
         failures = 0;
         const events = batch.events.filter((event) => !started.has(nameOf(event)));
         if (batch.revision > afterRevision) started.clear();
@@ -84,6 +97,10 @@ export async function* watch(
     } catch (error) {
       if (isOver()) return;
       caller.closing.throwIfAborted();
+      if (mayLogIn && login?.dropIfRefused(token, error) === true) {
+        mayLogIn = false;
+        continue;
+      }
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
       if (!hasReceived && clock.monotonicMs() >= untilMs) throw error;
       if (!isInterrupted) options.onInterrupted?.(error);
@@ -102,18 +119,31 @@ async function* watchOnce(
   caller: Calls,
   request: WatchRequest,
   options: CallOptions,
+  cutOff: Set<Node>,
 ): AsyncGenerator<WatchBatch> {
   const { path, request: requestType, response } = methods['watch.watch'];
-  const { node, channel } = await reachableNode(caller, options, true);
+  const { node, channel } = await reachableNode(caller, options, true, cutOff);
   const message = encodeMessage(requestType, request);
   requireWholeNumbers(requestType, request, message);
   try {
-    for await (const bytes of serverStream(channel, path, message, caller, options))
-      yield decodeMessage(response, bytes);
+    const consistency = options.consistency ?? caller.settings.consistency;
+    for await (const bytes of serverStream(channel, path, message, caller, {
+      ...options,
+      consistency,
+    })) {
+      const batch = decodeMessage(response, bytes);
+      if (options.address === undefined) caller.discovery.refresh(node, options);
+      node.reached(batch.revision);
+      caller.sawChange(batch.events.at(-1)?.revision ?? 0);
+      caller.settings.onAnswer?.(batch);
+      yield batch;
+    }
   } catch (error) {
     const failure = failureFrom(error);
+    if (isOutage(failure)) cutOff.add(node);
     // A cancelled or denied watch is not retried, because it would fail on every node.
-    if (options.signal?.aborted !== true && failure.traits.retry !== 'never') caller.failed(node);
+    else if (options.signal?.aborted !== true && failure.traits.retry !== 'never')
+      caller.failed(node);
     throw failure;
   }
   caller.failed(node);
@@ -293,14 +323,17 @@ async function channelInTime(caller: Calls, options: CallOptions): Promise<Clien
 async function reachableNode(
   caller: Calls,
   options: CallOptions,
-  isStaleFine: boolean,
+  isNear: boolean,
+  lastResort: Set<Node> = new Set(),
 ): Promise<{ readonly node: Node; readonly channel: Client }> {
   if (options.signal?.aborted === true) throw abortFailure(options.signal);
   const { address } = options;
-  const nodes =
-    address === undefined ? caller.nodes.inOrder(isStaleFine) : [caller.nodes.at(address)];
+  const nodes = address === undefined ? caller.nodes.inOrder(isNear) : [caller.nodes.at(address)];
   let last: unknown = unreachable('no node is known', { isSent: false });
-  for (const node of nodes) {
+  for (const node of nodes.toSorted(
+    (a, b) => Number(lastResort.has(a)) - Number(lastResort.has(b)),
+  )) {
+    if (lastResort.has(node)) lastResort.clear();
     try {
       return { node, channel: await node.channel(options.signal) };
     } catch (error) {
@@ -341,5 +374,7 @@ function metadataOf({ settings }: Calls, options: CallOptions): Metadata {
   if (settings.consumer !== undefined) metadata.set(CONSUMER_HEADER, settings.consumer);
   if (options.correlationId !== undefined)
     metadata.set('x-strongroom-correlation-id', options.correlationId);
+  if (options.consistency !== undefined)
+    metadata.set('x-strongroom-consistency', formatConsistency(options.consistency));
   return metadata;
 }

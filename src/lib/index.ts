@@ -44,7 +44,14 @@ export {
   whyLost,
   whyNoResponse,
 } from './connect-failure.ts';
-export type { Consistency, StateAge } from './consistency.ts';
+export {
+  type Consistency,
+  consistencyHeader,
+  consistencyIn,
+  formatConsistency,
+  parseConsistency,
+  type StateAge,
+} from './consistency.ts';
 export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValues } from './der.ts';
@@ -109,7 +116,7 @@ export {
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { RecentCache } from './recent-cache.ts';
-export { keepRenewed, type Life, sleepUntil } from './renewal.ts';
+export { keepRenewed, type Life, missedRenewal, type Renewal, sleepUntil } from './renewal.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { encodingFault, plainLines, savedLines, savedText, typedLine } from './saved-text.ts';

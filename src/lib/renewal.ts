@@ -9,13 +9,20 @@ export interface Life {
   readonly isRenewable: boolean;
 }
 
+/** The new lifetime; undefined if there was no response; `cut-off` if the node cannot reach the leader. */
+export type Renewal = Life | 'cut-off' | undefined;
+
+/** The result of a token's renewal that has failed for a temporary reason. */
+export function missedRenewal({ code }: { readonly code: string }): Renewal {
+  return code === 'replication.unreachable' ? 'cut-off' : undefined;
+}
+
 export interface RenewalPorts {
   /**
    * Renews the token or login once.
-   * @returns the new lifetime; undefined if there was no response.
    * @throws the error with which the renewal was refused.
    */
-  renew(): Promise<Life | undefined>;
+  renew(): Promise<Renewal>;
   /** Resolves at that wall time, or earlier if there is nothing left to renew. */
   wait(untilMs: number): Promise<void>;
   isOver(): boolean;
@@ -51,6 +58,11 @@ export async function keepRenewed(first: Life, ports: RenewalPorts): Promise<voi
     if (ports.isOver() || !isRenewable || clock.wallMs() >= endsAtMs) return;
     const renewed = await ports.renew();
     if (renewed === undefined) continue;
+    if (renewed === 'cut-off') {
+      // The node may still accept a login, which has to happen before the token expires.
+      if (endsAtMs - clock.wallMs() < Math.max(ttlMs / 4, 5 * PAUSE_MS_MIN)) return;
+      continue;
+    }
     isRenewable = renewed.isRenewable && renewed.ttlMs >= ttlMs * SHORTENED;
     isLast = !isRenewable;
     ttlMs = renewed.ttlMs;

@@ -34,6 +34,9 @@ export class FakeVault implements Vault {
   }
 
   async handle(request: VaultRequest): Promise<VaultResponse> {
+    // Clients send this by themselves. Without a handler, the fake responds like an earlier release.
+    if (request.operation === 'cluster.discover' && !this.handlers.has(request.operation))
+      throw new StrongroomError('request.unknown-operation', 'Unknown operation');
     this.requests.push(request);
     const handler = this.handlers.get(request.operation);
     if (handler === undefined) throw new Error(`No fake of ${request.operation}`);

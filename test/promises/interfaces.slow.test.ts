@@ -30,7 +30,11 @@ describe.each(releases)('what programs for release %s use', (release) => {
     const found = (stdout.match(/.+/g) ?? []).map(
       (line) => (JSON.parse(line) as { readonly message: string }).message,
     );
-    expect(withoutExceptions(release, found)).toEqual([]);
+    // Without this option, Go's generator needed flags with import paths. Those still override it.
+    const changes = found.filter(
+      (line) => !line.startsWith('File option "go_package" changed from "" '),
+    );
+    expect(withoutExceptions(release, changes)).toEqual([]);
   });
 
   test('commands, flags, variables, configuration, error codes, metrics and the client are all there', () => {

@@ -142,6 +142,8 @@ export class LocalCluster implements AsyncDisposable {
       ca: await readFile(this.caFile, 'utf8'),
       token: options.token ?? this.rootToken,
       region: options.region,
+      // Callers choose the nodes, and count their requests.
+      discoversEarly: false,
     });
     this.#clients.push(client);
     return client;

@@ -9,6 +9,8 @@ vault:
   address: strongroom.strongroom.svc:8200
   # PEM of the cluster's CA (ca.pem of any node).
   ca: ""
+  # How fresh reads must be: linearizable, bounded:MS or eventual. Empty: the setting of the vault.
+  consistency: ""
 
 # Syncs Kubernetes Secrets from the vault (kind: SyncedSecret).
 controller:

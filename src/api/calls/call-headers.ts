@@ -1,10 +1,16 @@
 import { isUtf8 } from 'node:buffer';
 import type { OutgoingHttpHeaders } from 'node:http2';
-import { faultOfConsumer, fromHex, hex, type Random, StrongroomError } from '../../lib/index.ts';
+import {
+  faultOfConsumer,
+  fromHex,
+  hex,
+  parseConsistency,
+  type Random,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Consistency, VaultRequest } from '../../vault/index.ts';
 import type { ClientAddresses } from '../port/client-addresses.ts';
 import type { ApiBounds } from './bounds.ts';
-import { parseConsistency } from './consistency.ts';
 
 /** The metadata of a call. */
 export interface CallHeaders {
@@ -31,6 +37,8 @@ export interface CallHeaders {
 
 /** The largest request age that the protocol between nodes can carry. Such a request is far too old anyway. */
 const AGE_MS_MAX = 2 ** 32 - 1;
+/** The age of a retry that a gRPC library makes by itself: at most the timeout in the published service config. */
+const LIBRARY_RETRY_MS = 30_000;
 const REQUEST_ID_BYTES_MIN = 16;
 const REQUEST_ID_BYTES_MAX = 64;
 const NOT_ASCII = /\P{ASCII}/u;
@@ -61,7 +69,7 @@ export function callHeadersFrom(
     namespace: checkNamespace(only(headers, 'x-strongroom-namespace') ?? '', bounds),
     consistency: consistency === undefined ? undefined : parseConsistency(consistency),
     requestId: requestId === undefined ? undefined : checkRequestId(bytesOfHex(requestId)),
-    requestAgeMs: ageFrom(only(headers, 'x-strongroom-request-age-ms')),
+    requestAgeMs: ageFrom(headers),
     wrapMs: wrapMsFrom(only(headers, 'x-strongroom-wrap-ttl-ms')),
     correlationId: checkCorrelationId(correlationId ?? '', bounds, random),
     traceparent: textOf(headers['traceparent']),
@@ -87,8 +95,10 @@ function joined(value: OutgoingHttpHeaders[string]): string | undefined {
   return Array.isArray(value) ? value.join() : value?.toString();
 }
 
-function ageFrom(text: string | undefined): number {
-  if (text === undefined) return 0;
+function ageFrom(headers: OutgoingHttpHeaders): number {
+  const text = only(headers, 'x-strongroom-request-age-ms');
+  if (text === undefined)
+    return headers['grpc-previous-rpc-attempts'] === undefined ? 0 : LIBRARY_RETRY_MS;
   if (/^\d{1,15}$/.test(text)) return Math.min(Number(text), AGE_MS_MAX);
   throw invalid('request age', 'is not a whole number of milliseconds');
 }

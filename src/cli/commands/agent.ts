@@ -55,7 +55,9 @@ export const agentCommand: CommandTable = {
       const configs = options.list('config');
       if (configs.length === 0)
         throw usageError('A configuration is required, such as --config=agent.hcl');
-      return await runAgentCommand({ io, options }, configs);
+      return await runAgentCommand({ io, options }, configs, {
+        consistency: options.text('consistency'),
+      });
     },
     vault: agentForm('Agent'),
   },
@@ -77,7 +79,7 @@ function agentForm(name: 'Agent' | 'Proxy') {
       const configs = options.has('config') ? options.list('config') : fromVariable?.split(',');
       if (configs === undefined)
         throw usageError('Must specify exactly at least one config path using -config');
-      return await runAgentCommand({ io, options }, configs, greetingOf(name));
+      return await runAgentCommand({ io, options }, configs, { greeting: greetingOf(name) });
     },
   });
 }

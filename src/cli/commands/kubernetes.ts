@@ -79,7 +79,7 @@ async function csiProvider(cli: Cli): Promise<void> {
 async function injector(cli: Cli): Promise<void> {
   const { ownCluster, runInjector } = await loadKubernetes();
   using cluster = await ownCluster(cli.io.env);
-  const { addresses, ca } = vaultOf(cli);
+  const { addresses, ca, consistency } = vaultOf(cli);
   const [, host = '', port = ''] = /^(.*):(\d+)$/.exec(cli.options.text('listen') ?? '') ?? [];
   await runInjector(
     {
@@ -88,6 +88,7 @@ async function injector(cli: Cli): Promise<void> {
       settings: {
         image: cli.options.text('image') ?? '',
         addresses,
+        consistency,
         ca: typeof ca === 'string' ? ca : undefined,
       },
       service: { namespace: cluster.namespace, name: cli.options.text('service') ?? '' },
@@ -121,5 +122,5 @@ async function monitoredPortsOf(cli: Cli) {
 /** The address and CA of the vault, from the same settings as for all commands. */
 function vaultOf({ io, options }: Cli): VaultHttpOptions {
   const target = resolveTarget(io, options);
-  return { addresses: httpAddresses(target), ca: target.caPem };
+  return { addresses: httpAddresses(target), ca: target.caPem, consistency: target.consistency };
 }

@@ -10,6 +10,8 @@ export const programRow: StrongroomRow = {
     '--ca-cert <file>': "the cluster's CA (STRONGROOM_CACERT)",
     '--namespace <path>': 'the namespace to work in (STRONGROOM_NAMESPACE)',
     '--region <region>': 'prefer nodes of this region (STRONGROOM_REGION)',
+    '--consistency <level>':
+      'linearizable, bounded:MS, revision:N or eventual (STRONGROOM_CONSISTENCY)',
     '--timeout <duration>': 'timeout of each request (STRONGROOM_TIMEOUT; 30s)',
     '--insecure-plaintext': 'disable TLS; for development only',
     '--reason <text>': 'request approval for a write, if a policy requires it',

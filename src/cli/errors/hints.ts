@@ -86,6 +86,9 @@ export function hintFor(error: StrongroomError): string | undefined {
     'sandbox.unavailable',
   ].includes(error.code);
   if (isSelfExplaining && typeof nextStep === 'string') return nextStep;
+  if (error.details['isRead'] === true) return 'retry, or allow more time with --timeout';
+  if (because === 'outage')
+    return 'retry when the region is connected again, or choose a node of another with --address';
   const own = hints[error.code];
   if (own !== undefined) return withTypedPath(own, error);
   switch (error.traits.retry) {

@@ -11,6 +11,7 @@ export function clientOf(
   const tokenFile = rootTokenFile(data);
   return connect({
     addresses: nodes.map((node) => node.apiAddress),
+    discoversEarly: false,
     ...(insecurePlaintext ? { insecurePlaintext } : { ca: readFileSync(caFileOf(data), 'utf8') }),
     ...(existsSync(tokenFile) ? { token: readFileSync(tokenFile, 'utf8').trim() } : {}),
   });

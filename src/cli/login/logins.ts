@@ -102,8 +102,10 @@ async function loginByTable(
   const from = fields[secret ?? ''] ?? (secretFile === undefined ? undefined : `@${secretFile}`);
   const ofJob =
     secret === 'jwt' && from === undefined ? await identityOfJob(io, audience) : undefined;
+  const roleId = typed['role_id'] ?? '';
   const body = {
     ...fields,
+    ...(/^(?:@|env:)/.test(roleId) ? { role_id: await readSecretText(io, roleId, 'role id') } : {}),
     ...(secret === undefined
       ? {}
       : { [secret]: ofJob ?? (await readSecretText(io, from, secret.replace('_', ' '))) }),

@@ -26,13 +26,20 @@ export function ownLogin(
     // The login never prompts, because the terminal belongs to the program.
     const silent = { ...io, askHidden: async () => undefined };
     const { token, answer } = await loginWith(silent, { ...target, token: undefined }, login);
-    const { lease_duration: seconds, renewable } = answer;
-    return { token, ttlMs: Number(seconds ?? 0) * 1_000, isRenewable: renewable === true };
+    const { lease_duration: seconds, renewable, token_type: type } = answer;
+    return {
+      token,
+      ttlMs: Number(seconds ?? 0) * 1_000,
+      isRenewable: renewable === true,
+      isBatch: type === 'batch',
+    };
   };
 }
 
 function hasProof(io: CliIo, { method, args }: LoginSettings): boolean {
+  // A role id proves nothing, and may be part of the project.
   const proof = args
+    .filter((argument) => !argument.startsWith('role_id='))
     .map((argument) => /=(@|env:)(.+)$/s.exec(argument))
     .find((found) => found !== null);
   const [, kind, name = ''] = proof ?? [];

@@ -37,6 +37,7 @@ export function programPlan(
   const [command = '', ...args] = commandOf(words, file);
   const loginFlags = options.list('login');
   const env = { ...io.env, ...connectionOf(io, options, file) };
+  env['STRONGROOM_CONSISTENCY'] = options.text('consistency') ?? env['STRONGROOM_CONSISTENCY'];
   return {
     command,
     args,
@@ -44,9 +45,12 @@ export function programPlan(
     login: loginFlags.length > 0 ? loginOf(loginFlags) : file?.login,
     isLoginExplicit: loginFlags.length > 0,
     connection: Object.fromEntries(
-      ['STRONGROOM_ADDR', 'STRONGROOM_CACERT', 'STRONGROOM_NAMESPACE'].flatMap((name) =>
-        env[name] ? [[name, env[name]]] : [],
-      ),
+      [
+        'STRONGROOM_ADDR',
+        'STRONGROOM_CACERT',
+        'STRONGROOM_NAMESPACE',
+        'STRONGROOM_CONSISTENCY',
+      ].flatMap((name) => (env[name] ? [[name, env[name]]] : [])),
     ),
   };
 }

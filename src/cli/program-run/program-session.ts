@@ -3,6 +3,8 @@ import {
   type Clock,
   keepRenewed,
   type Life,
+  missedRenewal,
+  type Renewal,
   StrongroomError,
   SystemRandom,
   sleep,
@@ -19,6 +21,8 @@ type CallAs = CallOptions & { readonly token?: string };
 /** A token that was issued for one program, and is revoked after it. A `ttlMs` of 0 means that it does not expire. */
 export interface OwnLogin extends Life {
   readonly token: string;
+  /** A batch token cannot be revoked. */
+  readonly isBatch?: boolean;
 }
 
 const REVOKE_MS = 2_000;
@@ -87,7 +91,10 @@ export class ProgramSession implements AsyncDisposable {
       call: (operation, request, { signal, timeoutMs, consistency } = {}) =>
         this.call(operation, request, { signal, timeoutMs, consistency }),
     };
-    return new SecretCopies(source, { token: () => this.token });
+    return new SecretCopies(source, {
+      token: () => this.token,
+      consistency: this.#target.consistency,
+    });
   }
 
   #changeSource(): ConstructorParameters<typeof SecretChanges>[0] {
@@ -119,15 +126,18 @@ export class ProgramSession implements AsyncDisposable {
     const { signal } = this.#closing;
     const logIn = this.#logIn;
     if (logIn === undefined) return;
+    let expiring: OwnLogin | undefined;
     while (!signal.aborted) {
       try {
         const first = await this.#loggedIn(logIn);
         // A token that does not expire needs no renewal.
         if (first.ttlMs === 0) return;
-        await this.#renewWhileItLasts(first);
+        // After a failed login, the next attempt must not wait for another lifetime.
+        if (first !== expiring) await this.#renewWhileItLasts(first);
+        expiring = first;
         if (signal.aborted) return;
         this.#login = await logIn();
-        await (onMoved?.() ?? this.#revoke(first.token));
+        await (onMoved?.() ?? this.#revoke(first));
       } catch (error) {
         if (signal.aborted) return;
         onTrouble(error);
@@ -140,7 +150,7 @@ export class ProgramSession implements AsyncDisposable {
   async logOut(): Promise<void> {
     const login = this.#login;
     this.#login = undefined;
-    if (login !== undefined) await this.#revoke(login.token);
+    if (login !== undefined) await this.#revoke(login);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -176,18 +186,19 @@ export class ProgramSession implements AsyncDisposable {
     }
   }
 
-  async #renew({ token }: OwnLogin): Promise<Life | undefined> {
+  async #renew({ token }: OwnLogin): Promise<Renewal> {
     try {
       const callOptions: CallAs = { token, signal: this.#closing.signal };
       const { ttlMs, renewable } = await this.#client.call('token.renewSelf', {}, callOptions);
       return { ttlMs, isRenewable: renewable };
     } catch (error) {
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
-      return undefined;
+      return missedRenewal(error);
     }
   }
 
-  async #revoke(token: string): Promise<void> {
+  async #revoke({ token, isBatch }: OwnLogin): Promise<void> {
+    if (isBatch === true) return;
     const callOptions: CallAs = { token, timeoutMs: REVOKE_MS };
     // A failed revocation is ignored, because the token expires by itself.
     await this.#client.call('token.revokeSelf', {}, callOptions).catch(() => undefined);

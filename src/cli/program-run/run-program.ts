@@ -88,12 +88,12 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   const changed = new Set<string>();
   const isWatching = options.flag('watch');
   using _following = isWatching
-    ? follow(io, { session, logins }, plan, { known, values, copies }, (next, names) => {
+    ? follow(io, { session, logins }, plan, { known, values, copies }, (next, names, isUrgent) => {
         hideInLog(io, next);
         for (const value of Object.values(next)) seen.add(value);
         const isFirst = changed.size === 0;
         for (const name of names) changed.add(name);
-        const restart = program.restart(environment(next));
+        const restart = program.restart(environment(next), { isUrgent });
         restart.then(
           (isRunning) => {
             if (isFirst && isRunning)
@@ -249,11 +249,16 @@ function follow(
     readonly values: Values;
     readonly copies: SealedCache | undefined;
   },
-  onChange: (values: Values, names: readonly string[]) => void,
+  onChange: (values: Values, names: readonly string[], isUrgent: boolean) => void,
 ): Disposable {
+  // The previous password of a replaced login may already be invalid.
+  let isLoginReplaced = false;
   const watch = new ValueWatch({
     known: start.values,
-    onChange,
+    onChange(values, names) {
+      onChange(values, names, isLoginReplaced);
+      isLoginReplaced = false;
+    },
     onTrouble: troubleOf(io),
     async read() {
       const read = await readSecrets(sourceOf(sources), locationsOf(plan.wanted));
@@ -266,7 +271,10 @@ function follow(
   const changes = sources.session.changes((error, mount) =>
     notify(io, `Cannot watch ${mount} for changes, polling every minute instead: ${error.message}`),
   );
-  sources.logins.onReplaced(() => watch.refresh());
+  sources.logins.onReplaced(() => {
+    isLoginReplaced = true;
+    watch.refresh();
+  });
   for (const { place, revision, isLogin } of start.known.values())
     if (isLogin !== true)
       changes.follow(place.mount, place.path, () => watch.refresh(), {

@@ -1,7 +1,14 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { errorsIn, VaultHttp, type VaultResponse } from '../../client/vault-http/index.ts';
+import type { Notice } from '../../client/index.ts';
+import {
+  errorsIn,
+  noticeIn,
+  VaultHttp,
+  type VaultResponse,
+} from '../../client/vault-http/index.ts';
 import { hasCode, reportedError, StrongroomError } from '../../lib/index.ts';
 import type { PathRequest, Target } from '../io.ts';
+import { notInBody } from '../output/notices.ts';
 
 /** The hint for the most common mistake in paths: leaving out "data/" or "metadata/" for a KV secret. */
 const VERSIONED =
@@ -17,11 +24,12 @@ export async function requestPath(
   target: Target,
   request: PathRequest,
   signal: AbortSignal,
+  onNotice?: (notice: Notice) => void,
 ): Promise<string> {
   let failure: StrongroomError | undefined;
   for (const address of target.addresses) {
     try {
-      return await requestFrom(address, target, request, signal);
+      return await requestFrom(address, target, request, signal, onNotice);
     } catch (error) {
       if (!(error instanceof StrongroomError) || !mayTryAnother(error, request)) throw error;
       failure = error;
@@ -42,6 +50,7 @@ async function requestFrom(
   target: Target,
   { body, reason, wrapTtlMs, ...request }: PathRequest,
   signal: AbortSignal,
+  onNotice: ((notice: Notice) => void) | undefined,
 ): Promise<string> {
   using node = new VaultHttp({
     addresses: [`${target.insecurePlaintext ? 'http' : 'https'}://${address}`],
@@ -50,6 +59,7 @@ async function requestFrom(
     token: target.token,
     namespace: target.namespace,
     consumer: target.consumer,
+    consistency: target.consistency,
     timeoutMs: target.deadlineMs,
   });
   const response = await node.send({
@@ -62,7 +72,10 @@ async function requestFrom(
     signal,
   });
   if (response.status >= 300) throw refusal(response, request.path);
-  return response.bytes.toString('utf8') || warningIn(response.headers);
+  const text = response.bytes.toString('utf8');
+  const { warning, ...age } = noticeIn(response.headers);
+  onNotice?.(text === '' ? age : { ...age, warning: notInBody(warning, response.body) });
+  return text || warningIn(response.headers);
 }
 
 /** Returns the warning header of a response without a body, as the JSON that other warnings come in. */

@@ -1,6 +1,12 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '../../lib/index.ts';
+import {
+  type Consistency,
+  consistencyIn,
+  errorMessage,
+  parseConsistency,
+  shellWord,
+} from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import type { Options } from '../input/options.ts';
@@ -47,12 +53,22 @@ export function resolveTarget(io: CliIo, options: Options): Target {
       '',
     ),
     region: options.text('region') ?? environment('REGION'),
+    consistency: chosenConsistency(io, options.text('consistency')),
     consumer: environment('CONSUMER'),
     deadlineMs: Math.min(
       parseDuration(options.text('timeout') ?? environment('TIMEOUT') ?? DEFAULT_TIMEOUT),
       TIMEOUT_MS_MAX,
     ),
   };
+}
+
+/** The consistency of the flag, or else of the variable. @throws StrongroomError `cli.usage` */
+export function chosenConsistency({ env }: CliIo, flag?: string): Consistency | undefined {
+  try {
+    return flag === undefined ? consistencyIn(env) : parseConsistency(flag, '--consistency');
+  } catch (error) {
+    throw usageError(errorMessage(error));
+  }
 }
 
 /** Returns the target's addresses as URLs, for the HTTP API. */

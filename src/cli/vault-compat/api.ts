@@ -2,8 +2,10 @@ import { readdirSync } from 'node:fs';
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request as secureRequest } from 'node:https';
 import { join } from 'node:path';
+import { noticeIn } from '../../client/vault-http/index.ts';
 import {
   connectFailureIn,
+  consistencyHeader,
   type Payload,
   parseExactly,
   responseText,
@@ -17,8 +19,8 @@ import { parseDuration } from '../input/durations.ts';
 import { Options } from '../input/options.ts';
 import { readLines } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
-import { safeForTerminal } from '../output/table.ts';
-import { httpAddresses, resolveTarget } from '../requests/target.ts';
+import { noticePrinter } from '../output/notices.ts';
+import { chosenConsistency, httpAddresses, resolveTarget } from '../requests/target.ts';
 import { CommandFailure, Refused, required, Wrapped } from './failures.ts';
 import type { Connection } from './flags.ts';
 import { vaultToken } from './token-file.ts';
@@ -53,6 +55,7 @@ export class Api {
   /** Further nodes, which are tried in turn while `address` is down. */
   readonly #otherNodes: URL[];
   readonly #io: CliIo;
+  readonly #printNotice = noticePrinter((text) => this.#io.err(text));
   readonly #options: RequestOptions;
   readonly #headers: Readonly<Record<string, string | string[]>>;
   readonly #printRequest: RequestPrinter | undefined;
@@ -261,10 +264,11 @@ export class Api {
       const request = send(url, { ...this.#options, method, signal, headers }, resolve);
       write(request.on('error', (error) => reject(explained(error, url))));
     });
-    const { location, 'x-strongroom-warning': warning } = response.headers;
-    // A response with a body has its warnings there, too.
-    if (typeof warning === 'string' && response.statusCode === 204)
-      this.#io.err(`Warning: ${safeForTerminal(decodeURIComponent(warning))}\n`);
+    const { location } = response.headers;
+    const { warning, ...age } = noticeIn(response.headers);
+    // A response with a body has its warnings there, too, except those about regions.
+    const shown = response.statusCode === 204 ? warning : /Regions? ".*/s.exec(warning ?? '')?.[0];
+    this.#printNotice({ ...age, warning: shown });
     const { statusCode: status = 0 } = response;
     if (status < 300 || status >= 400 || location === undefined) return { response, url };
     response.resume();
@@ -323,6 +327,7 @@ function headersOf(
   const codes = options.list('mfa');
   if (codes.length === 0 && io.env['VAULT_MFA']) codes.push(io.env['VAULT_MFA']);
   return {
+    ...consistencyHeader(chosenConsistency(io)),
     ...Object.fromEntries(own),
     'x-vault-request': 'true',
     ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),

@@ -6,6 +6,7 @@ import {
   spreadBackoffMs,
   type Timer,
 } from '../../lib/index.ts';
+import { outageAgeMs } from '../notice.ts';
 import type { WatchBatch } from '../streams.ts';
 import type { Follower } from './follower.ts';
 import type { ChangeSettings, ChangeSource } from './secret-change.ts';
@@ -189,7 +190,8 @@ export class MountWatch {
    * Passes a batch of changes to the subscribers.
    * @returns false if the message does not prove that the copies are current.
    */
-  #onBatch({ events, revision: upTo }: WatchBatch): boolean {
+  #onBatch(batch: WatchBatch): boolean {
+    const { events, revision: upTo } = batch;
     for (const { kind, path, version, revision } of events) {
       const change = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
       for (const follower of this.#followers.get(path) ?? []) {
@@ -204,7 +206,7 @@ export class MountWatch {
     const nowMs = this.#settings.clock.wallMs();
     if (nowMs - this.#lastAtMs > SILENCE_MS) return false;
     this.#lastAtMs = nowMs;
-    this.#confirmedAtMs = nowMs;
+    this.#confirmedAtMs = nowMs - outageAgeMs(batch);
     return true;
   }
 

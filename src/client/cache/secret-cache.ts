@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import {
   type Clock,
   type Consistency,
+  hasCode,
   type Random,
   RequestPace,
   StrongroomError,
@@ -9,6 +10,7 @@ import {
   systemClock,
 } from '../../lib/index.ts';
 import type { CallOperation, UntypedCall } from '../../lib/wire/index.ts';
+import { isOutage } from '../failures.ts';
 import type { CallOptions } from '../options.ts';
 import { DeliveryReports } from './delivery-reports.ts';
 import { type CopyParts, LiveSecret } from './live-secret.ts';
@@ -30,6 +32,8 @@ export interface SecretCopiesOptions extends SecretChangesOptions {
   /** The mount of all paths, unless a call names another. Default: `secret`. */
   readonly mount?: string | undefined;
   readonly namespace?: string | undefined;
+  /** How fresh reads must be. Default: that of the client, or else 5 seconds, and the operator's limit in an outage. */
+  readonly consistency?: Consistency | undefined;
   /** The most secrets that are cached. The least recently used ones are removed first. Default: 1,000. */
   readonly secretsMax?: number | undefined;
   /** The most memory for all cached secrets. Default: 64 MiB. */
@@ -248,14 +252,26 @@ export class SecretCopies implements AsyncDisposable {
     const { signal } = this.#closing;
     await this.#pace.turn(signal);
     const requestedAtMs = this.#clock.wallMs();
-    const response = await this.#client.call('kv.get', secret, {
-      namespace: this.#options.namespace,
-      token: this.#options.token?.(),
-      consistency: revision > 0 ? { kind: 'at-least', revision } : FIRST,
-      signal,
-      isPressing: true,
-      ...(isHurried ? { timeoutMs: HURRIED_MS } : {}),
-    });
+    const read = (consistency: Consistency | undefined) =>
+      this.#client.call('kv.get', secret, {
+        namespace: this.#options.namespace,
+        token: this.#options.token?.(),
+        consistency,
+        signal,
+        isPressing: true,
+        ...(isHurried ? { timeoutMs: HURRIED_MS } : {}),
+      });
+    const { consistency: chosen } = this.#options;
+    const atLeast = { kind: 'at-least', revision } as const;
+    let response = await read(chosen ?? (revision > 0 ? atLeast : FIRST)).catch(
+      (error: unknown) => {
+        const isTooOld = isOutage(error) || hasCode(error, 'replication.stale');
+        if (chosen !== undefined || revision > 0 || !isTooOld) throw error;
+        // The operator may allow older state in an outage.
+        return read(undefined);
+      },
+    );
+    if (chosen !== undefined && response.revision < revision) response = await read(atLeast);
     return readSecretCopy(response, secret, requestedAtMs);
   }
 

@@ -4,8 +4,10 @@ import {
   hasCode,
   keepRenewed,
   type Life,
+  missedRenewal,
   type Payload,
   type Random,
+  type Renewal,
   StrongroomError,
   sleepUntil,
 } from '../../lib/index.ts';
@@ -24,7 +26,11 @@ interface Session {
   readonly token: string;
   /** When the token expires. It is wall time, because a serverless function may be frozen in between. */
   endsAtMs: number;
+  /** When to try a new login, while the token is still valid. */
+  replaceAtMs?: number;
 }
+
+const LOGIN_AGAIN_MS = 5_000;
 
 /** The token of a client, which logs in before its first call and again before the token ends. */
 export class OwnLogin {
@@ -45,24 +51,42 @@ export class OwnLogin {
 
   /** Logs in if there is no valid token. Concurrent callers share one login. @throws StrongroomError */
   async ready(): Promise<void> {
-    if (this.#session !== undefined && this.#parts.clock.wallMs() < this.#session.endsAtMs) return;
+    const { clock } = this.#parts;
+    const session = this.#session;
+    if (
+      session !== undefined &&
+      clock.wallMs() < Math.min(session.endsAtMs, session.replaceAtMs ?? Infinity)
+    )
+      return;
     this.#underWay ??= this.#logIn().finally(() => {
       this.#underWay = undefined;
     });
-    await this.#underWay;
+    try {
+      await this.#underWay;
+    } catch (error) {
+      // A node in an outage may refuse the login, and still accept the token.
+      if (session === undefined || clock.wallMs() >= session.endsAtMs) throw error;
+      session.replaceAtMs = clock.wallMs() + LOGIN_AGAIN_MS;
+    }
+  }
+
+  /** @returns whether the error says that the token is invalid. The next call then logs in. */
+  dropIfRefused(token: string | undefined, error: unknown): boolean {
+    if (!hasCode(error, 'auth.permission-denied') || error.details['because'] !== 'bad-token')
+      return false;
+    if (this.#session !== undefined && this.token === token) this.#session.endsAtMs = 0;
+    // A request id counts only with its token, so with a new one the write could be applied twice.
+    return error.details['mayBeApplied'] !== true;
   }
 
   /** Makes a call with a valid token. If somebody has revoked it, the client logs in once more. */
   async with<T>(call: () => Promise<T>): Promise<T> {
     await this.ready();
-    const used = this.#session;
+    const used = this.token;
     try {
       return await call();
     } catch (error) {
-      const isRefused =
-        hasCode(error, 'auth.permission-denied') && error.details['because'] === 'bad-token';
-      if (!isRefused) throw error;
-      if (used !== undefined) used.endsAtMs = 0;
+      if (!this.dropIfRefused(used, error)) throw error;
       await this.ready();
       return await call();
     }
@@ -105,10 +129,10 @@ export class OwnLogin {
       // The renewal was refused, so the next call logs in again.
       if (!(error instanceof StrongroomError)) throw error;
     }
-    session.endsAtMs = 0;
+    session.replaceAtMs = 0;
   }
 
-  async #renew(session: Session): Promise<Life | undefined> {
+  async #renew(session: Session): Promise<Renewal> {
     try {
       const { ttlMs, renewable } = await this.#parts.call(
         'token.renewSelf',
@@ -121,7 +145,7 @@ export class OwnLogin {
       return { ttlMs: Number(ttlMs), isRenewable: renewable === true };
     } catch (error) {
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
-      return undefined;
+      return missedRenewal(error);
     }
   }
 }
@@ -130,6 +154,8 @@ export class OwnLogin {
 async function loginRequest(login: ClientLogin): Promise<Payload> {
   const fields = await ownIdentity(login);
   const mount = login.path ?? login.method;
+  if (login.method === 'approle')
+    return { mount, roleId: fields['role_id'], secretId: fields['secret_id'] };
   if (login.method !== 'aws') return { mount, ...fields };
   const bytesOf = (name: string) => Buffer.from(fields[name] ?? '', 'base64');
   return {

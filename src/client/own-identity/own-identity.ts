@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { POD_ACCOUNT, StrongroomError, savedLines } from '../../lib/index.ts';
+import { invalidRequest, POD_ACCOUNT, StrongroomError, savedLines } from '../../lib/index.ts';
 import type { ClientLogin } from './program-login.ts';
 
 /**
@@ -9,6 +9,11 @@ import type { ClientLogin } from './program-login.ts';
  * @throws StrongroomError
  */
 export async function ownIdentity(login: ClientLogin): Promise<Readonly<Record<string, string>>> {
+  if (login.method === 'approle') {
+    const { roleId, secretId = '', secretIdFile: file } = login;
+    if (!roleId) throw invalidRequest('A login by AppRole needs "roleId"');
+    return { role_id: roleId, secret_id: file === undefined ? secretId : await credentialIn(file) };
+  }
   const options = { nowMs: Date.now(), environment: process.env };
   const { role = '' } = login;
   switch (login.method) {
@@ -26,11 +31,13 @@ export async function ownIdentity(login: ClientLogin): Promise<Readonly<Record<s
       return { role, jwt: await googleIdentity(login, options) };
     }
     case 'kubernetes':
-      return { role, jwt: await podToken(login.tokenFile) };
+      return { role, jwt: await credentialIn(login.tokenFile ?? `${POD_ACCOUNT}/token`) };
+    default:
+      throw invalidRequest('Unknown login method: use approle, aws, azure, gcp or kubernetes');
   }
 }
 
-async function podToken(path = `${POD_ACCOUNT}/token`): Promise<string> {
+async function credentialIn(path: string): Promise<string> {
   try {
     return savedLines(await readFile(path)).trim();
   } catch (cause) {

@@ -7,8 +7,15 @@ interface Common {
   readonly path?: string | undefined;
 }
 
-/** An identity that a program has where it runs, so it needs no stored secret. */
+/** How a program logs in: by AppRole, or with the identity that it has where it runs. */
 export type ClientLogin =
+  | (Common & {
+      readonly method: 'approle';
+      readonly roleId: string;
+      readonly secretId?: string | undefined;
+      /** A file with the secret id, instead of `secretId`. It is read for each login, so it can be replaced. */
+      readonly secretIdFile?: string | undefined;
+    })
   | (Common & {
       readonly method: 'aws';
       /** The vault's role. Default: the one with the name of the role in AWS. */

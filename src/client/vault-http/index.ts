@@ -1,3 +1,4 @@
+export { noticeIn, outageAgeMs } from '../notice.ts';
 export { errorsIn, isRefusal, requireResponse } from './require-response.ts';
 export {
   VaultHttp,

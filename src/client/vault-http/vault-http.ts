@@ -10,7 +10,9 @@ import type { ConnectionOptions } from 'node:tls';
 import {
   type Backoff,
   type Clock,
+  type Consistency,
   connectFailureIn,
+  consistencyHeader,
   hasCode,
   invalidRequest,
   parseExactly,
@@ -23,6 +25,7 @@ import {
   waitingClock,
   whyLost,
 } from '../../lib/index.ts';
+import { noticeIn, type OnNotice, reportNotice } from '../notice.ts';
 
 export interface VaultHttpOptions {
   /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
@@ -39,6 +42,10 @@ export interface VaultHttpOptions {
   readonly namespace?: string | undefined;
   /** The name of this program, under which the vault records the versions of secrets that it has read. */
   readonly consumer?: string | undefined;
+  /** How fresh reads must be. Default: the operator's setting. */
+  readonly consistency?: Consistency | undefined;
+  /** Called for each response that comes from a node in an outage, or has a warning. */
+  readonly onNotice?: OnNotice | undefined;
   /** Timeout of one attempt. */
   readonly timeoutMs?: number | undefined;
   /** How often to retry if a server is temporarily unable to answer. */
@@ -78,6 +85,7 @@ export interface VaultResponse {
 
 const TIMEOUT_MS = 60_000;
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
+const FRESHNESS_HEADERS = ['x-vault-index', 'x-vault-forward'];
 const SOCKETS_MAX = 16;
 const PAUSE: Backoff = { minMs: 1_000, maxMs: 15_000 };
 
@@ -122,6 +130,7 @@ export class VaultHttp implements Disposable {
       const isLast = failures > retriesMax;
       try {
         const response = await this.#sendToAny(request);
+        reportNotice(this.#options.onNotice, noticeIn(response.headers));
         if (isLast || !isTemporary(response.status)) return response;
       } catch (error) {
         request.signal?.throwIfAborted();
@@ -218,8 +227,13 @@ export class VaultHttp implements Disposable {
     const namespace = request.namespace ?? this.#options.namespace ?? '';
     const consumer = request.consumer ?? this.#options.consumer ?? '';
     const type = request.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    // A program behind a proxy may request its own freshness, also in Vault's way.
+    const hasOwn =
+      this.#options.consistency?.kind !== 'linearizable' &&
+      FRESHNESS_HEADERS.some((name) => request.headers?.[name] !== undefined);
     return {
       'x-vault-request': 'true',
+      ...(hasOwn ? {} : consistencyHeader(this.#options.consistency)),
       ...(token === '' ? {} : { 'x-vault-token': token }),
       ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
       ...(consumer === '' ? {} : { 'x-strongroom-consumer': consumer }),

@@ -18,6 +18,7 @@ import { CachedReads } from './cache/cached-reads.ts';
 import { openAgentCache } from './cache/open-agent-cache.ts';
 import { FollowedChanges } from './changes/followed-changes.ts';
 import type { AgentConfig } from './config/agent-config.ts';
+import { logNotices } from './log-notices.ts';
 import { startListeners } from './proxy/start-listeners.ts';
 import { ReadGate } from './reads/read-gate.ts';
 import { SharedReads } from './reads/shared-reads.ts';
@@ -64,7 +65,7 @@ export async function runAgent(config: AgentConfig, ports: AgentPorts): Promise<
   // Each template and each request adds a listener.
   setMaxListeners(0, signal);
   const { clock = waitingClock } = ports;
-  using http = new VaultHttp({ ...config.connection, clock });
+  using http = new VaultHttp({ ...config.connection, clock, onNotice: logNotices(log, clock) });
   using stale = new StaleMonitor({ clock, log });
   const shared = { ...ports, signal, http, clock, stale, random: new SystemRandom() };
   try {

@@ -5,3 +5,4 @@ export type { AgentConfig } from './config/agent-config.ts';
 export type { ConfigFault } from './config/config-block.ts';
 export type { AgentFlags } from './config/connection-config.ts';
 export { readAgentConfig } from './config/read-config.ts';
+export { logNotices } from './log-notices.ts';

@@ -7,9 +7,10 @@ import {
 import {
   type Clock,
   keepRenewed,
-  type Life,
   LinkedCancel,
+  missedRenewal,
   type Random,
+  type Renewal,
   StrongroomError,
   sleep,
 } from '../../lib/index.ts';
@@ -208,10 +209,11 @@ export class LoginSession {
     }
   }
 
-  async #renew(token: string, signal: AbortSignal): Promise<Life | undefined> {
+  async #renew(token: string, signal: AbortSignal): Promise<Renewal> {
     const { http, log, memory } = this.#options;
     try {
-      const login = await renewed(http, token, signal);
+      // `keepRenewed` retries, because it knows when the token expires.
+      const login = await renewed(http, token, signal, { retriesMax: 0 });
       const { ttlMs = 0, isRenewable } = login;
       log.debug({ ttlSeconds: secondsOf(ttlMs) }, 'Renewed the token');
       memory?.store(login);
@@ -219,7 +221,7 @@ export class LoginSession {
     } catch (error) {
       if (signal.aborted || !(error instanceof StrongroomError) || isRefusal(error)) throw error;
       log.warn({ error: error.message }, 'Cannot renew the token');
-      return undefined;
+      return missedRenewal(error);
     }
   }
 

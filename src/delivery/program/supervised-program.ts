@@ -70,7 +70,7 @@ export class SupervisedProgram {
   #env: Readonly<Record<string, string>>;
   #run: Run | undefined;
   /** A requested restart, until the next process runs. */
-  #next: (Deferred<boolean> & { readonly gathered: Promise<void> }) | undefined;
+  #next: (Deferred<boolean> & { readonly gathered: Deferred<void> }) | undefined;
 
   constructor(options: ProgramOptions) {
     this.#options = options;
@@ -95,17 +95,23 @@ export class SupervisedProgram {
    * Ends the program, and starts it with another environment. Further calls until then share this restart, and the last
    * environment is used. A program that has ended successfully by itself is not restarted.
    *
+   * @param isUrgent whether to restart without waiting for further changes.
    * @returns true once it runs again, false if it never will.
    * @throws StrongroomError `delivery.not-started`
    */
-  restart(env: Readonly<Record<string, string>> = this.#env): Promise<boolean> {
+  restart(
+    env: Readonly<Record<string, string>> = this.#env,
+    { isUrgent = false } = {},
+  ): Promise<boolean> {
     this.#env = env;
     if (this.#next === undefined) {
       const gatherMs = this.#options.gatherMs ?? GATHER_MS;
-      const gathered = sleep(this.#clock, gatherMs, this.#stopping.signal);
+      const gathered = deferred<void>();
+      void sleep(this.#clock, gatherMs, this.#stopping.signal).then(() => gathered.resolve());
       this.#next = { ...deferred<boolean>(), gathered };
-      void gathered.then(() => this.#signalStop());
+      void gathered.promise.then(() => this.#signalStop());
     }
+    if (isUrgent) this.#next.gathered.resolve();
     return this.#next.promise;
   }
 
@@ -161,7 +167,7 @@ export class SupervisedProgram {
       const next = this.#next;
       // The program may have failed because of the very change that causes the restart.
       const isWanted = run.wasSignalled || ending.code !== 0;
-      if (next !== undefined && isWanted) await next.gathered;
+      if (next !== undefined && isWanted) await next.gathered.promise;
       if (next === undefined || !isWanted || this.#stopping.signal.aborted) {
         next?.resolve(false);
         return this.#end.resolve(ending);

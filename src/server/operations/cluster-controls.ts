@@ -124,6 +124,14 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       const [first] = deps.members.all();
       return `${apiPlaintext === true ? 'http' : 'https'}://${first?.apiAddress ?? apiAddress}`;
     },
+    discover() {
+      const leader = deps.leader();
+      const nodes = deps.members.all().map(({ node, name, apiAddress, region, kind }) => {
+        const isSelf = node === deps.self.node;
+        return { name, apiAddress, region, kind, isLeader: node === leader, isSelf };
+      });
+      return { revision: deps.report().applied, nodes };
+    },
     locate() {
       const { clusterId, node } = deps.self;
       return { node, clusterId, peerAddress: deps.peerAddress };

@@ -2,15 +2,15 @@ import {
   asFailure,
   consistencyMessage,
   consistencyOf,
-  formatConsistency,
   handleNode,
-  parseConsistency,
   type RequestingNode,
   type StreamingCall,
 } from '../../api/index.ts';
 import type { PipelineProtocol } from '../../client/index.ts';
 import {
   CancelSource,
+  formatConsistency,
+  parseConsistency,
   type ReportedFailure,
   StrongroomError,
   utf8Bytes,

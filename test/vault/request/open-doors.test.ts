@@ -38,7 +38,7 @@ const LOGINS = `
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
   approval.apply approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
-  export.begin export.withdrawConsent
+  cluster.discover export.begin export.withdrawConsent
   drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
   namespace.listReachable namespace.reachableMounts plugin.help pluginauth.help search.browse search.find search.findFields`;
 

@@ -174,6 +174,9 @@ spec:
           args: [kubernetes, controller]
           env:
             - { name: STRONGROOM_ADDR, value: {{ .Values.vault.address | quote }} }
+            {{- if .Values.vault.consistency }}
+            - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
+            {{- end }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
           ports:
             - { name: metrics, containerPort: 8202 }

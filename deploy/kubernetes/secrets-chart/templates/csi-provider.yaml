@@ -65,6 +65,9 @@ spec:
             {{- end }}
           env:
             - { name: STRONGROOM_ADDR, value: {{ .Values.vault.address | quote }} }
+            {{- if .Values.vault.consistency }}
+            - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
+            {{- end }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           ports:

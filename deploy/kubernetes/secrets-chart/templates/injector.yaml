@@ -120,6 +120,9 @@ spec:
           args: [kubernetes, injector, --image, {{ .Values.image | quote }}]
           env:
             - { name: STRONGROOM_ADDR, value: {{ .Values.vault.address | quote }} }
+            {{- if .Values.vault.consistency }}
+            - { name: STRONGROOM_CONSISTENCY, value: {{ .Values.vault.consistency | quote }} }
+            {{- end }}
             - { name: STRONGROOM_CACERT, value: /etc/strongroom/ca.pem }
           ports:
             - containerPort: 8443

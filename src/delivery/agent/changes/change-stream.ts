@@ -2,7 +2,7 @@ import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node
 import { connect as connectSocket } from 'node:net';
 import type { CallOptions, WatchBatch, WatchOptions, WatchRequest } from '../../../client/index.ts';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import { reportedError, StrongroomError } from '../../../lib/index.ts';
+import { consistencyHeader, reportedError, StrongroomError } from '../../../lib/index.ts';
 import { decodeFields, encodeFields, type Field } from './small-protobuf.ts';
 
 const PATH = '/strongroom.v1.WatchService/Watch';
@@ -51,6 +51,7 @@ export class ChangeStream {
         ':path': PATH,
         'content-type': 'application/grpc',
         te: 'trailers',
+        ...consistencyHeader(this.#options.consistency),
         ...(token === undefined ? {} : { 'x-strongroom-token': token }),
         ...(namespace === undefined ? {} : { 'x-strongroom-namespace': namespace }),
         ...(consumer === undefined ? {} : { 'x-strongroom-consumer': consumer }),
@@ -143,6 +144,7 @@ function batchOf(message: Buffer): WatchBatch {
   return {
     events: fields.flatMap(({ number, value }) => (number === 1 ? [eventOf(value)] : [])),
     revision: numberIn(fields, 2),
+    ...(numberIn(fields, 4) === 0 ? {} : { outage: true, stateAgeMs: numberIn(fields, 3) }),
   };
 }
 

@@ -1,7 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import { faultOfConsumer, homePath, savedLines } from '../../../lib/index.ts';
+import {
+  type Consistency,
+  consistencyIn,
+  errorMessage,
+  faultOfConsumer,
+  homePath,
+  parseConsistency,
+  savedLines,
+} from '../../../lib/index.ts';
 import type { ConfigBlock } from './config-block.ts';
 
 /** Flags of the command line. They override the environment, which overrides the files. */
@@ -14,6 +22,7 @@ export interface AgentFlags {
   readonly tlsServerName?: string | undefined;
   readonly tlsSkipVerify?: boolean | undefined;
   readonly namespace?: string | undefined;
+  readonly consistency?: string | undefined;
   readonly exitAfterAuth?: boolean | undefined;
   readonly logLevel?: string | undefined;
   readonly logFormat?: string | undefined;
@@ -60,12 +69,30 @@ export function connectionOf(
       flags.namespace ??
       (env['BAO_NAMESPACE'] || env['VAULT_NAMESPACE'] || env['STRONGROOM_NAMESPACE'] || undefined),
     consumer,
+    consistency: consistencyOf(flags, env, top, vault),
     // In Vault, 0 or nothing means 12 retries, and -1 means none.
     retriesMax: retriesMax === 0 ? 12 : Math.max(0, retriesMax),
   };
   retries?.finish(true);
   vault?.finish(true);
   return read;
+}
+
+function consistencyOf(
+  flags: AgentFlags,
+  env: Environment,
+  top: ConfigBlock,
+  vault: ConfigBlock | undefined,
+): Consistency | undefined {
+  const inFile = vault?.text('consistency');
+  try {
+    if (flags.consistency !== undefined)
+      return parseConsistency(flags.consistency, '--consistency');
+    return consistencyIn(env) ?? (inFile ? parseConsistency(inFile) : undefined);
+  } catch (error) {
+    (vault ?? top).fault(errorMessage(error), 'consistency');
+    return undefined;
+  }
 }
 
 function addressesOf(

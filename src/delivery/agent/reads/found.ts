@@ -9,6 +9,8 @@ export interface Answer {
   readonly lease?: Lease | undefined;
   /** How long the result is valid without another read; undefined if it can change at any time. */
   readonly goodForMs?: number | undefined;
+  /** How old the result already was, because the node is in an outage. */
+  readonly ageMs?: number;
   /** Whether this is a static role's login, whose `ttl` differs in each response. */
   readonly isStaticLogin?: boolean;
   /** Where the server reports changes, and the revision of this response; 0: unknown. */

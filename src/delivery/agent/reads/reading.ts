@@ -148,6 +148,7 @@ export class Reading {
         if (this.#signal.aborted) return;
         // Later reads look for changes, so they must not get a shared answer from before.
         if (!this.#isRequested) this.#since = 0;
+        this.#confirmedAtMs -= response.ageMs ?? 0;
         this.#take(response);
         this.#done();
         await this.#waitUntilDue(response);

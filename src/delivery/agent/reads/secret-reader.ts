@@ -1,11 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import {
+  noticeIn,
+  outageAgeMs,
   requireResponse,
   type VaultHttp,
   type VaultHttpRequest,
   type VaultResponse,
 } from '../../../client/vault-http/index.ts';
-import { StrongroomError } from '../../../lib/index.ts';
+import { consistencyHeader, StrongroomError } from '../../../lib/index.ts';
 import { type Need, requestOf } from '../../templates/index.ts';
 import { certificateIn } from './certificate.ts';
 import { AbsentSecret, type Answer, deletionMsOf, type Lease } from './found.ts';
@@ -38,6 +40,7 @@ export class SecretReader {
 
   /**
    * @param texts files that were rendered from it before. A certificate in them is reused while it is valid.
+   * @param since the revision of a reported change, which the response must include.
    * @throws StrongroomError
    */
   async read(
@@ -45,6 +48,7 @@ export class SecretReader {
     token: string,
     signal: AbortSignal,
     texts: readonly string[] = [],
+    since = 0,
   ): Promise<Answer> {
     if (need.kind === 'file') return await fileAt(need.path);
     if (need.kind === 'certificate') {
@@ -54,7 +58,12 @@ export class SecretReader {
     }
     const mount = await this.#mounts.of(need, token);
     const request = requestOf(need, mount);
-    const response = await this.#http.send({ ...request, token, signal });
+    let response = await this.#http.send({ ...request, token, signal });
+    if (mayLack(response, since)) {
+      const headers = consistencyHeader({ kind: 'linearizable' });
+      response = await this.#http.send({ ...request, headers, token, signal });
+    }
+    const ageMs = outageAgeMs(noticeIn(response.headers));
     // Servers report an empty folder as missing.
     if (need.kind === 'list' && response.status === 404) return { found: {} };
     const followed = followedBy(request, mount, response);
@@ -62,15 +71,23 @@ export class SecretReader {
     if (need.kind === 'certificate') return certificateOf(secret, request.path);
     const lease = leaseOf(secret, token);
     if (lease !== undefined) return { found: secret, lease };
-    if (mount.isKv) return { found: secret, followed };
+    if (mount.isKv) return { found: secret, followed, ageMs };
     // The schedule of a static role counts, too, because an older node may refuse the watch.
     return {
       found: secret,
       goodForMs: goodForMs(secret),
       followed,
+      ageMs,
       isStaticLogin: followed !== undefined,
     };
   }
+}
+
+/** Whether a response may be older than a change, because the watch is at another node that had it earlier. */
+function mayLack(response: VaultResponse, since: number): boolean {
+  const revision = revisionIn(response);
+  if (revision > 0) return revision < since;
+  return since > 0 && response.status === 404 && noticeIn(response.headers).outage !== true;
 }
 
 function verbOf({ method }: VaultHttpRequest): string {

@@ -92,11 +92,11 @@ export class SharedReads {
     const { everyMs, clock, random, log, signal, gate, common, diskCache } = this.#options;
     const previous = diskCache?.take(need);
     let isLeft = previous !== undefined;
-    const send = () =>
+    const send = (since: number) =>
       gate.run(async () => {
         const left = isLeft ? await this.#takeOver(previous) : undefined;
         isLeft = false;
-        const response = left ?? (await this.#read(key, need));
+        const response = left ?? (await this.#read(key, need, since));
         diskCache?.store(need, response);
         return response;
       }, signal);
@@ -106,7 +106,9 @@ export class SharedReads {
         read: (since) => {
           if (need.kind === 'file') return this.#reader.read(need, '', signal);
           const isCommon = need.kind === 'secret' && need.written === undefined;
-          return isCommon && common !== undefined ? common.read(key, since, send) : send();
+          return isCommon && common !== undefined
+            ? common.read(key, since, () => send(since))
+            : send(since);
         },
         previous,
         renew: async (lease) => {
@@ -155,7 +157,7 @@ export class SharedReads {
     }
   }
 
-  async #read(key: string, need: Need): Promise<Answer> {
+  async #read(key: string, need: Need, since: number): Promise<Answer> {
     const { session, signal, diskCache } = this.#options;
     const token = session.current?.token ?? '';
     const texts = await Promise.all(
@@ -164,7 +166,7 @@ export class SharedReads {
       ),
     );
     try {
-      return await this.#reader.read(need, token, signal, texts);
+      return await this.#reader.read(need, token, signal, texts, since);
     } catch (error) {
       if (isRefusal(error)) diskCache?.drop(need);
       if (error instanceof StrongroomError && error.details['status'] === 403)

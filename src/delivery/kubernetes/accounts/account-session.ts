@@ -1,6 +1,7 @@
 import { VaultHttp, type VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import { type Clock, type Random, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import { logNotices } from '../../agent/index.ts';
 import {
   FollowedChanges,
   LoginSession,
@@ -53,7 +54,11 @@ export class AccountSession implements AsyncDisposable {
   constructor(login: AccountLogin, token: () => Promise<string>, ports: SessionPorts) {
     const { connection, authMount, role } = login;
     this.#ports = ports;
-    this.#http = new VaultHttp({ ...connection, clock: ports.clock });
+    this.#http = new VaultHttp({
+      ...connection,
+      clock: ports.clock,
+      onNotice: logNotices(ports.log, ports.clock),
+    });
     this.#session = new LoginSession({
       http: this.#http,
       method: {

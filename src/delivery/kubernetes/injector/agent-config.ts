@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { type Consistency, formatConsistency, type Payload } from '../../../lib/index.ts';
 import { compileTemplate } from '../compile-template.ts';
 import { annotationNamed, type PodSettings, type WantedFile } from './annotations.ts';
 
@@ -18,18 +18,20 @@ export interface InjectorDefaults {
   readonly addresses: readonly string[];
   /** CA certificate of the vault, in PEM. The pod gets it with its configuration. */
   readonly ca: string | undefined;
+  readonly consistency?: Consistency | undefined;
 }
 
 /** The configuration of the agent in a pod, in the format of `vault agent`. */
 export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults): Payload {
   const { role, authPath, namespace, files, folder, injectsToken, isOnce, logLevel } = podSettings;
-  const { metricsPort } = podSettings;
+  const { metricsPort, consistency = defaults.consistency } = podSettings;
   const ca =
     podSettings.caCert ?? (defaults.ca === undefined ? undefined : `${agentPaths.config}/ca.pem`);
   const sink = { type: 'file', config: { path: `${folder}/token`, mode: FILE_MODE } };
   return {
     vault: {
       address: podSettings.address ?? defaults.addresses.join(),
+      ...(consistency === undefined ? {} : { consistency: formatConsistency(consistency) }),
       ...(ca === undefined ? {} : { ca_cert: ca }),
       ...(podSettings.serverName === undefined ? {} : { tls_server_name: podSettings.serverName }),
       ...(podSettings.skipsVerification ? { tls_skip_verify: true } : {}),

@@ -1,4 +1,9 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import {
+  type Consistency,
+  errorMessage,
+  parseConsistency,
+  StrongroomError,
+} from '../../../lib/index.ts';
 
 /** The prefix of Vault's injector, which people already use on their pods. */
 const PREFIX = 'vault.hashicorp.com/';
@@ -27,6 +32,7 @@ export interface PodSettings {
   readonly authPath: string;
   readonly namespace: string | undefined;
   readonly address: string | undefined;
+  readonly consistency: Consistency | undefined;
   readonly serverName: string | undefined;
   readonly caCert: string | undefined;
   readonly tlsSecret: string | undefined;
@@ -117,6 +123,7 @@ const KNOWN = new Set([
   'auth-type',
   'auth-config-audience',
   'ca-cert',
+  'consistency',
   'log-level',
   'namespace',
   'preserve-secret-case',
@@ -174,6 +181,7 @@ export function readPodSettings(
     authPath: text('auth-path') ?? 'auth/kubernetes',
     namespace: text('namespace'),
     address: text('service'),
+    consistency: consistencyOf(text('consistency')),
     serverName: text('tls-server-name'),
     caCert: text('ca-cert'),
     tlsSecret: text('tls-secret'),
@@ -256,4 +264,12 @@ export const annotationNamed = (name: string): string => `Annotation ${PREFIX}${
 
 export function annotationInvalid(name: string, why: string): StrongroomError {
   return new StrongroomError('config.invalid', `${annotationNamed(name)}: ${why}`);
+}
+
+function consistencyOf(text: string | undefined): Consistency | undefined {
+  try {
+    return text === undefined ? undefined : parseConsistency(text);
+  } catch (error) {
+    throw annotationInvalid('consistency', errorMessage(error));
+  }
 }

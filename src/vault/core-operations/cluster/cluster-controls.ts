@@ -2,6 +2,7 @@ import type { CallContext } from '../../plugin/contexts.ts';
 import type { MessageOf, ReplyOf, ResponseFields } from '../../plugin/message.ts';
 import type { OtherNodes } from '../other-nodes.ts';
 import type * as messages from './cluster-messages.ts';
+import type { DiscoveredNodes } from './discovery.ts';
 import type { NodeControls } from './node-operations.ts';
 
 /** The functions behind the operations `cluster.*`. */
@@ -28,6 +29,7 @@ export interface ClusterControls {
   ): ReplyOf<typeof messages.joinResponse>;
   /** The URL, without a path, at which clients reach the cluster. It is the same on each node, whichever one leads. */
   address(): Promise<string>;
+  discover(): DiscoveredNodes;
   locate(): ResponseFields<typeof messages.locateResponse>;
   promote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   demote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;

@@ -8,6 +8,7 @@ import { autopilotOperations } from './autopilot-operations.ts';
 import { type BackupControls, backupOperations } from './backup-operations.ts';
 import type { ClusterControls } from './cluster-controls.ts';
 import * as messages from './cluster-messages.ts';
+import { discoveryOperation } from './discovery.ts';
 import { logOperations } from './log-operations.ts';
 import { nodeOperations } from './node-operations.ts';
 
@@ -33,6 +34,7 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
     about: 'Nodes, their membership and state, snapshots and backups.',
     operations: [
       ...clusterOperations(cluster),
+      discoveryOperation(() => cluster.discover()),
       ...autopilotOperations(),
       ...vaultNames(clusterOperations(cluster)),
       ...nodeOperations(() => cluster.nodeItself),
