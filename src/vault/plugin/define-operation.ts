@@ -368,10 +368,13 @@ const ADDING: ReadonlySet<string> = new Set<OperationFace['capability']>([
 function onlyReads(options: {
   readonly capability: OperationFace['capability'];
   readonly run: { readonly kind: string };
+  readonly repeat?: Operation['repeat'];
 }): boolean {
-  return (
-    options.run.kind === 'node' && (options.capability === 'read' || options.capability === 'list')
-  );
+  const { capability, run, repeat } = options;
+  if (run.kind !== 'node') return false;
+  return capability === 'none'
+    ? repeat === 'always'
+    : capability === 'read' || capability === 'list';
 }
 
 /** The table of operations. @throws InvariantError if two have the same name, which is a bug. */

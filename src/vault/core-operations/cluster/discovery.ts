@@ -25,6 +25,7 @@ export function discoveryOperation(discover: () => DiscoveredNodes): Operation {
     summary: 'Lists the addresses and regions of all nodes and the leader, for any valid token',
     pathTemplate: 'sys/cluster/nodes',
     capability: 'none',
+    repeat: 'always',
     // The handler takes no use of a token, because clients call it without their user's knowledge.
     takesUse: true,
     request: {},
