@@ -414,7 +414,7 @@ test('an expired deadline is reported as such', async () => {
   });
 });
 
-test("stale reads go to the client's region and still see the client's own writes", async () => {
+test("calls go to the client's region, and stale reads still see the client's own writes", async () => {
   await using leader = await ApiFixture.start();
   await using near = await ApiFixture.start();
   for (const api of [leader, near])
@@ -428,7 +428,7 @@ test("stale reads go to the client's region and still see the client's own write
   near.vault.handlers.set('kv.get', () => Promise.resolve({ payload: { revision: 2 } }));
   await client.call('kv.put', { ...secret, path: 'a' });
   await client.call('kv.put', { ...secret, path: 'b' });
-  expect(leader.vault.requests.at(-1)?.operation).toBe('kv.put');
+  expect(near.vault.requests.at(-1)?.operation).toBe('kv.put');
   await client.call('kv.get', { path: 'x' }, { consistency: { kind: 'eventual' } });
   expect(near.vault.requests.at(-1)).toMatchObject({
     operation: 'kv.get',
