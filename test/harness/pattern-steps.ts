@@ -30,7 +30,7 @@ type Program = readonly Step[];
 
 const programs = new Map<string, Program>();
 /** Maximum number of copies for a counted repetition. Longer patterns of ours have none. */
-const COPIES_MAX = 512;
+const COPIES_MAX = 16_384;
 
 export interface Matched {
   readonly steps: number;
