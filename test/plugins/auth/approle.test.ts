@@ -291,6 +291,12 @@ describe('a secret id', () => {
   });
 });
 
+it('local_secret_ids gets a warning that keeps the status', async () => {
+  const response = await post(`${at}/regional`, { local_secret_ids: true });
+  expect(response.status).toBe(204);
+  expect(response.headers['x-strongroom-warning']).toContain('local_secret_ids');
+});
+
 it('local_secret_ids is set only when a role is created', async () => {
   await post(`${at}/local`, { local_secret_ids: true });
   await post(`${at}/shared`);

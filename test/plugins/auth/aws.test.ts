@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { aws } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
 import { ACCOUNT, type AwsApi, identity, startAwsApi } from '../../harness/aws-api.ts';
+import { outageTokenLife } from '../../harness/outage.ts';
 import { administratorOf } from './cloud-logins.ts';
 
 const at = 'auth/aws';
@@ -625,4 +626,11 @@ it('a test of the settings says if STS is unreachable', async () => {
   cloud.broken = { status: 500, body: '' };
   const { status, text } = await http.ask('POST /v1/sys/auth-test/aws', ownServers());
   expect([status, text]).toEqual([400, expect.stringContaining(`unreachable at ${cloud.url}`)]);
+});
+
+it('a token from an outage is valid until its role changes', async () => {
+  const write = (ttl: string) => role('web', arnOf('role/web'), { token_ttl: ttl });
+  await write('1h');
+  const enter = () => login('', signed('WEB'));
+  expect(await outageTokenLife(http.vault, 'web', enter, () => write('2h'))).toEqual([true, false]);
 });

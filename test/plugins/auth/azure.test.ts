@@ -4,6 +4,7 @@ import { roles } from '../../../src/plugins/auth/azure/roles.ts';
 import { azure } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
 import { type AzureApi, startAzureApi } from '../../harness/azure-api.ts';
+import { outageTokenLife } from '../../harness/outage.ts';
 import { administratorOf } from './cloud-logins.ts';
 
 const at = 'auth/azure';
@@ -434,4 +435,12 @@ describe('the bounds of a role', () => {
       204, 200,
     ]);
   });
+});
+
+it('a token from an outage is valid until its role changes', async () => {
+  const write = (ttl: string) =>
+    role('far', { bound_service_principal_ids: 'oid-web', token_ttl: ttl });
+  await write('1h');
+  const enter = () => login('far');
+  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
 });

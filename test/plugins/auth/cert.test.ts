@@ -9,6 +9,7 @@ import { cert } from '../../../src/plugins/auth/index.ts';
 import { certificateReader } from '../../../src/server/certificates/index.ts';
 import { warningOf } from '../../api/http/http-vault.ts';
 import { type CertificateOptions, type Issued, issue, revoke } from '../../harness/certificates.ts';
+import { outageTokenLife } from '../../harness/outage.ts';
 import { startTlsVault, type TlsVault } from '../../harness/tls-vault.ts';
 import { x509 } from '../../harness/x509.ts';
 
@@ -310,4 +311,31 @@ it('a role warns if its certificate cannot accept any login', async () => {
   );
   expect((await role('good', { certificate: ca.certificate })).status).toBe(204);
   for (const name of ['ended', 'good']) await tls.ask(`DELETE auth/cert/certs/${name}`);
+});
+
+it('a token from an outage ends with a new revocation list, but not with another role', async () => {
+  await using own = await startTlsVault([cert(certificateReader)]);
+  const shown = await make({});
+  const put = (name: string, names: string) =>
+    own.ask(`POST auth/cert/certs/${name}`, {
+      certificate: ca.certificate,
+      allowed_common_names: names,
+    });
+  await own.ask('POST sys/auth/cert', { type: 'cert' });
+  await put('a', 'other');
+  await put('web', 'web');
+  const enter = () => own.ask('POST auth/cert/login', {}, { token: '', shown });
+  expect(await outageTokenLife(own.vault, 'web', enter, () => put('web', 'web,api'))).toEqual([
+    true,
+    false,
+  ]);
+  const crl = await revoke(ca, [shown], nowMs);
+  const life = await outageTokenLife(
+    own.vault,
+    'web',
+    enter,
+    () => put('a', 'third'),
+    () => own.ask('POST auth/cert/crls/new', { crl }),
+  );
+  expect(life).toEqual([true, true, false]);
 });

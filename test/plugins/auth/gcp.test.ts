@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { gcp } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 import { type GoogleApi, startGoogleApi } from '../../harness/google-api.ts';
+import { outageTokenLife } from '../../harness/outage.ts';
 import { administratorOf } from './cloud-logins.ts';
 
 const at = 'auth/gcp';
@@ -535,4 +536,12 @@ it('other servers can be named, but not by a tenant of the vault', async () => {
   const write = (body: object) => http.ask(`POST /v1/${at}/config`, body, tenant);
   expect((await write({ disable_automated_rotation: true })).status).toBe(204);
   expect((await write({ custom_endpoint })).text).toContain('only in the root namespace');
+});
+
+it('a token from an outage is valid until its role changes', async () => {
+  const write = (ttl: string) =>
+    role('far', { type: 'iam', bound_service_accounts: WEB, token_ttl: ttl });
+  await write('1h');
+  const enter = () => login('far', cloud.identity(WEB, 'https://x/vault/far'));
+  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
 });

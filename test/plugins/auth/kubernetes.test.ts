@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kubernetes } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
 import { type KubernetesApi, startKubernetesApi } from '../../harness/kubernetes-api.ts';
+import { outageTokenLife } from '../../harness/outage.ts';
 
 const API = 'https://kubernetes.default.svc';
 let http: HttpVault;
@@ -42,6 +43,13 @@ const pod = (account = 'web', namespace = 'shop', audiences = [API]) => {
 const login = (jwt: string, name = 'shop') =>
   http.ask(`POST /v1/${at}/login`, { role: name, jwt }, nobody);
 const statusOf = async (jwt: string, name?: string) => (await login(jwt, name)).status;
+
+it('a token from an outage is valid until its role changes', async () => {
+  const write = (ttl: string) => role('far', { token_ttl: ttl });
+  await write('1h');
+  const enter = () => login(pod(), 'far');
+  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
+});
 
 it('settings are tested with the API server before they are saved', async () => {
   const test = async (body: object) => {

@@ -76,7 +76,6 @@ it('a new entity or a token that is stored needs the leader', async () => {
   http.vault.set.leader = true;
   await http.ask('POST /v1/sys/auth/gate/tune', { token_type: 'service' });
   http.vault.set.leader = false;
-  http.vault.clock.advance(60_000);
   for (const count of [2, 3]) {
     expect((await login()).json.auth.token_type).toBe('service');
     expect(http.vault.forwarded).toHaveLength(count);

@@ -1,0 +1,67 @@
+import { expect } from 'vitest';
+import { StrongroomError } from '../../src/lib/index.ts';
+import {
+  type ConsistencyRule,
+  consistencySetting,
+} from '../../src/vault/records/consistency-record.ts';
+import { storageAccess } from '../../src/vault/storage/storage-access.ts';
+import type { Told } from './tls-vault.ts';
+import type { VaultFixture } from './vault.ts';
+
+/** Stores the cluster's consistency rule, or removes it. */
+export async function setRule(
+  { store, backend }: VaultFixture,
+  cluster?: ConsistencyRule,
+): Promise<void> {
+  const barrier = backend.barrier();
+  if (barrier === undefined) throw new Error('The vault is sealed');
+  using storage = storageAccess(store, { barrier: () => barrier }).transaction();
+  if (cluster === undefined) consistencySetting.delete(storage);
+  else consistencySetting.put(storage, { cluster, mounts: {} });
+  await backend.commit(storage.toTransaction(), new AbortController().signal);
+}
+
+/** Runs `work` while the vault doesn't lead and gets no response from a leader. From 3 s on, that is an outage. */
+export async function withoutLeader<T>(
+  { set, vault }: VaultFixture,
+  work: () => Promise<T>,
+  ageMs = 60_000,
+): Promise<T> {
+  const { leader, cutOff, stateAge, forward } = set;
+  const { loginReports } = vault;
+  loginReports.link ??= {
+    send: (reports) => loginReports.store(reports, new AbortController().signal),
+    wake() {},
+  };
+  set.leader = false;
+  set.cutOff = true;
+  set.stateAge = { ageMs, inOutage: ageMs >= 3_000, isCutOff: ageMs >= 3_000 };
+  set.forward = () => Promise.reject(new StrongroomError('replication.unreachable', 'Cut off'));
+  try {
+    return await work();
+  } finally {
+    Object.assign(set, { leader, cutOff, stateAge, forward });
+  }
+}
+
+/** Logs in with an outage role. @returns whether the token is valid after healing, and after each change. */
+export async function outageTokenLife(
+  vault: VaultFixture,
+  role: string,
+  login: () => Promise<Pick<Told, 'json'>>,
+  ...changes: readonly (() => Promise<unknown>)[]
+): Promise<readonly boolean[]> {
+  await setRule(vault, { outageMs: 3_600_000, outageRoles: [role] });
+  try {
+    const { json } = await withoutLeader(vault, login);
+    expect(json).toMatchObject({ auth: { token_type: 'batch', renewable: false } });
+    const valid = [vault.vault.knows(json.auth.client_token)];
+    for (const change of changes) {
+      await change();
+      valid.push(vault.vault.knows(json.auth.client_token));
+    }
+    return valid;
+  } finally {
+    await setRule(vault);
+  }
+}
