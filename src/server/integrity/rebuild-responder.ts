@@ -38,6 +38,7 @@ export async function openRebuildResponder(options: {
       auditHead: refuse,
       ruleUses: refuse,
       deliveries: refuse,
+      logins: refuse,
       storeTraces: refuse,
       showKeys: refuse,
       authority: refuse,

@@ -15,7 +15,7 @@ const DEPENDS_ON: Readonly<Record<string | symbol, 'record' | 'folder' | undefin
   isKnownEmpty: 'folder',
 } satisfies Record<
   Exclude<keyof StorageView, symbol | 'revision' | 'preload' | 'isDiskSlow'> | 'revisionOf',
-  string
+  'record' | 'folder'
 >;
 
 /** Records what an auth method reads. That includes its proof, whose reads are repeated in the transaction. */
