@@ -29,7 +29,8 @@ type ByToken<T> = Readonly<Record<string, T>>;
 interface OtherReplica {
   readonly name: string;
   readonly isInRegion: boolean;
-  attempts(): Promise<ByToken<PinAttempt>>;
+  /** Undefined from a replica that is rebuilding its state, which counts as silent. */
+  attempts(): Promise<ByToken<PinAttempt> | undefined>;
 }
 
 interface ReplicaResponse {

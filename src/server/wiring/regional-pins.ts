@@ -47,7 +47,7 @@ export async function openRegionalPins(
           isInRegion: region === identity.region,
           async attempts() {
             const { details } = await contacts.query(node, AbortSignal.timeout(RESPONSE_MS));
-            return details.pinAttempts ?? {};
+            return details.pinAttempts;
           },
         })),
     stored: fileSchema.parse(jsonObjectIn(text)),
