@@ -10,6 +10,7 @@ export {
   consistencyMessage,
   consistencyOf,
 } from './calls/consistency.ts';
+export { takeNotes } from './calls/response-notes.ts';
 export type { RestoreOptions, SnapshotControls } from './calls/snapshot-controls.ts';
 export type { StreamCaller } from './calls/stream-caller.ts';
 export { UnfinishedMessages } from './calls/unfinished-messages.ts';

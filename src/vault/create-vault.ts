@@ -312,6 +312,7 @@ export function createVault<Features extends VaultFeatures>(
     } satisfies ApprovalDeps,
     imports: { plugins: () => plugins, prepare: options.prepareImport, wake: () => worker.wake() },
     damage: { backend, records, storage, namespaces, plugins: () => plugins },
+    consistency: { backend, namespaces, mounts },
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
     deletion,
@@ -427,6 +428,12 @@ export function createVault<Features extends VaultFeatures>(
     },
     async learnsOf(token, signal, namespace) {
       if (backend.barrier() === undefined) return false;
+      if (freshness.isSet) {
+        // A signed token is unknown until it is verified, which needs no other node.
+        await authenticator.prepare(token, namespaces.find(namespace), clock.wallMs());
+        if (this.knows(token)) return true;
+        if (backend.stateAge().isCutOff === true) return false;
+      }
       await backend.freshen({ kind: 'linearizable' }, signal);
       await authenticator.prepare(token, namespaces.find(namespace), clock.wallMs());
       return this.knows(token);

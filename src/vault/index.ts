@@ -10,7 +10,7 @@ export type {
   VaultRequest,
   VaultResponse,
 } from './contract/vault.ts';
-export type { VaultBackend } from './contract/vault-backend.ts';
+export type { UnconfirmedRegion, VaultBackend } from './contract/vault-backend.ts';
 export {
   type ApprovableRequest,
   describeProgress,

@@ -26,6 +26,7 @@ export async function behindWorker(
     deliveries,
     snapshots: {} as never,
     readIndex: () => Promise.resolve(backend.store.revision),
+    state: () => ({ ...backend.stateAge(), revision: backend.store.revision }),
     feed() {},
     clock: systemClock,
     log,
@@ -34,7 +35,11 @@ export async function behindWorker(
   const own = createVault({
     ...options,
     backend: {
-      ...workerAccess(backend.node ?? 0, (...wanted) => backend.freshen(...wanted)),
+      ...workerAccess(backend.node ?? 0, {
+        freshen: (...wanted) => backend.freshen(...wanted),
+        stateAge: () => backend.stateAge(),
+        usesConsistency: () => backend.usesConsistency?.() === true,
+      }),
       store: backend.store,
       barrier: () => backend.barrier(),
       deliveries,

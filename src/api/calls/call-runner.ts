@@ -1,6 +1,5 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 import {
-  type Cancellation,
   type Clock,
   invalidRequest,
   type Payload,
@@ -154,7 +153,7 @@ export class CallRunner {
     // After a login, the only token is the one in the response.
     const token = caller.token ?? tokenIn(answer);
     const wrapping = { ...caller, token, requestId: undefined };
-    const request = this.#requestOf(wrapping, 'wrapping.wrap', payload, scope.signal);
+    const request = this.#requestOf(wrapping, 'wrapping.wrap', payload, scope);
     const response = await scope.until(vault.handle(request));
     return encodeMessage(methods['wrapping.wrap'].response, response.payload);
   }
@@ -173,7 +172,7 @@ export class CallRunner {
       this.refuseWhenStopping();
       if (!vault.operations.has(operation)) throw unknownOperation(operation);
       leave = this.limits.enter(caller.remoteAddress);
-      request = this.#requestOf(caller, operation, read(), scope.signal);
+      request = this.#requestOf(caller, operation, read(), scope);
       scope.signal.throwIfAborted();
     } catch (error) {
       leave?.();
@@ -238,12 +237,13 @@ export class CallRunner {
     caller: CallHeaders,
     operation: string,
     payload: Payload,
-    signal: Cancellation,
+    scope: CallScope,
   ): VaultRequest {
     return {
       operation,
       payload,
-      signal,
+      signal: scope.signal,
+      notes: scope.addNotes(),
       token: caller.token,
       namespace: caller.namespace,
       consistency: caller.consistency,

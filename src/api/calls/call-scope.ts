@@ -6,12 +6,15 @@ import {
   StrongroomError,
   type Timer,
 } from '../../lib/index.ts';
+import type { ResponseNotes } from '../../vault/index.ts';
+import { mergeNotes } from './response-notes.ts';
 
 /** The lifetime of one call. Its signal fires when the client disconnects or the time is over. */
 export class CallScope implements Disposable {
   readonly #cancel = new CancelSource();
   readonly #timer: Timer | undefined;
   #disposed = false;
+  #notes: ResponseNotes[] | undefined;
   #onEnd: ((reason: StrongroomError) => void) | undefined;
 
   /** @param timeoutMs the call's time limit. Without one, the call lasts until the client disconnects. */
@@ -29,6 +32,18 @@ export class CallScope implements Disposable {
 
   get signal(): Cancellation {
     return this.#cancel;
+  }
+
+  /** What the call's operations have noted for the response; undefined if nothing. */
+  get notes(): ResponseNotes | undefined {
+    return this.#notes?.reduce<ResponseNotes | undefined>(mergeNotes, undefined);
+  }
+
+  /** Adds the notes of one operation, which the vault may fill in later. */
+  addNotes(notes: ResponseNotes = {}): ResponseNotes {
+    if (this.#notes === undefined) this.#notes = [notes];
+    else this.#notes.push(notes);
+    return notes;
   }
 
   end(reason: StrongroomError): void {

@@ -3,6 +3,7 @@ import type { AnyMethod } from '../../lib/wire/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
+import { noteHeaders } from '../calls/response-notes.ts';
 import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 import { isOver, OK_TRAILERS, RESPONSE_HEADERS, refuse } from './call-end.ts';
 import { framed, readMessage } from './message-frame.ts';
@@ -37,10 +38,9 @@ export async function handleUnary(
     stream.on('wantTrailers', sendTrailers);
     // A method has only one response type, so a wrapped response is empty, and its token is in the headers.
     const response = caller.wrapMs === undefined ? answer : EMPTY;
-    stream.respond(
-      caller.wrapMs === undefined ? RESPONSE_HEADERS : headersWith(answer),
-      RESPONDING,
-    );
+    const usual = caller.wrapMs === undefined ? RESPONSE_HEADERS : headersWith(answer);
+    const { notes } = scope;
+    stream.respond(notes === undefined ? usual : { ...usual, ...noteHeaders(notes) }, RESPONDING);
     if (response.length > COUNTED_BYTES_MIN)
       stream.once('close', runner.limits.hold(peer, response.length));
     // The call ends when its caller has read the response.

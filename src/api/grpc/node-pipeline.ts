@@ -69,10 +69,11 @@ export async function handleNode(
   requester: RequestingNode,
   call: messages.PipelineCall,
   signal: Cancellation,
+  notes?: VaultRequest['notes'],
 ): Promise<Uint8Array> {
   const { operation, behalf } = call;
   if (behalf === undefined) return requester.answer(call, signal);
-  const request = { ...requestOnBehalf(call, behalf), signal };
+  const request = { ...requestOnBehalf(call, behalf), signal, notes };
   const response = requester.knowsClients(call)
     ? await requester.vault.handle(request)
     : await answerUnseen(requester, request);
@@ -134,7 +135,7 @@ class NodeCalls implements PipelineCalls {
   }
 
   run(call: messages.PipelineCall, scope: CallScope): Promise<Uint8Array> {
-    return scope.until(handleNode(this.#requester, call, scope.signal));
+    return scope.until(handleNode(this.#requester, call, scope.signal, scope.addNotes()));
   }
 
   failureOf(error: unknown): StrongroomError {

@@ -38,7 +38,10 @@ export function callOnBehalf(request: RequestOnBehalf): NodeCall {
     // A request without a token is forwarded with "", because undefined would select the stream's default token.
     token: request.token ?? '',
     namespace: request.namespace,
-    consistency: consistency === undefined ? undefined : consistencyMessage(consistency),
+    consistency:
+      consistency === undefined || consistency.isDefault === true
+        ? undefined
+        : consistencyMessage(consistency),
     requestId: request.requestId,
     requestAgeMs: request.requestAgeMs,
     wrapTtlMs: isLong ? 0 : wrapMs,

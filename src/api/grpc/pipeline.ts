@@ -212,19 +212,25 @@ export class Pipeline {
   }
 
   #settle(id: number, response: Uint8Array | undefined, failure: StrongroomError | undefined) {
-    this.#inFlight.get(id)?.[Symbol.dispose]();
+    const scope = this.#inFlight.get(id);
+    scope?.[Symbol.dispose]();
     this.#inFlight.delete(id);
-    this.#answer(id, response, failure);
+    this.#answer(id, response, failure, scope?.notes);
     if (this.#held.length > 0) this.#startHeld();
   }
 
-  #answer(id: number, response: Uint8Array | undefined, failure: StrongroomError | undefined) {
+  #answer(
+    id: number,
+    response: Uint8Array | undefined,
+    failure: StrongroomError | undefined,
+    notes?: CallScope['notes'],
+  ) {
     if (this.#closed) return;
-    this.#responses.push(
+    const answer =
       failure === undefined
         ? { id, response: response ?? EMPTY }
-        : { id, error: errorDetail(failure) },
-    );
+        : { id, error: errorDetail(failure) };
+    this.#responses.push(notes === undefined ? answer : { ...answer, ...notes });
     this.#answerBytes += RESPONSE_BYTES + (response?.length ?? 0);
     if (this.#answerBytes >= this.#calls.bounds.pipelineAnswerBytes) this.#flush();
     else if (!this.#scheduled) {

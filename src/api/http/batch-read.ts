@@ -1,5 +1,6 @@
 import { LinkedCancel, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
+import { ageIn } from '../calls/response-notes.ts';
 import { requireAccess } from './access.ts';
 import { envelopeResponse } from './envelope.ts';
 import { encodeJson, JsonText } from './fields/json.ts';
@@ -168,6 +169,7 @@ class Batch {
     const { connection } = this.#call.parts.caller;
     using gone = new LinkedCancel(this.#call.signal);
     const response = await this.#answer(request, connection, gone);
+    this.#call.scope.addNotes(ageIn(response.headers));
     if (response.pieces === undefined) return response;
     const refusal = new HttpFault(400, 'a stream cannot be read in a batch');
     gone.abort(refusal);

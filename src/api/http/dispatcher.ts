@@ -5,6 +5,7 @@ import { asFailure } from '../calls/as-failure.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import type { CallScope } from '../calls/call-scope.ts';
+import { noteHeaders } from '../calls/response-notes.ts';
 import { consoleFolder } from '../console-folder.ts';
 import { refuseFolder, requireAccess, requireReadable } from './access.ts';
 import { approvedReply, requestApproval } from './approvals.ts';
@@ -96,6 +97,7 @@ interface Origin extends Pick<HttpCallDeps, 'requestId' | 'gone'> {
 /** Headers that a response gets, whether the request succeeds or fails. */
 interface AddedHeaders {
   headers: HttpResponse['headers'] | undefined;
+  notes: CallScope['notes'];
 }
 
 /** The vault over HTTP, in the form of HashiCorp Vault's API, version 1. */
@@ -146,7 +148,7 @@ export class HttpDispatcher implements HttpResponder {
     mayBeGone = gone,
   ): Promise<HttpResponse> {
     const requestId = randomUUID();
-    const added: AddedHeaders = { headers: undefined };
+    const added: AddedHeaders = { headers: undefined, notes: undefined };
     try {
       if (request.headers.has('origin')) {
         const page = ofPage(request, this.#deps.runner.parts.vault);
@@ -215,6 +217,7 @@ export class HttpDispatcher implements HttpResponder {
       throw error;
     } finally {
       call.end();
+      added.notes = call.scope.notes;
       const allowance = runner.parts.vault.allowanceOf(call.signal);
       if (allowance !== undefined)
         added.headers = { ...added.headers, ...allowanceHeaders(allowance) };
@@ -457,8 +460,8 @@ function inNamespace(caller: CallHeaders, namespace: string): CallHeaders {
   return caller.namespace === namespace ? caller : { ...caller, namespace };
 }
 
-function withHeaders(response: HttpResponse, { headers }: AddedHeaders): HttpResponse {
-  return headers === undefined
-    ? response
-    : { ...response, headers: { ...response.headers, ...headers } };
+function withHeaders(response: HttpResponse, { headers, notes }: AddedHeaders): HttpResponse {
+  if (headers === undefined && notes === undefined) return response;
+  const noted = notes && noteHeaders(notes, response.headers);
+  return { ...response, headers: { ...response.headers, ...headers, ...noted } };
 }

@@ -114,7 +114,9 @@ function readCaller(
   const caller = callHeadersFrom(headers, peer, deps);
   const toLeader = leaderWanted(request);
   if (toLeader === undefined) return caller;
-  return { ...caller, consistency: { ...(caller.consistency ?? LINEARIZABLE), toLeader } };
+  const unnamed =
+    toLeader === 'always' ? LINEARIZABLE : ({ ...LINEARIZABLE, isDefault: true } as const);
+  return { ...caller, consistency: { ...(caller.consistency ?? unnamed), toLeader } };
 }
 
 /** The name and password of basic authentication. @throws HttpFault */

@@ -9,6 +9,8 @@ export interface AgeTrackerOptions {
   /** The machine's time without corrections, which also advances while the machine is suspended. */
   readonly machineMs: () => number;
   readonly electionMs: number;
+  /** Whether any read may rely on the age instead of a read index. */
+  readonly readsLocally: () => boolean;
   /** Whether nothing may be served from the state, such as after it has diverged. */
   readonly isVoid?: () => boolean;
 }
@@ -64,7 +66,9 @@ export class AgeTracker implements Disposable {
       this.#proof = { atMs, wallMs: clock.wallMs() - ageMs };
     const isClockBehind = clock.wallMs() < this.#proof.wallMs + ageMs - BEHIND_MS_MAX;
     const lacksWrite =
-      store.revision < this.#acknowledged.revision && atMs <= this.#acknowledged.atMs;
+      store.revision < this.#acknowledged.revision &&
+      atMs <= this.#acknowledged.atMs &&
+      this.#options.readsLocally();
     const isUnknown = isClockBehind || lacksWrite || isVoid?.() === true;
     return {
       ageMs: isUnknown ? Number.POSITIVE_INFINITY : ageMs,

@@ -128,7 +128,7 @@ export class PeerCalls {
   async forward(node: number, request: VaultRequest): Promise<VaultResponse> {
     const call = callOnBehalf(request);
     this.#onForward?.(node);
-    const bytes = await this.#links.send(node as NodeId, call, request.signal);
+    const bytes = await this.#links.send(node as NodeId, call, request.signal, request.notes);
     return decodeResponse(request.operation, bytes);
   }
 

@@ -1,5 +1,5 @@
 import { type ChannelCredentials, type Client, Metadata } from '@grpc/grpc-js';
-import { CHALLENGE_HEADER, type NodeCall } from '../../api/index.ts';
+import { CHALLENGE_HEADER, type NodeCall, takeNotes } from '../../api/index.ts';
 import { PipelinedCall, type PipelineProtocol, protocolOfClients } from '../../client/index.ts';
 import {
   asBuffer,
@@ -17,6 +17,7 @@ import {
   openPeerClient,
   type SelfIdentity,
 } from '../../raft/index.ts';
+import type { ResponseNotes } from '../../vault/index.ts';
 import { encodeJson } from '../cluster/peer-request.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
 import { legacyProtocol } from '../peers/legacy-protocol.ts';
@@ -112,14 +113,15 @@ export class PeerLink {
    * @returns the encoded response.
    * @throws StrongroomError `replication.unreachable`, `replication.outcome-unknown`, or the other node's error.
    */
-  async send(call: NodeCall, signal: Cancellation): Promise<Uint8Array> {
+  async send(call: NodeCall, signal: Cancellation, notes?: ResponseNotes): Promise<Uint8Array> {
     const session = this.#session;
     this.#watch();
     try {
-      return await session.call(call, undefined, signal);
+      return await session.call(call, undefined, signal, takeNotes(notes));
     } catch (error) {
       // The node runs an earlier version and did not know this protocol, so the call is repeated in the older protocol.
-      if (session !== this.#session && !session.isTaken) return await this.send(call, signal);
+      if (session !== this.#session && !session.isTaken)
+        return await this.send(call, signal, notes);
       throw error;
     } finally {
       if (this.#isLeaving && !this.isAwaited) this.close();

@@ -10,6 +10,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { NodeId, SelfIdentity } from '../../raft/index.ts';
+import type { ResponseNotes } from '../../vault/index.ts';
 import { PeerLink, type PeerLinkOptions } from './peer-link.ts';
 
 export interface PeerLinksOptions {
@@ -63,9 +64,14 @@ export class PeerLinks implements AsyncDisposable {
    * connection was lost, so the call may have been executed. Also the error with which the other node answered, and the
    * reason of `signal`.
    */
-  async send(node: NodeId, call: NodeCall, signal: Cancellation): Promise<Uint8Array> {
+  async send(
+    node: NodeId,
+    call: NodeCall,
+    signal: Cancellation,
+    notes?: ResponseNotes,
+  ): Promise<Uint8Array> {
     signal.throwIfAborted();
-    return await this.#linkTo(node).send(call, signal);
+    return await this.#linkTo(node).send(call, signal, notes);
   }
 
   /** Whether requests wait for a response of `node`. */

@@ -1,8 +1,10 @@
-import { hasCode } from '../../lib/index.ts';
+import { goDuration, hasCode } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import type { RunningVault } from '../../vault/index.ts';
 import { clockFault } from '../clock/clock-fault.ts';
+import { ageText } from '../forwarding/outage-guard.ts';
 import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../leader-fitness/fitness.ts';
 import { onHealthOf } from '../wiring/audit-log.ts';
 import type { Foundation } from '../wiring/foundation.ts';
@@ -15,6 +17,7 @@ interface HealthParts {
   readonly seal: Pick<Seal, 'sealWrapState'>;
   readonly sinks: readonly FileSink[];
   readonly isBootstrapped: () => boolean;
+  readonly vault: () => Pick<RunningVault, 'outageLeftMs'> | undefined;
 }
 
 /**
@@ -65,7 +68,10 @@ export class NodeHealth implements Disposable {
       return 'a snapshot is being restored, or a restore was interrupted';
     }
     this.#isBootstrapped ||= this.#parts.isBootstrapped();
-    return this.#isBootstrapped ? this.fault() : 'its initialisation has not finished';
+    if (!this.#isBootstrapped) return 'its initialisation has not finished';
+    // Within the operator's limits, a node needs neither a leader nor a recent proof.
+    if (this.#outageLeftMs() === 0) return this.fault();
+    return clockFault(this.#foundation.clock) || auditFailure(this.#parts.sinks);
   }
 
   /**
@@ -87,6 +93,7 @@ export class NodeHealth implements Disposable {
     const { space } = this.#foundation;
     const isFull = (space.lack ?? space.others?.lack) !== undefined;
     return [
+      ...this.#outageWarnings(),
       ...(isFull ? [noSpaceReason('a disk is nearly full')] : []),
       ...(this.#parts.seal.sealWrapState() === 'closed' ? [SEAL_WRAP_CLOSED] : []),
     ];
@@ -100,6 +107,21 @@ export class NodeHealth implements Disposable {
 
   [Symbol.dispose](): void {
     for (const stop of this.#stops) stop();
+  }
+
+  #outageLeftMs(): number {
+    return this.#parts.vault()?.outageLeftMs() ?? 0;
+  }
+
+  #outageWarnings(): readonly string[] {
+    const { ageMs, inOutage, isCutOff } = this.#foundation.participation.stateAge();
+    if (!inOutage || !this.healthy()) return [];
+    const state = `it cannot prove that it is current, and its state is ${ageText(ageMs)}`;
+    const leftMs = this.#outageLeftMs();
+    if (leftMs === 0)
+      return isCutOff === true ? [`${state}; writes and linearizable reads fail`] : [];
+    const left = goDuration(Math.ceil(leftMs / 1000) * 1000);
+    return [`${state}; it serves what the consistency setting allows for at most another ${left}`];
   }
 
   #notify(): void {

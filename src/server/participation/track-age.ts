@@ -1,6 +1,8 @@
 import { AgeTracker, type Freshness } from '../../replication/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
+import { CONSISTENCY } from '../cluster/formats-in-use.ts';
+import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 
@@ -9,6 +11,7 @@ export function trackAge(
   node: {
     readonly config: NodeConfig;
     readonly store: Store;
+    readonly records: SystemRecords;
     readonly clock: ClusterClock;
     readonly recoveries: KnownRecoveries;
   },
@@ -22,6 +25,7 @@ export function trackAge(
     clock,
     machineMs: () => clock.machineMs(),
     electionMs: config.raft.electionTicks * config.raft.tickMs,
+    readsLocally: () => node.records.get(CONSISTENCY.record) !== undefined,
     isVoid: () => recoveries.isPending || hasFailed?.() === true,
   });
 }

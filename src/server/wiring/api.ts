@@ -16,6 +16,7 @@ import { failureOfFile } from '../backups/snapshots/snapshot-file.ts';
 import { SnapshotKeeper } from '../backups/snapshots/snapshot-keeper.ts';
 import type { Feature } from '../cluster/formats-in-use.ts';
 import { type NodeConfig, readNamedFile } from '../config/index.ts';
+import { OutageGuard } from '../forwarding/outage-guard.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { portGate } from '../process/port-gate.ts';
 import { apiSettings, fixedProcesses } from './api-settings.ts';
@@ -123,10 +124,10 @@ export function openApi(
   participation.onLeading((leads) => {
     leadsSinceMs = leads ? clock.wallMs() : 0;
   });
+  const guard = new OutageGuard(foundation, () => vault);
   const catchUp = async (signal: Cancellation) => {
     // A sealed node refuses at once, even without a leader.
-    if (gate.keyring.barrier() !== undefined)
-      await participation.freshen({ kind: 'linearizable' }, signal);
+    if (gate.keyring.barrier() !== undefined) await guard.freshen({ kind: 'linearizable' }, signal);
   };
   const snapshots: SnapshotControls = {
     async *save(caller, form) {

@@ -28,6 +28,7 @@ import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
 import {
   allowOwnFormat,
+  CONSISTENCY,
   ENGINE_FEATURES,
   type Feature,
   IMPORTED,
@@ -71,6 +72,7 @@ import { clusterAccessOf } from './cluster-access.ts';
 import { type Exchange, openExchange } from './exchange.ts';
 import type { Foundation } from './foundation.ts';
 import { Gate } from './gate.ts';
+import { openLocalReads } from './local-reads.ts';
 import { openMemberSearch } from './member-search.ts';
 import { forgetCaKey, readCaKey } from './open-identity.ts';
 import { openVault } from './open-vault.ts';
@@ -175,7 +177,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const isBootstrapped = () => vaultOf()?.isBootstrapped() === true;
   const health = closers.own(
     'health',
-    new NodeHealth(foundation, { gate, seal, sinks, isBootstrapped }),
+    new NodeHealth(foundation, { gate, seal, sinks, isBootstrapped, vault: vaultOf }),
   );
   const report = () =>
     reportOf(foundation, {
@@ -217,6 +219,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     keyring,
     exchange.calls,
     {
+      ...openLocalReads(foundation, { keyring, calls: exchange.calls, vault: vaultOf }, closers),
+      prepareConsistency: (signal) => allowFormat(CONSISTENCY, signal),
       prepareSealWrap: (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
       requireSealWrapLost: (epoch, signal) => requireSealWrapLost({ seal, reports }, epoch, signal),
     },

@@ -1,5 +1,5 @@
 import { ChannelCredentials, type Client } from '@grpc/grpc-js';
-import { callOnBehalf, decodeResponse } from '../../api/index.ts';
+import { callOnBehalf, decodeResponse, takeNotes } from '../../api/index.ts';
 import { PipelinedCall } from '../../client/index.ts';
 import { type Cancellation, type Clock, StrongroomError } from '../../lib/index.ts';
 import { openPeerClient } from '../../raft/index.ts';
@@ -45,7 +45,7 @@ export class MainLink {
     const { behalf, ...call } = callOnBehalf(request);
     const { isCounted = false, signal } = request;
     const input = { ...call, behalf: { ...behalf, isCounted } };
-    const bytes = await this.#session.call(input, undefined, signal);
+    const bytes = await this.#session.call(input, undefined, signal, takeNotes(request.notes));
     return decodeResponse(request.operation, bytes);
   }
 

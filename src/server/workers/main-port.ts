@@ -11,7 +11,7 @@ import type { Deliveries } from '../../plugins/features/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { CallPort } from '../peers/call-port.ts';
 import { copiesFolder } from './copies.ts';
-import { handleReads } from './read-link.ts';
+import { type AppliedState, handleReads } from './read-link.ts';
 import { handleSnapshots } from './snapshot-calls.ts';
 import { handleWatches } from './watch-calls.ts';
 import { type Refusal, recordRefusal } from './worker-vault.ts';
@@ -27,12 +27,20 @@ export interface MainPortDeps {
   readonly node: number;
   readonly vault: Pick<
     RunningVault,
-    'handle' | 'refused' | 'watch' | 'appendAudit' | 'ruleUses' | 'traffic' | 'reportsAllowances'
+    | 'handle'
+    | 'refused'
+    | 'watch'
+    | 'appendAudit'
+    | 'ruleUses'
+    | 'traffic'
+    | 'reportsAllowances'
+    | 'ageLimits'
   >;
   readonly deliveries: Pick<Deliveries, 'requeue'>;
   readonly snapshots: SnapshotControls;
   /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   readonly readIndex: () => Promise<number>;
+  readonly state: () => AppliedState;
   /** Adds the feed of the committed log. */
   readonly feed: (port: CallPort) => void;
   readonly clock: Clock;
@@ -57,8 +65,8 @@ export class MainPort implements AsyncDisposable {
     this.readPath = join(folder, 'read');
     this.#folder = folder;
     this.#calls = calls;
-    const { readIndex, vault } = deps;
-    const reads = { readIndex, appendAudit: vault.appendAudit };
+    const { readIndex, state, vault } = deps;
+    const reads = { readIndex, state, appendAudit: vault.appendAudit };
     this.#servers = [
       createServer((socket) => {
         socket.on('error', () => {});

@@ -4,15 +4,19 @@ import {
   deferred,
   type ReportedFailure,
   reportedError,
+  type StateAge,
   StrongroomError,
 } from '../../lib/index.ts';
 import type { AuditRecord, AuditSink } from '../../vault/index.ts';
 import { readFrames, writeFrame } from './frames.ts';
 
 /** The requests of a worker, and the two kinds of responses. */
-const kinds = { readIndex: 1, audit: 2, done: 3, failed: 4 } as const;
+const kinds = { readIndex: 1, audit: 2, done: 3, failed: 4, state: 5 } as const;
 const ID_MAX = 2 ** 32 - 1;
 const INDEX_BYTES = 8;
+
+/** The revision that the main process has applied, and its age. */
+export type AppliedState = StateAge & { readonly revision: number };
 
 /**
  * Carries what every read of a worker needs from the main process: the proof that the worker's state is fresh, and a
@@ -48,6 +52,12 @@ export class ReadLink implements AuditSink {
   /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   async readIndex(): Promise<number> {
     return (await this.#request(kinds.readIndex)).readDoubleLE(0);
+  }
+
+  async state(): Promise<AppliedState> {
+    const body = await this.#request(kinds.state);
+    const at = (field: number) => body.readDoubleLE(field * INDEX_BYTES);
+    return { revision: at(0), ageMs: at(1), inOutage: at(2) === 1, isCutOff: at(3) === 1 };
   }
 
   /**
@@ -106,6 +116,7 @@ export function handleReads(
   socket: Socket,
   main: {
     readonly readIndex: () => Promise<number>;
+    readonly state: () => AppliedState;
     readonly appendAudit: (record: AuditRecord) => Promise<void>;
   },
 ): void {
@@ -114,6 +125,13 @@ export function handleReads(
       const index = Buffer.allocUnsafe(INDEX_BYTES);
       index.writeDoubleLE(await main.readIndex());
       return index;
+    }
+    if (kind === kinds.state) {
+      const { revision, ageMs, inOutage, isCutOff = false } = main.state();
+      const fields = [revision, ageMs, Number(inOutage), Number(isCutOff)];
+      const state = Buffer.allocUnsafe(fields.length * INDEX_BYTES);
+      for (const [at, value] of fields.entries()) state.writeDoubleLE(value, at * INDEX_BYTES);
+      return state;
     }
     const lines = body.toString().split('\n');
     await Promise.all(lines.map((line) => main.appendAudit(recordIn(line))));

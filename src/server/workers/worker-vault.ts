@@ -21,15 +21,21 @@ function isForMain(error: unknown): boolean {
   return !hasCode(error, 'kv.not-found');
 }
 
+/** The main process must not try the read again, because it would not draw the same sample of an encryption. */
+class NeedsWrite extends Error {}
+
 /** A worker's access to the cluster: it only reads. `workerVault` passes on the requests that fail here. */
-export function workerAccess(node: number, freshen: ClusterAccess['freshen']): ClusterAccess {
+export function workerAccess(
+  node: number,
+  state: Pick<ClusterAccess, 'freshen' | 'stateAge' | 'followMain' | 'usesConsistency' | 'region'>,
+): ClusterAccess {
   return {
     node,
-    freshen,
-    stateAge: () => ({ ageMs: Number.POSITIVE_INFINITY, inOutage: false }),
+    ...state,
     isLeader: () => false,
     commit: onlyInMain,
-    forward: onlyInMain,
+    forward: ({ needsWrite }) =>
+      needsWrite === true ? Promise.reject(new NeedsWrite()) : onlyInMain(),
     forwardTo: onlyInMain,
     forwardsAfter: isForMain,
     decidesLogins: true,
@@ -124,6 +130,7 @@ export function workerVault(
         }
       } catch (error) {
         if (request.signal.aborted || !isForMain(error)) throw error;
+        if (error instanceof NeedsWrite) return await forward({ ...request, needsWrite: true });
       }
       return await forward(request);
     },

@@ -22,6 +22,7 @@ import { ConsistencyGate, Freshness, ReplicaFollower } from '../../replication/i
 import { noHsms, type RunningVault } from '../../vault/index.ts';
 import { reportRuleUses } from '../background-jobs/rule-uses.ts';
 import { ClusterClock } from '../clock/cluster-clock.ts';
+import { CONSISTENCY } from '../cluster/formats-in-use.ts';
 import { SystemRecords } from '../cluster/system-records.ts';
 import { openState } from '../integrity/open-state.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
@@ -30,6 +31,7 @@ import { apiSettings } from '../wiring/api-settings.ts';
 import { Gate } from '../wiring/gate.ts';
 import { openVault } from '../wiring/open-vault.ts';
 import { MainLink } from './main-link.ts';
+import { MainState } from './main-state.ts';
 import {
   type FromWorker,
   type RootKey,
@@ -149,10 +151,17 @@ export class Worker {
     });
     const { keyring, auditKey } = gate;
     const keyRandom = new MixedRandom();
+    const { followMain, stateAge } = new MainState(reads, store, clock);
     const mainOnly = {} as never;
     const node = { ...jobs, config, store, tracing: undefined };
     const { vault: own, deliveries } = await openVault(node, gate, {
-      access: workerAccess(start.node, (wanted, signal) => consistency.ready(wanted, signal)),
+      access: workerAccess(start.node, {
+        freshen: (wanted, signal) => consistency.ready(wanted, signal),
+        followMain,
+        stateAge,
+        usesConsistency: () => records.get(CONSISTENCY.record) !== undefined,
+        region: start.region,
+      }),
       // The operations that need these run in the main process.
       hsms: noHsms,
       seal: mainOnly,
@@ -214,7 +223,12 @@ export class Worker {
     const isComplete = () =>
       freshness.renew(new CancelSource()).then(
         () => true,
-        () => false,
+        // A node that is cut off gets no proof, but may serve what its main process has.
+        () =>
+          followMain(new CancelSource()).then(
+            () => Number.isFinite(stateAge().ageMs),
+            () => false,
+          ),
       );
     while (!(await isComplete())) await sleep(clock, PROBE_MS);
     const { identity } = first;

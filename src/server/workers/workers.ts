@@ -41,6 +41,7 @@ import { CancelSource } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { grownTogether, type LogLevel } from '../../lib/telemetry/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import { OutageGuard } from '../forwarding/outage-guard.ts';
 import type { Foundation } from '../wiring/foundation.ts';
 import { bytesForCopy, copiesFolder, deleteCopies } from './copies.ts';
 import { Load, sampleLoad } from './load.ts';
@@ -295,11 +296,16 @@ export class Workers implements AsyncDisposable {
   async #start(number: number): Promise<void> {
     const { config, identity, participation, clock, log } = this.#foundation;
     const { dataDir } = config;
+    const guard = new OutageGuard(this.#foundation, () => this.#deps.vault);
     this.#port ??= await MainPort.open({
       ...this.#deps,
       dataDir,
       node: identity.node,
-      readIndex: () => participation.readIndex(this.#signal),
+      readIndex: () => {
+        guard.requireLeader();
+        return participation.readIndex(this.#signal);
+      },
+      state: () => ({ ...participation.stateAge(), revision: this.#foundation.store.revision }),
       feed: (port) => participation.feedWorkers(port),
       clock,
       log: log.child({ part: 'workers' }),

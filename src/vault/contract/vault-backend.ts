@@ -4,6 +4,12 @@ import type { Store, Transaction, TransactionResult } from '../../store/index.ts
 import type { DeliveryListener } from '../plugin/delivering.ts';
 import type { Consistency, VaultRequest, VaultResponse } from './vault.ts';
 
+export interface UnconfirmedRegion {
+  readonly region: string;
+  /** The longest silence of its nodes that have not confirmed; infinite if one has never responded to this leader. */
+  readonly lastContactMs: number;
+}
+
 /** The parts of the node that the vault uses. */
 export interface VaultBackend {
   /** The local replicated state. */
@@ -26,6 +32,13 @@ export interface VaultBackend {
   followMain?(signal: Cancellation): Promise<void>;
   /** Whether the consistency setting was ever used, so that no node of an earlier release can be in the cluster. */
   usesConsistency?(): boolean;
+  /** Before the setting's first use. @throws StrongroomError `cluster.change-refused` */
+  prepareConsistency?(signal: Cancellation): Promise<void>;
+  /** On the leader: finds the regions that may serve state from before the present revision. */
+  readonly regions?: {
+    readonly isWatching: boolean;
+    unconfirmed(options: { readonly waits: boolean }): Promise<readonly UnconfirmedRegion[]>;
+  };
   /** This node's region. */
   readonly region?: string;
   /** Forwards the request to the leader. */

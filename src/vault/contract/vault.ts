@@ -26,6 +26,8 @@ export interface ResponseNotes {
   stateAgeMs?: number | undefined;
   outage?: boolean | undefined;
   warning?: string | undefined;
+  /** The regions that the warning is about, for the audit log. */
+  unconfirmedRegions?: readonly string[];
 }
 
 /** The state on which a request may run. */
@@ -104,6 +106,11 @@ export interface VaultResponse {
   readonly payload: Payload;
 }
 
+export interface WatchBatch extends Pick<ResponseNotes, 'stateAgeMs' | 'outage'> {
+  readonly events: readonly SecretEvent[];
+  readonly revision: number;
+}
+
 /** The vault, as the API uses it. It works the same on every node, because requests for other nodes are forwarded. */
 export interface Vault {
   readonly operations: ReadonlyMap<string, OperationFace>;
@@ -177,5 +184,5 @@ export interface Vault {
       readonly paths?: readonly string[];
       readonly afterRevision: number;
     },
-  ): AsyncIterable<{ readonly events: readonly SecretEvent[]; readonly revision: number }>;
+  ): AsyncIterable<WatchBatch>;
 }

@@ -25,6 +25,7 @@ import { auditPlugin } from './audit-api/audit-operations.ts';
 import type { BackupControls } from './cluster/backup-operations.ts';
 import type { ClusterControls } from './cluster/cluster-controls.ts';
 import { clusterPlugin } from './cluster/cluster-operations.ts';
+import { type ConsistencyDeps, consistencyPlugin } from './cluster/consistency-operations.ts';
 import { cubbyholePlugin } from './cubbyhole/cubbyhole-operations.ts';
 import { type DamageDeps, damagePlugin } from './damage/damage-plugin.ts';
 import { type FactorDeps, factorPlugin } from './identity/factor-plugin.ts';
@@ -44,6 +45,7 @@ export interface OwnParts {
   readonly approvals: ApprovalDeps;
   readonly factors: FactorDeps;
   readonly imports: ImportDeps;
+  readonly consistency: ConsistencyDeps;
   readonly damage: DamageDeps;
   readonly backend: VaultBackend;
   readonly deletion: NamespaceDeletion;
@@ -108,6 +110,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     factorPlugin(parts.factors),
     importPlugin(parts.imports),
     damagePlugin(parts.damage),
+    consistencyPlugin(parts.consistency),
   ];
 }
 
@@ -127,6 +130,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     factors: idle,
     imports: idle,
     damage: idle,
+    consistency: idle,
     backend: idle,
     deletion: idle,
     namespacesBelowMax: idle,

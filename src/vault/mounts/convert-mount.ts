@@ -2,6 +2,7 @@ import { isSealWrapped, newMountId, type Uuid } from '../../barrier/index.ts';
 import { hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { ProcedureContext } from '../plugin/contexts.ts';
 import type { Plugin, Successor } from '../plugin/plugin.ts';
+import { moveRule } from '../records/consistency-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
@@ -145,6 +146,7 @@ function finishConversion(
   const { previous: former, from, to, successor } = conversion;
   // The note stays, so that an earlier write to the old records that is still in progress can't succeed.
   storage.deleteBelow(from.area(successor.kind), []);
+  moveRule(storage, former.uuid, hex(to.uuid));
   const { name, value } = successor.option;
   const record: MountRecord = {
     ...former,

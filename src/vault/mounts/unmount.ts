@@ -3,6 +3,7 @@ import type { Payload } from '../../lib/index.ts';
 import { dropGroupAliasesAt } from '../identity/drop-group.ts';
 import type { ProcedureContext } from '../plugin/contexts.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { moveRule } from '../records/consistency-record.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
@@ -99,6 +100,7 @@ async function remove(
   const plugin = plugins.find(
     (candidate) => candidate.kind === kind && candidate.type === record.type,
   );
+  moveRule(storage, record.uuid, undefined);
   dropConversion(storage, namespace, mount, plugin?.successor);
   const needs = isLeft ? leases.needsOf(record.type) : [];
   for (const { number } of Object.values(plugin?.records ?? {}))

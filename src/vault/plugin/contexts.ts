@@ -74,6 +74,8 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
 export interface ReadContext extends AuthorisedContext<StorageView> {
   /** For operations with `filtersNames`: the filter that the caller's policies put on this list, if any. */
   readonly isShown?: ((name: string) => boolean) | undefined;
+  /** The node serves without the leader, so `NEEDS_WRITE` would probably fail. */
+  readonly inOutage?: boolean;
 }
 
 export interface WriteContext extends AuthorisedContext<StorageTransaction> {

@@ -1,3 +1,5 @@
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
 import { Setting } from './setting.ts';
 
 /** How old the state may be from which a node responds. Absent fields inherit from the cluster's rule. */
@@ -11,16 +13,21 @@ export interface ConsistencyRule {
   readonly outageTokenTtlMs?: number;
 }
 
+interface MountRule extends ConsistencyRule {
+  /** The uuid of the mount's namespace in hex, for finding the mount's path. */
+  readonly namespace?: string;
+}
+
 export interface ConsistencyRecord {
   readonly cluster: ConsistencyRule;
   /** Overrides by the mount's uuid in hex, so that they follow a remount. */
-  readonly mounts: Readonly<Record<string, ConsistencyRule>>;
+  readonly mounts: Readonly<Record<string, MountRule>>;
 }
 
 /** The operator's choice. The record is absent while there is no rule. */
 export const consistencySetting = new Setting<ConsistencyRecord>('consistency');
 
-export const DEFAULT_RULE: Required<ConsistencyRule> = {
+const DEFAULT_RULE: Required<ConsistencyRule> = {
   stalenessMs: 0,
   outageMs: 0,
   outageRoles: [],
@@ -32,6 +39,18 @@ export function effectiveRule(
   record: ConsistencyRecord | undefined,
   mount?: string,
 ): Required<ConsistencyRule> {
-  const override = mount === undefined ? undefined : record?.mounts[mount];
+  const { namespace: _, ...override } = record?.mounts[mount ?? ''] ?? {};
   return { ...DEFAULT_RULE, ...record?.cluster, ...override };
+}
+
+/** Keeps the rule of a mount that gets another uuid, or removes it with the mount. Both are given in hex. */
+export function moveRule(storage: StorageTransaction, from: string, to: string | undefined): void {
+  const record = unlessDamaged(() => consistencySetting.read(storage));
+  if (record === undefined || record === DAMAGED) return;
+  const { [from]: rule, ...others } = record.mounts;
+  if (rule === undefined) return;
+  consistencySetting.put(storage, {
+    ...record,
+    mounts: to === undefined ? others : { ...others, [to]: rule },
+  });
 }

@@ -4,7 +4,9 @@ import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
 import { authoriseRequest, resolveAnonymous } from './authorise-request.ts';
+import { noteAge, PROVEN } from './freshness-rules.ts';
 import { provenRefusal } from './proven-refusal.ts';
+import { requireFinal } from './recheck.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type AllowedRequest, type ResolvedRequest, runsOnLeader } from './resolved-request.ts';
 import type { WriteRunner } from './write-runner.ts';
@@ -87,7 +89,11 @@ export class CallerCheck {
     } catch (error) {
       return await this.#refuse(resolved, caller, error);
     }
-    return await this.#authorise(resolved, caller);
+    if (resolved.request.admitted === undefined) return await this.#authorise(resolved, caller);
+    // The commit has proved that the state is current, and a recheck would take a second use.
+    const request = { ...resolved.request, admitted: PROVEN };
+    noteAge(request, PROVEN);
+    return await this.#authorise({ ...resolved, request }, caller);
   }
 
   #authorise(resolved: ResolvedRequest, caller: Caller): AllowedRequest | Promise<never> {
@@ -107,9 +113,11 @@ export class CallerCheck {
     const { request, operation } = resolved;
     const { authenticator, auditor, backend, refusals, clock } = this.#deps;
     if (backend.forwardsAfter?.(error) === true) throw error;
-    const failure = runsOnLeader(operation)
-      ? await provenRefusal(error, backend, request.signal)
-      : error;
+    requireFinal(this.#deps, request, error);
+    const failure =
+      runsOnLeader(operation) && request.admitted === undefined
+        ? await provenRefusal(error, backend, request.signal)
+        : error;
     if (caller !== undefined) {
       const shown = refusals.ofCaller(failure, { ...resolved, caller });
       await auditor.of({ ...resolved, caller }).refused(shown);

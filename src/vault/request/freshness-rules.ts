@@ -23,7 +23,7 @@ type Deps = Pick<
   RequestDeps,
   'backend' | 'records' | 'storage' | 'namespaces' | 'mounts' | 'clock'
 >;
-type Declared = Pick<Operation, 'local' | 'engine' | 'mountPath'>;
+type Declared = Pick<Operation, 'local' | 'mountPath'>;
 type Request = Omit<VaultRequest, 'operation' | 'payload' | 'requestId'>;
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
@@ -73,6 +73,11 @@ export class FreshnessRules {
   outageLeftMs(): number {
     const { stalenessMs, outageMs } = this.widest();
     return Math.max(0, Math.max(stalenessMs, outageMs) - this.#deps.backend.stateAge().ageMs);
+  }
+
+  /** Notes the node's present age for a health check, if there is a rule. */
+  noteState(request: Request): void {
+    if (this.isSet) noteAge(request, admittedAt(this.#deps.backend.stateAge(), false));
   }
 
   /** The limits for one request. */

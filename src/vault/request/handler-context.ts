@@ -52,6 +52,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     return this.#allowed.request.approved?.revision;
   }
 
+  get inOutage(): boolean {
+    return this.#allowed.request.admitted?.inOutage === true;
+  }
+
   get consumer(): string {
     const { request, caller } = this.#allowed;
     return request.consumer ?? (caller === undefined ? '' : knownName(caller));

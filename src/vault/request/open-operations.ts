@@ -31,6 +31,7 @@ export async function handleOpen(
   const isAudited = operation.effect === 'write';
   const audit = auditor.of({ ...resolved, caller: undefined });
   if (isAudited) await audit.request();
+  if (operation.name === 'seal.status') deps.freshness.noteState(request);
   try {
     const response = withRevision(
       await run.handle(callContext(deps, resolved), payload),

@@ -2,9 +2,11 @@ import type { Consistency, VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { FOR_LEADER } from './caller-check.ts';
 import { holdDuringJump } from './hold-during-jump.ts';
+import { prepareLocalWrite } from './local-writes.ts';
 import type { Logins } from './logins.ts';
 import { handleOpen } from './open-operations.ts';
 import { prepareRead, type RunDeps } from './prepare-read.ts';
+import { runWithRecheck } from './recheck.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
@@ -39,7 +41,7 @@ export function prepareOperation(
   const onFollower: RunRequest =
     run.kind === 'login' && run.onAnyNode === true
       ? loginOnFollower(deps, runParts.logins, operation)
-      : (request) => forwardToLeader(deps, request);
+      : writeOnFollower(deps, runParts, operation);
   const route: RunRequest = (request, payload) =>
     (deps.backend.isLeader() ? here : onFollower)(request, payload);
   return holdDuringJump(deps, operation, route);
@@ -63,7 +65,10 @@ function atAnsweringNode(
 
 function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Operation): RunRequest {
   const { run } = operation;
-  if (run.kind === 'read') return prepareRead(deps, runParts, operation, run);
+  if (run.kind === 'read') {
+    const read = prepareRead(deps, runParts, operation, run);
+    return underRule(deps, operation, read, read);
+  }
   if (run.kind === 'login')
     return (request, payload) =>
       runParts.logins.handle(resolveRequest(deps, operation, request, payload));
@@ -78,10 +83,45 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
   // Any local state will do for the leader, and for operations that must answer when the node is cut off.
   if (run.kind !== 'node' || run.at === 'leader' || run.answersWhenCutOff === true)
     return checkAndRun;
-  return async (request, payload) => {
+  return underRule(deps, operation, checkAndRun, async (request, payload) => {
     await deps.backend.freshen(request.consistency ?? EVENTUAL, request.signal);
     return await checkAndRun(request, payload);
+  });
+}
+
+/** Runs `local` on the state that the operator's consistency setting allows, or `usual` if it allows none. */
+function underRule(
+  deps: RequestDeps,
+  operation: Operation,
+  local: RunRequest,
+  usual: RunRequest,
+): RunRequest {
+  if (operation.local === undefined) return usual;
+  const { freshness } = deps;
+  return (request, payload) => {
+    // A read needs a proof anyway, and falls back if an outage begins meanwhile. Others have a shorter way without one.
+    const applies =
+      operation.run.kind === 'read'
+        ? freshness.limitsOf(operation, request, payload).outageMs > 0
+        : freshness.allowsHere(operation, request, payload);
+    if (!applies) return usual(request, payload);
+    return runWithRecheck(deps, operation, request, payload, (admitted) =>
+      local({ ...request, admitted }, payload),
+    );
   };
+}
+
+function writeOnFollower(
+  deps: RequestDeps,
+  { callers }: RunDeps,
+  operation: Operation,
+): RunRequest {
+  const forward: RunRequest = (request) => forwardToLeader(deps, request);
+  if (operation.local === undefined) return forward;
+  const local = underRule(deps, operation, prepareLocalWrite(deps, callers, operation), forward);
+  // After a jump of the clock, an expired token may look valid, and must not obtain anything lasting.
+  return (request, payload) =>
+    (deps.clock.undecidedJump?.() === undefined ? local : forward)(request, payload);
 }
 
 /** Decides a login here if the client accepts this node's state and nothing has to be written. */

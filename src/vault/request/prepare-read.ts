@@ -7,6 +7,7 @@ import { throwIfAborted } from '../storage/transaction-runner.ts';
 import { type CallerCheck, FOR_LEADER } from './caller-check.ts';
 import { HandlerContext } from './handler-context.ts';
 import type { ResponseBudget } from './limits/response-budget.ts';
+import { Recheck, requireFinal } from './recheck.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, errorForCaller, withRevision } from './resolved-request.ts';
@@ -35,7 +36,8 @@ export function prepareRead(
   const { backend, auditor } = deps;
   const { callers, turns, answers } = runParts;
   return async (request, payload) => {
-    await backend.freshen(request.consistency ?? LINEARIZABLE, request.signal);
+    if (request.admitted === undefined)
+      await backend.freshen(request.consistency ?? LINEARIZABLE, request.signal);
     // Many requests may have waited for the same index, so they are spread over turns of the event loop.
     const turn = turns.enter();
     if (turn !== undefined) await turn;
@@ -54,6 +56,12 @@ export function prepareRead(
     }
     // The request is not audited here, because it will be as a write.
     if (response === NEEDS_WRITE) return await runAsWrite(deps, runParts, allowed);
+    // Failed items of a batch may need a newer version of the key.
+    if (
+      allowed.request.admitted?.mayRecheck === true &&
+      operation.http?.statusOf?.(response, payload) !== undefined
+    )
+      throw new Recheck();
     const release = answers.hold(response);
     try {
       await auditor.of(allowed).both(response);
@@ -103,6 +111,7 @@ async function afterFailure(
   // The leader may have the HSM. If not, it reports the error.
   if (hasCode(error, 'hsm.not-configured') && !backend.isLeader())
     return await forwardToLeader(deps, allowed.request);
+  requireFinal(deps, allowed.request, error);
   const failure = errorForCaller(deps, error, allowed);
   await auditor.of(allowed).both(undefined, failure);
   throw failure;

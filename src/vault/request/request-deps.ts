@@ -36,5 +36,7 @@ export async function forwardToLeader(
   { backend }: RequestDeps,
   request: VaultRequest,
 ): Promise<Payload> {
-  return (await backend.forward(request)).payload;
+  // The request may run here again, if this node becomes the leader.
+  const plain = request.admitted === undefined ? request : { ...request, admitted: undefined };
+  return (await backend.forward(plain)).payload;
 }

@@ -1,4 +1,4 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
+import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import { type OperationMetrics, RequestMetrics } from '../../lib/telemetry/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { Traffic } from '../core-operations/traffic/traffic.ts';
@@ -8,6 +8,7 @@ import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
 import type { AuditedCall } from './audit-records/auditor.ts';
 import { CallerCheck } from './caller-check.ts';
+import { noteAge, PROVEN } from './freshness-rules.ts';
 import { ResponseBudget } from './limits/response-budget.ts';
 import { TurnBudget } from './limits/turn-budget.ts';
 import { Logins } from './logins.ts';
@@ -89,7 +90,10 @@ export class Requests {
     } catch (error) {
       failure = error instanceof Malformed ? error.cause : error;
       isPassedOn = this.#deps.backend.forwardsAfter?.(failure) === true;
-      if (error instanceof Malformed && !isPassedOn) await this.refused(request, failure);
+      if ((error instanceof Malformed || isDueToOutage(error)) && !isPassedOn)
+        await this.refused(request, failure);
+      // The age of a refusal would show anybody which mounts have a rule.
+      if (!hasCode(failure, 'kv.not-found')) noteAge(request, PROVEN);
       throw failure;
     } finally {
       this.quotas.leave(request);
@@ -121,4 +125,8 @@ export class Requests {
     const run = prepareOperation(this.#deps, this.#runParts, operation);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
+}
+
+function isDueToOutage(error: unknown): boolean {
+  return error instanceof StrongroomError && error.details['because'] === 'outage';
 }

@@ -6,6 +6,7 @@ import { callContext } from './open-operations.ts';
 import { provenRefusal } from './proven-refusal.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type AllowedRequest, errorForCaller, withRevision } from './resolved-request.ts';
+import { warnOfRegions } from './warn-of-regions.ts';
 import type { WriteRunner } from './write-runner.ts';
 
 export interface AuditedRunDeps {
@@ -41,6 +42,7 @@ export async function runAudited(
     const failure = errorForCaller(deps, proven, allowed);
     if (doneWhen !== undefined && hasCode(failure, doneWhen.code)) {
       response = withRevision(doneWhen.answer, backend.store.revision);
+      if (backend.regions?.isWatching === true) await warnOfRegions(deps, allowed);
       await audit.response(response);
       return response;
     }
@@ -49,6 +51,7 @@ export async function runAudited(
       return moved.move(request, failure);
     throw failure;
   }
+  if (backend.regions?.isWatching === true) await warnOfRegions(deps, allowed);
   await audit.response(response);
   backend.deliveries?.answered(allowed, response);
   return response;

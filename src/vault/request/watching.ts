@@ -1,7 +1,7 @@
 import { type Barrier, isSealWrapped, sealedRange } from '../../barrier/index.ts';
 import { equalBytes, hasCode, latin1Text, StrongroomError } from '../../lib/index.ts';
 import type { Revision, WatchEvent } from '../../store/index.ts';
-import type { Vault } from '../contract/vault.ts';
+import { type Vault, type WatchBatch } from '../contract/vault.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
@@ -17,7 +17,9 @@ import { permissionDenied, requireAddress } from '../tokens/authenticator.ts';
 import type { AuditedRequest } from './audit-records/auditor.ts';
 import { pathForPolicies, policyRefusal } from './authorise.ts';
 import { endOf, type StreamEnd, withEnd } from './authorise-stream.ts';
+import { requireFinal, runWithRecheck } from './recheck.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { ageOfBatch, freshenWatch, LOCAL_WATCH } from './watch-freshness.ts';
 import { WatchedNames } from './watched-names.ts';
 
 type WatchRequest = Parameters<Vault['watch']>[0];
@@ -44,8 +46,6 @@ const watchOperation = {
 
 /** Clients get a message at least this often, so that they notice if the node is gone. */
 const QUIET_MS = 2_000;
-/** Maximum age of the node's data. A node that is cut off would otherwise stay silent for as long as that lasts. */
-const STALENESS_MS = 5_000;
 
 /**
  * Streams the changes below a path, as the engine's events. The caller's rights are checked again for each batch, so
@@ -55,10 +55,21 @@ export async function* watchSecrets(
   deps: RequestDeps,
   engines: readonly Plugin[],
   request: WatchRequest,
-): AsyncGenerator<{ readonly events: readonly SecretEvent[]; readonly revision: number }> {
-  const { backend, namespaces, records } = deps;
-  records.barrier();
-  await backend.freshen(request.consistency ?? { kind: 'linearizable' }, request.signal);
+): AsyncGenerator<WatchBatch> {
+  deps.records.barrier();
+  const noted = { ...request, notes: {} };
+  const { mount, path } = request;
+  yield* await runWithRecheck(deps, LOCAL_WATCH, noted, { mount, path }, (admitted) =>
+    startWatch(deps, engines, { ...noted, admitted }),
+  );
+}
+
+async function startWatch(
+  deps: RequestDeps,
+  engines: readonly Plugin[],
+  request: WatchRequest,
+): Promise<AsyncIterable<WatchBatch>> {
+  const { backend, namespaces } = deps;
   if (request.afterRevision > backend.store.revision) {
     // If the revision comes from a node that is ahead of this one, this waits. If it comes from another cluster, or
     // from before a restore, this fails, because all changes up to that revision would be skipped silently.
@@ -68,7 +79,7 @@ export async function* watchSecrets(
   const namespace = namespaces.find(request.namespace);
   requireHere(namespace, 'read');
   const watch = await openWatch(deps, engines, namespace, request);
-  yield* withEnd(changesOf(deps, namespace, watch, request), watch.ended);
+  return withEnd(changesOf(deps, namespace, watch, request), watch.ended);
 }
 
 async function* changesOf(
@@ -96,13 +107,12 @@ async function* changesOf(
   ) as Revision;
   // An empty batch is sent at once, so that the client knows where to resume if the connection breaks before the first
   // change.
-  yield { events: [], revision: from - 1 };
+  yield { events: [], revision: from - 1, ...ageOfBatch(request.admitted) };
   /** The first revision at which the mount was missing, or replaced by another with the same name. */
   let goneAt: number | undefined;
   for await (const part of inParts(backend.store.watch(prefix, from, request.signal, needs))) {
     const isQuiet = part.changes.every(({ kind }) => kind === 'progress');
-    if (isQuiet)
-      await backend.freshen({ kind: 'bounded', stalenessMs: STALENESS_MS }, request.signal);
+    const admitted = await freshenWatch(deps, { ...request, mount: mount.path }, { isQuiet });
     requireNamespace(deps, namespace);
     const watcher = authorise();
     if (!isMounted(deps, namespace, mount)) goneAt ??= backend.store.revision;
@@ -123,7 +133,7 @@ async function* changesOf(
       for (const shown of (names ?? watching).events(change))
         if (mayRead(watcher, shown.path)) events.push(shown);
     }
-    yield { events, revision };
+    yield { events, revision, ...ageOfBatch(admitted) };
     // The error comes only now, so that the removal of the mount's secrets is reported first.
     if (goneAt !== undefined && revision >= goneAt) throw notMounted(mount.type);
   }
@@ -241,6 +251,7 @@ async function openWatch(
     if (backend.forwardsAfter !== undefined && isSealWrapped(found.mount.uuid)) throw needsSeal();
   } catch (error) {
     if (backend.forwardsAfter?.(error) === true) throw error;
+    requireFinal(deps, request, error);
     if (caller === undefined) {
       const about = { operation: watchOperation.name, namespace: namespace.path, request, nowMs };
       const refused = { ...about, operation: watchOperation, namespace, policyPath: requestedPath };

@@ -5,6 +5,7 @@ import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
 import { consentCommand } from './consent.ts';
+import { consistencyCommands } from './consistency.ts';
 import { damagedCommands } from './damaged.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
@@ -23,6 +24,7 @@ export const operatorCommands: CommandTable = {
   ...snapshotCommands('operator'),
   ...backupCommand,
   ...damagedCommands,
+  ...consistencyCommands,
   ...rotateCommands,
   ...slotCommands,
   ...generateRootCommand,

@@ -63,6 +63,7 @@ export function readLogin<Settings extends StaticRoleSettings, Role extends Sett
     name: `${type}.staticLogin`,
     summary: 'Returns the credentials of a static role, and the time of its next rotation',
     pathTemplate: `{mount}/${folders.logins}/{name}`,
+    local: { by: 'mount' },
     capability: 'read',
     engine: type,
     request,

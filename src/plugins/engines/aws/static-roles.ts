@@ -145,6 +145,7 @@ function staticCredentials(): Operation {
     name: 'awscredentials.staticCredentials',
     summary: 'Returns the key of a static role',
     pathTemplate: '{mount}/static-creds/{name}',
+    local: { by: 'mount' },
     capability: 'read',
     engine: 'awscredentials',
     request: { mount: mountField, name: roleField },

@@ -134,6 +134,7 @@ function get(): Operation {
     name: 'kv1.get',
     summary: 'Reads a secret',
     pathTemplate: PATH,
+    local: { by: 'mount' },
     capability: 'read',
     engine,
     request: pathFields,
@@ -160,6 +161,7 @@ function list(): Operation {
     name: 'kv1.list',
     summary: 'Lists the names in a folder',
     pathTemplate: PATH,
+    local: { by: 'mount' },
     capability: 'list',
     filtersNames: true,
     engine,
@@ -196,6 +198,7 @@ function scan(): Operation {
     summary:
       'Lists all secrets below a folder at any depth, without folders that the caller may not scan',
     pathTemplate: PATH,
+    local: { by: 'mount' },
     capability: 'scan',
     filtersNames: true,
     engine,

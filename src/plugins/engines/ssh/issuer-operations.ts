@@ -328,6 +328,7 @@ function publicKeys(): readonly Operation[] {
       name: 'ssh.getPublicKey',
       summary: 'Returns the public key of the default issuer; needs no token',
       pathTemplate: '{mount}/public_key',
+      local: { by: 'mount' },
       request: { mount },
       run: { kind: 'read', handle: (c) => ({ publicKey: requireIssuer(c, 'default').publicKey }) },
     }),
@@ -336,6 +337,7 @@ function publicKeys(): readonly Operation[] {
       name: 'ssh.getIssuerPublicKey',
       summary: 'Returns the public key of an issuer; needs no token',
       pathTemplate: '{mount}/issuer/{issuerRef}/public_key',
+      local: { by: 'mount' },
       request: { mount, issuerRef },
       run: {
         kind: 'read',

@@ -42,6 +42,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
       summary: 'Signs a public key, and returns a user or host certificate',
       pathTemplate: '{mount}/sign/{role}',
       engine: 'ssh',
+      local: { by: 'mount' },
       capability: 'update',
       request: {
         mount,
@@ -65,6 +66,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
       summary: 'Creates a key pair, and signs its public key',
       pathTemplate: '{mount}/issue/{role}',
       engine: 'ssh',
+      local: { by: 'mount' },
       capability: 'update',
       request: { mount, role, ...newKeyFields, ...certificateFields },
       response: {

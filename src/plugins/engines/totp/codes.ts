@@ -13,6 +13,7 @@ export function makeCode(): Operation {
     summary: 'Returns the current code',
     pathTemplate: CODE,
     engine: 'totp',
+    local: { by: 'mount' },
     capability: 'read',
     request: { mount, name },
     response: {

@@ -51,6 +51,7 @@ function reachOperations(listed: ListedDeps): readonly Operation[] {
       name: 'namespace.findMount',
       summary: 'Shows the engine at a path, if the caller may use it',
       pathTemplate: 'sys/internal/ui/mounts/{path}',
+      local: { by: 'caller' },
       capability: 'none',
       request: pathInMount,
       response: mountResponse,

@@ -50,7 +50,7 @@ export interface RefusedLogin {
 
 export type AuditedCall = Pick<
   VaultRequest,
-  'correlationId' | 'traceId' | 'remoteAddress' | 'token' | 'auditedHeaders'
+  'correlationId' | 'traceId' | 'remoteAddress' | 'token' | 'auditedHeaders' | 'notes'
 >;
 
 /** Returns the mount that contains a path, if one is known. */
@@ -134,7 +134,7 @@ export class Auditor {
     const why = errorMember(error);
     await Promise.all([
       this.append({ type: 'request', members: [who, what, token, why] }),
-      this.append({ type: 'response', members: [who, why] }),
+      this.append({ type: 'response', members: [who, why + noteMembers(request)] }),
     ]);
   }
 
@@ -280,7 +280,7 @@ export class RequestAudit {
 
   /** The record of a response that is about to go out. @throws StrongroomError `audit.sink-failed` */
   response(response: Payload | undefined, error?: unknown): Promise<void> {
-    const members = [this.#sharedText(), errorMember(error)];
+    const members = [this.#sharedText(), errorMember(error) + noteMembers(this.#about.request)];
     if (response !== undefined)
       members.push(this.#auditor.messages.of('response', this.#about, response));
     const { touched } = this.#about;
@@ -323,6 +323,16 @@ export class RequestAudit {
 /** The trace id needs no escapes, because this node has validated or generated its hex digits. */
 function traceMember({ traceId }: AuditedCall): string {
   return traceId === undefined ? '' : `,"traceId":"${traceId}"`;
+}
+
+function noteMembers({ notes }: AuditedCall): string {
+  if (notes === undefined) return '';
+  const { stateAgeMs, outage, unconfirmedRegions: regions } = notes;
+  return (
+    (stateAgeMs === undefined ? '' : `,"stateAgeMs":${stateAgeMs}`) +
+    (outage === true ? ',"outage":true' : '') +
+    (regions === undefined ? '' : `,"unconfirmedRegions":${JSON.stringify(regions)}`)
+  );
 }
 
 /** The JSON of an error. It includes the id of a refusal, which the caller also gets and can pass on to an operator. */

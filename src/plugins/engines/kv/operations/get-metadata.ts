@@ -7,6 +7,7 @@ export const getMetadata = defineOperation({
   name: 'kv.getMetadata',
   summary: 'Shows the versions and metadata of a secret, without its data',
   pathTemplate: '{mount}/metadata/{path}',
+  local: { by: 'mount' },
   capability: 'read',
   engine: 'kv',
   request: messages.pathRequest,

@@ -16,6 +16,7 @@ export const getSubkeys = defineOperation({
   name: 'kv.getSubkeys',
   summary: "Shows the names of a secret's fields, with null for each value",
   pathTemplate: '{mount}/subkeys/{path}',
+  local: { by: 'mount' },
   capability: 'read',
   // A caller who may read the values may also see their names.
   isReadAt: '{mount}/data/{path}',

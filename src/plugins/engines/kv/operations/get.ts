@@ -29,6 +29,7 @@ export function getSecret(rotator: PasswordRotator): Operation {
     name: 'kv.get',
     summary: 'Reads a secret',
     pathTemplate: '{mount}/data/{path}',
+    local: { by: 'mount' },
     capability: 'read',
     engine: 'kv',
     byFields,

@@ -6,6 +6,7 @@ export const list = defineOperation({
   name: 'kv.list',
   summary: 'Lists the names in a folder',
   pathTemplate: '{mount}/metadata/{path}',
+  local: { by: 'mount' },
   capability: 'list',
   filtersNames: true,
   engine: 'kv',

@@ -7,6 +7,7 @@ export const scan = defineOperation({
   summary:
     'Lists all secrets below a folder at any depth, without folders that the caller may not scan',
   pathTemplate: '{mount}/metadata/{path}',
+  local: { by: 'mount' },
   capability: 'scan',
   filtersNames: true,
   engine: 'kv',

@@ -123,6 +123,7 @@ export function readCrlFile(files: CrlFiles): Operation {
       rawAnswer: ({ type = '', body }: ResponseFields<typeof crlFile>) =>
         body?.length ? { type, body } : { status: 204, type: 'application/pkix-crl' },
     },
+    local: { by: 'mount' },
     capability: 'read',
     access: 'anonymous',
     engine: 'pki',
@@ -165,6 +166,7 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
           ? 'Returns the revocation list of an issuer'
           : 'Returns the delta CRL of an issuer: the revocations since its last complete CRL',
       pathTemplate: `{mount}/issuer/{issuerRef}/crl${kind === 'complete' ? '' : '/delta'}`,
+      local: { by: 'mount' },
       capability: 'read',
       access: 'anonymous',
       engine: 'pki',

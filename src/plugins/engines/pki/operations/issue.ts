@@ -66,6 +66,15 @@ export function issuerOfRole(
   return { issuerRef: role?.issuerRef || 'default' };
 }
 
+/** Whether the role's certificates are neither stored nor leased, so that any node can issue them. */
+export function storesNothing(
+  request: { readonly role: string },
+  { storage, mount: at }: Parameters<typeof issuerOfRole>[1],
+): boolean {
+  if (request.role === '' || at?.type !== 'pki') return false;
+  return roles.read({ storage, mount: at }, request.role)?.noStore === true;
+}
+
 export const issue = (isLenient = false): Operation =>
   defineOperation({
     name: 'pki.issue',
@@ -75,6 +84,7 @@ export const issue = (isLenient = false): Operation =>
     alsoInPath: ['issuerRef'],
     knownAs: issuerOfRole,
     http: { alsoAt: ['{mount}/issuer/{issuerRef}/issue/{role}'] },
+    local: { by: 'mount', when: storesNothing },
     capability: 'update',
     engine: 'pki',
     addsData: true,
@@ -116,6 +126,7 @@ export const sign = (isLenient = false): Operation =>
     alsoInPath: ['issuerRef'],
     knownAs: issuerOfRole,
     http: { alsoAt: ['{mount}/issuer/{issuerRef}/sign/{role}'] },
+    local: { by: 'mount', when: storesNothing },
     capability: 'update',
     engine: 'pki',
     addsData: true,

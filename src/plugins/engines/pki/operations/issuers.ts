@@ -270,6 +270,7 @@ export const readIssuerJson: Operation = defineOperation({
   name: 'pki.readIssuerCertificate',
   summary: 'Returns the certificate of an issuer, and its chain',
   pathTemplate: '{mount}/issuer/{issuerRef}/json',
+  local: { by: 'mount' },
   capability: 'read',
   access: 'anonymous',
   engine: 'pki',

@@ -19,7 +19,7 @@ import { chainOf, EMPTY_NAME_BYTES, ofIssuer } from '../plan-certificate.ts';
 import { type Role, roleDefaults, roleFields, signatureFields } from '../role-fields.ts';
 import { requireRole } from '../roles.ts';
 import { keyUsagesFor, purposesOf } from '../usages.ts';
-import { answerWith, issuerOfRole, issuing } from './issue.ts';
+import { answerWith, issuerOfRole, issuing, storesNothing } from './issue.ts';
 
 const anyRole = changedFields(roleFields, {}, undefined, {
   ...roleDefaults,
@@ -46,6 +46,7 @@ export const signVerbatim = (isLenient = false): Operation =>
         '{mount}/issuer/{issuerRef}/sign-verbatim/{role}',
       ],
     },
+    local: { by: 'mount', when: storesNothing },
     capability: 'update',
     engine: 'pki',
     addsData: true,

@@ -12,10 +12,36 @@ import { type KeyChange, rotated } from './new-version.ts';
 /** The average number of messages per sample. */
 export const SAMPLED_MESSAGES = 2 ** 20;
 export const SAMPLES_MAX = 2 ** 11;
+/** The samples of one key version that a process can defer in an outage: a 16th of the margin up to 2^32 messages. */
+const DEFERRED_MAX = 128;
 
 export class EncryptionSampling {
   /** The number of messages that are left until the next sample. */
   #left = 0;
+  /** Samples that were drawn in an outage, by key version. */
+  readonly #deferred = new Map<string, number>();
+
+  /**
+   * Whether the leader has to record a request. In an outage, samples are deferred, and later requests stand in for them.
+   * @param versionId identifies the key version.
+   */
+  mustRecord(
+    versionId: () => string,
+    { isDue, inOutage }: { readonly isDue: boolean; readonly inOutage: boolean },
+  ): boolean {
+    if (!isDue && this.#deferred.size === 0) return false;
+    const id = versionId();
+    const deferred = this.#deferred.get(id) ?? 0;
+    if (inOutage) {
+      if (deferred >= DEFERRED_MAX) return true;
+      if (isDue) this.#deferred.set(id, deferred + 1);
+      return false;
+    }
+    if (isDue) return true;
+    if (deferred > 1) this.#deferred.set(id, deferred - 1);
+    else this.#deferred.delete(id);
+    return deferred > 0;
+  }
 
   /** Whether one of the next messages with a key of this type is a sample. */
   isDue(type: KeyType, messages: number, random: Random): boolean {

@@ -14,6 +14,7 @@ export function dataKeyOperation(sampling: EncryptionSampling): Operation {
     summary:
       'Creates a random data key, encrypted with a key of the vault, and optionally also in plain text',
     pathTemplate: '{mount}/datakey/{form}/{name}',
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: {

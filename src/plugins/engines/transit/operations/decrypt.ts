@@ -39,6 +39,7 @@ export function decryptOperation(managed: ManagedKeys): Operation {
     name: 'transit.decrypt',
     summary: 'Decrypts one or several messages',
     pathTemplate: '{mount}/decrypt/{name}',
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     http: { statusOf: statusOfBatch },

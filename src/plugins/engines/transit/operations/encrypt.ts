@@ -74,6 +74,7 @@ export function encryptOperation(sampling: EncryptionSampling): Operation {
     summary: "Encrypts one or several messages; creates the key if it doesn't exist",
     pathTemplate: '{mount}/encrypt/{name}',
     http: { statusOf: statusOfBatch },
+    local: { by: 'mount' },
     capability: 'create-or-update',
     engine: ENGINE,
     exists: (storage, mount, { name }) => storage.has(mount.area(KEY), [name]),

@@ -1,4 +1,4 @@
-import type { Cancellation } from '../../../../lib/index.ts';
+import { type Cancellation, hex } from '../../../../lib/index.ts';
 import {
   type ManagedKeys,
   NEEDS_WRITE,
@@ -38,7 +38,11 @@ export function encryptingRun<Request extends EncryptRequest, Answer extends obj
       if (open === undefined) return NEEDS_WRITE;
       const key = new KeyInUse(c, request.name, open, managed);
       const messages = Math.max(1, request.batchInput?.length ?? 1);
-      if (sampling.isDue(key.record.type, messages, c.random)) return NEEDS_WRITE;
+      const isDue = sampling.isDue(key.record.type, messages, c.random);
+      const versionId = () =>
+        `${hex(c.mount.uuid)}/${request.name}/${request.keyVersion || key.record.latest}`;
+      if (sampling.mustRecord(versionId, { isDue, inOutage: c.inOutage === true }))
+        return NEEDS_WRITE;
       return encrypt(key, request, c.signal);
     },
     async write(c: WriteContext, request: Request) {

@@ -28,6 +28,7 @@ export function hmacOperation(): Operation {
     pathTemplate: '{mount}/hmac/{name}',
     http: { alsoAt: ['{mount}/hmac/{name}/{algorithm}'] },
     pathDefaults: { algorithm: 'sha2-256' },
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: {

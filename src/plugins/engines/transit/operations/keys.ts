@@ -78,6 +78,7 @@ function read(): Operation {
     name: 'transit.getKey',
     summary: 'Shows the settings and public keys of a key',
     pathTemplate: keys.path,
+    local: { by: 'mount' },
     capability: 'read',
     engine: ENGINE,
     request: { ...keyFields, context },

@@ -26,6 +26,7 @@ export function rewrapOperation(sampling: EncryptionSampling, managed: ManagedKe
     summary:
       'Encrypts a ciphertext again with the latest version of its key, without revealing the message',
     pathTemplate: '{mount}/rewrap/{name}',
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: { ...keyFields, ...fields, batchInput: batchOf(item) },

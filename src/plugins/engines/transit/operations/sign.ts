@@ -47,6 +47,7 @@ export function signOperation(managed: ManagedKeys): Operation {
     pathTemplate: '{mount}/sign/{name}',
     http: { alsoAt: ['{mount}/sign/{name}/{hashAlgorithm}'] },
     pathDefaults: { hashAlgorithm: 'sha2-256' },
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: { ...keyFields, ...fields, keyVersion, ...formFields, batchInput: batchOf(item) },

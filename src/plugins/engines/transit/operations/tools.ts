@@ -15,6 +15,7 @@ export const toolOperations: readonly Operation[] = [
     pathTemplate: '{mount}/hash',
     http: { alsoAt: ['{mount}/hash/{algorithm}'] },
     pathDefaults: { algorithm: 'sha2-256' },
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: {
@@ -40,6 +41,7 @@ export const toolOperations: readonly Operation[] = [
     http: { alsoAt: ['{mount}/random/{bytes}', '{mount}/random/{source}/{bytes}'] },
     alsoAt: ['platform', 'seal', 'all'].map((source) => `{mount}/random/${source}/{bytes}`),
     pathDefaults: { bytes: '32' },
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: {

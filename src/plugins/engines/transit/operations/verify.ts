@@ -57,6 +57,7 @@ export function verifyOperation(): Operation {
     pathTemplate: '{mount}/verify/{name}',
     http: { alsoAt: ['{mount}/verify/{name}/{hashAlgorithm}'] },
     pathDefaults: { hashAlgorithm: 'sha2-256' },
+    local: { by: 'mount' },
     capability: 'update',
     engine: ENGINE,
     request: { ...keyFields, ...fields, ...formFields, batchInput: batchOf(item) },

@@ -1,0 +1,235 @@
+import { fromHex, hex, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import type { VaultBackend } from '../../contract/vault-backend.ts';
+import { mountsOf } from '../../mounts/mount-at.ts';
+import type { MountTable } from '../../mounts/mount-table.ts';
+import { resolvePath } from '../../namespaces/namespace-in-path.ts';
+import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
+import { revision, textList } from '../../plugin/common-fields.ts';
+import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { type MessageOf, message } from '../../plugin/message.ts';
+import type { Plugin } from '../../plugin/plugin.ts';
+import {
+  type ConsistencyRecord,
+  type ConsistencyRule,
+  consistencySetting,
+  effectiveRule,
+} from '../../records/consistency-record.ts';
+import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
+import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
+
+export interface ConsistencyDeps {
+  readonly backend: Pick<VaultBackend, 'prepareConsistency'>;
+  readonly namespaces: NamespaceRegistry;
+  readonly mounts: MountTable;
+}
+
+const HOUR_MS = 3_600_000;
+const OVERRIDES_MAX = 1_000;
+const ROLES_MAX = 100;
+const ROLE_CHARACTERS_MAX = 256;
+const EMPTY: ConsistencyRecord = { cluster: {}, mounts: {} };
+
+const shared = { pathTemplate: 'sys/config/consistency', rootNamespaceOnly: true } as const;
+const mount = {
+  type: 'string',
+  max: 2048,
+  about: 'A mount with its namespace, such as "team/secret" or "auth/approle"; empty: the cluster',
+} as const;
+const rule = {
+  stalenessMs: {
+    type: 'uint64',
+    about: "How old a node's state may be for a response without the leader; 0: linearizable",
+  },
+  outageMs: { type: 'uint64', about: 'How old it may be while the node is cut off' },
+  outageRoles: {
+    type: { list: 'string' },
+    about: 'Roles that get batch tokens in an outage; "*": all',
+  },
+  outageTokenTtlMs: { type: 'uint64', about: 'The longest lifetime of those tokens' },
+} as const;
+const changes = {
+  stalenessMs: { ...rule.stalenessMs, optional: true },
+  outageMs: { ...rule.outageMs, optional: true },
+  outageRoles: { ...rule.outageRoles, type: { message: textList }, optional: true },
+  outageTokenTtlMs: { ...rule.outageTokenTtlMs, optional: true },
+} as const;
+const override = message('ConsistencyOverride', { mount, ...rule });
+
+/** `consistency.*`: the operator's choice of how fresh reads must be. Changes need `sudo`, because they delay revocations. */
+export function consistencyPlugin(deps: ConsistencyDeps): Plugin {
+  return {
+    kind: 'system',
+    type: 'consistency',
+    about: 'How fresh reads must be, and how long a region that is cut off keeps serving.',
+    operations: [getOperation(deps), setOperation(deps), deleteOperation(deps)],
+  };
+}
+
+function getOperation(deps: ConsistencyDeps): Operation {
+  return defineOperation({
+    ...shared,
+    name: 'consistency.get',
+    summary: 'Shows the rule of the cluster, and of each mount that has its own',
+    capability: 'read',
+    request: {},
+    response: {
+      revision,
+      ...rule,
+      mounts: {
+        type: { list: { message: override } },
+        about: 'The rules in force for these mounts',
+      },
+    },
+    run: {
+      kind: 'read',
+      async handle({ storage }) {
+        const record = consistencySetting.read(storage) ?? EMPTY;
+        const paths = await mountPaths(deps, storage, record);
+        const mounts = [...paths].map(([uuid, path]) => ({
+          mount: path,
+          ...effectiveRule(record, uuid),
+        }));
+        return {
+          ...effectiveRule(record),
+          mounts: mounts.sort((a, b) => a.mount.localeCompare(b.mount)),
+        };
+      },
+    },
+  });
+}
+
+function setOperation(deps: ConsistencyDeps): Operation {
+  return defineOperation({
+    ...shared,
+    name: 'consistency.set',
+    summary: 'Changes the given fields of the rule for the cluster or a mount',
+    capability: 'update',
+    needsSudo: () => true,
+    request: { mount, ...changes },
+    response: { revision, ...rule },
+    run: {
+      kind: 'procedure',
+      async handle(c, request) {
+        const changed = checkedChanges(request);
+        const target = request.mount === '' ? undefined : findMount(deps, request.mount);
+        await deps.backend.prepareConsistency?.(c.signal);
+        const change = async (storage: StorageTransaction) => {
+          const record = await readForChange(deps, storage);
+          if (target === undefined) record.cluster = { ...record.cluster, ...changed };
+          else {
+            const { uuid, namespace } = target;
+            record.mounts[uuid] = { ...record.mounts[uuid], ...changed, namespace };
+          }
+          store(storage, record);
+          return effectiveRule(record, target?.uuid);
+        };
+        return (await c.transact(change, { answer: (result) => result })).result;
+      },
+    },
+  });
+}
+
+function deleteOperation(deps: ConsistencyDeps): Operation {
+  return defineOperation({
+    ...shared,
+    name: 'consistency.delete',
+    summary:
+      "Removes a mount's rule. Without a mount, removes all rules, so that reads are linearizable",
+    capability: 'delete',
+    needsSudo: () => true,
+    request: { mount },
+    response: { revision },
+    run: {
+      kind: 'write',
+      async handle({ storage }, request) {
+        if (request.mount === '') consistencySetting.delete(storage);
+        else {
+          const record = await readForChange(deps, storage);
+          delete record.mounts[findMount(deps, request.mount).uuid];
+          store(storage, record);
+        }
+        return {};
+      },
+    },
+  });
+}
+
+/** @throws StrongroomError `request.invalid` */
+function checkedChanges(request: MessageOf<typeof changes>): ConsistencyRule {
+  const { stalenessMs, outageMs, outageTokenTtlMs } = request;
+  const isOutside = (ms: number | undefined, maxMs: number) =>
+    ms !== undefined && (ms < 1_000 || ms > maxMs);
+  if (stalenessMs !== 0 && isOutside(stalenessMs, HOUR_MS))
+    throw invalidRequest('staleness must be 0, or between 1 second and 1 hour');
+  if (outageMs !== 0 && isOutside(outageMs, 7 * 24 * HOUR_MS))
+    throw invalidRequest('outage must be 0, or between 1 second and 7 days');
+  if (isOutside(outageTokenTtlMs, HOUR_MS))
+    throw invalidRequest('outage_token_ttl must be between 1 second and 1 hour');
+  const roles = request.outageRoles?.items.map((role) => role.trim().toLowerCase());
+  const outageRoles = roles && [...new Set(roles)].filter((role) => role !== '');
+  if (outageRoles !== undefined) checkRoles(outageRoles);
+  const fields = Object.entries({ stalenessMs, outageMs, outageRoles, outageTokenTtlMs });
+  const provided = fields.filter(([, value]) => value !== undefined);
+  if (provided.length === 0)
+    throw invalidRequest('provide staleness, outage, outage_roles or outage_token_ttl');
+  return Object.fromEntries(provided);
+}
+
+function checkRoles(roles: readonly string[]): void {
+  if (roles.length > ROLES_MAX || roles.some((role) => role.length > ROLE_CHARACTERS_MAX))
+    throw invalidRequest(
+      `outage_roles can have ${ROLES_MAX} names of up to ${ROLE_CHARACTERS_MAX} characters`,
+    );
+  if (roles.some((role) => role !== '*' && role.includes('*')))
+    throw invalidRequest('outage_roles takes whole names, or "*" for all roles');
+}
+
+/** @throws StrongroomError `mount.not-found` */
+function findMount(deps: ConsistencyDeps, named: string) {
+  const { namespace, path, mounted } = resolvePath(deps, '', named.replace(/^\/|\/$/g, ''));
+  if (mounted?.mount !== path)
+    throw new StrongroomError(
+      'mount.not-found',
+      'Cannot change the rule: nothing is mounted at exactly this path. Name it like "secret", "team/secret" or "auth/approle"',
+    );
+  const home = deps.namespaces.find(namespace);
+  return { namespace: hex(home.uuid), uuid: hex(deps.mounts.find(home, path, mounted.type).uuid) };
+}
+
+/** The present paths of the mounts that have a rule and still exist, by uuid. */
+async function mountPaths(
+  { namespaces }: ConsistencyDeps,
+  storage: StorageView,
+  record: ConsistencyRecord,
+) {
+  const paths = new Map<string, string>();
+  for (const id of new Set(
+    Object.values(record.mounts).flatMap(({ namespace }) => namespace ?? []),
+  )) {
+    const home = namespaces.byUuid(fromHex(id));
+    if (home === undefined) continue;
+    for await (const { uuid, path } of mountsOf(storage, home.uuid))
+      if (hex(uuid) in record.mounts)
+        paths.set(hex(uuid), home.path === '' ? path : `${home.path}/${path}`);
+  }
+  return paths;
+}
+
+/** The record without the rules of mounts that are gone. A damaged one is replaced. */
+async function readForChange(deps: ConsistencyDeps, storage: StorageTransaction) {
+  const stored = unlessProvedDamaged(() => consistencySetting.read(storage));
+  const record = stored === DAMAGED || stored === undefined ? EMPTY : stored;
+  const paths = await mountPaths(deps, storage, record);
+  const mounts = Object.entries(record.mounts).filter(([uuid]) => paths.has(uuid));
+  return { cluster: record.cluster, mounts: Object.fromEntries(mounts) };
+}
+
+function store(storage: StorageTransaction, record: ConsistencyRecord): void {
+  const overrides = Object.keys(record.mounts).length;
+  if (overrides > OVERRIDES_MAX)
+    throw invalidRequest(
+      `at most ${OVERRIDES_MAX} mounts can have their own rule; set the cluster's rule instead`,
+    );
+  if (overrides + Object.keys(record.cluster).length === 0) consistencySetting.delete(storage);
+  else consistencySetting.put(storage, record);
+}
