@@ -99,10 +99,12 @@ export class FreshnessRules {
     }
   }
 
-  /** Whether the setting lets this node try a request that would otherwise go to the leader. */
+  /** Whether the setting lets this node's present state decide a request that would otherwise go to the leader. */
   allowsHere(operation: Declared, request: Request, payload: Payload): boolean {
     const { stalenessMs, outageMs } = this.limitsOf(operation, request, payload);
-    return stalenessMs > 0 || (outageMs > 0 && this.#deps.backend.stateAge().inOutage);
+    if (outageMs === 0) return false;
+    const { ageMs, inOutage } = this.#deps.backend.stateAge();
+    return inOutage ? ageMs <= outageMs : stalenessMs > 0 && ageMs <= stalenessMs;
   }
 
   /**

@@ -90,7 +90,10 @@ export class Requests {
     } catch (error) {
       failure = error instanceof Malformed ? error.cause : error;
       isPassedOn = this.#deps.backend.forwardsAfter?.(failure) === true;
-      if ((error instanceof Malformed || isDueToOutage(error)) && !isPassedOn)
+      if (
+        (error instanceof Malformed || this.#isUnauditedOutage(operation, request, error)) &&
+        !isPassedOn
+      )
         await this.refused(request, failure);
       // The age of a refusal would show anybody which mounts have a rule.
       if (!hasCode(failure, 'kv.not-found')) noteAge(request, PROVEN);
@@ -121,12 +124,17 @@ export class Requests {
     return shown;
   }
 
+  /** Whether a request was refused due to an outage. A login that this node has tried is recorded with its role instead. */
+  #isUnauditedOutage(operation: Operation, request: VaultRequest, error: unknown): boolean {
+    if (!(error instanceof StrongroomError) || error.details['because'] !== 'outage') return false;
+    return (
+      operation.run.kind !== 'login' ||
+      !this.#deps.freshness.allowsHere(operation, request, request.payload)
+    );
+  }
+
   #prepare(operation: Operation): PreparedOperation {
     const run = prepareOperation(this.#deps, this.#runParts, operation);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
-}
-
-function isDueToOutage(error: unknown): boolean {
-  return error instanceof StrongroomError && error.details['because'] === 'outage';
 }

@@ -1,0 +1,89 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { AgeTracker } from '../../src/replication/index.ts';
+import { SteppedClock } from '../harness/stepped-clock.ts';
+
+function start() {
+  const clock = new SteppedClock();
+  const store = { revision: 1 };
+  let provenAtMs = clock.nowMs;
+  const freshness = { failures: 0, stalenessMs: () => clock.nowMs - provenAtMs };
+  const machineMs = () => clock.wallMs();
+  const age = new AgeTracker({
+    freshness,
+    store,
+    clock,
+    machineMs,
+    electionMs: 600,
+    readsLocally: () => true,
+  });
+  const run = (ms: number) => {
+    for (let left = ms; left > 0; left -= 250) clock.advance(250);
+  };
+  const prove = () => {
+    run(250);
+    provenAtMs = clock.nowMs;
+    freshness.failures = 0;
+  };
+  prove();
+  return { clock, store, freshness, age, run, prove };
+}
+
+test('neither an election nor a stalled process is an outage', () => {
+  const { age, clock, freshness, run, prove } = start();
+  freshness.failures = 1;
+  run(2_500);
+  expect(age.state()).toMatchObject({ inOutage: false, isCutOff: false });
+  prove();
+  run(250);
+  freshness.failures = 1;
+  clock.advance(60_000);
+  expect(age.state()).toMatchObject({ ageMs: 60_250, inOutage: false, isCutOff: false });
+});
+
+test('a node that lags is in an outage, but cut off only while its proofs keep failing', () => {
+  const { age, freshness, run } = start();
+  run(60_000);
+  expect(age.state()).toMatchObject({ inOutage: true, isCutOff: false });
+  freshness.failures = 1;
+  run(2_500);
+  expect(age.state().isCutOff).toBe(true);
+  freshness.failures = 0;
+  expect(age.state().isCutOff).toBe(false);
+});
+
+test('no suspension or step of the clock makes the state younger than it is', () => {
+  const step = fc.tuple(
+    fc.constantFrom('run', 'suspend', 'ahead', 'back', 'prove'),
+    fc.integer({ min: 1, max: 400 }),
+  );
+  fc.assert(
+    fc.property(fc.array(step), (steps) => {
+      const { age, clock, run, prove } = start();
+      let trueMs = 0;
+      for (const [kind, ticks] of steps) {
+        const ms = 250 * ticks;
+        if (kind === 'prove') prove();
+        else if (kind === 'run') run(ms);
+        else clock.wallErrorMs += kind === 'back' ? -ms : ms;
+        if (kind === 'prove') trueMs = 0;
+        if (kind === 'run' || kind === 'suspend') trueMs += ms;
+        expect(age.state().ageMs).toBeGreaterThanOrEqual(trueMs);
+      }
+      prove();
+      expect(age.state().ageMs).toBe(0);
+    }),
+  );
+});
+
+test('the age is unknown while the clock is set back, or an acknowledged write is missing', () => {
+  const { age, clock, store, run, prove } = start();
+  run(5_000);
+  clock.wallErrorMs = -60_000;
+  expect(age.state().ageMs).toBe(Infinity);
+  prove();
+  age.requireRevision(2);
+  expect(age.state().ageMs).toBe(Infinity);
+  store.revision = 2;
+  expect(age.state().ageMs).toBe(0);
+});
