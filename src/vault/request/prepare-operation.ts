@@ -83,10 +83,10 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
   // Any local state will do for the leader, and for operations that must answer when the node is cut off.
   if (run.kind !== 'node' || run.at === 'leader' || run.answersWhenCutOff === true)
     return checkAndRun;
-  return underRule(deps, operation, checkAndRun, async (request, payload) => {
+  return async (request, payload) => {
     await deps.backend.freshen(request.consistency ?? EVENTUAL, request.signal);
     return await checkAndRun(request, payload);
-  });
+  };
 }
 
 /** Runs `local` on the state that the operator's consistency setting allows, or `usual` if it allows none. */
@@ -99,7 +99,7 @@ function underRule(
   if (operation.local === undefined) return usual;
   const { freshness } = deps;
   return (request, payload) => {
-    // A read needs a proof anyway, and falls back if an outage begins meanwhile. Others have a shorter way without one.
+    // A read needs a proof anyway, and falls back if an outage begins meanwhile. A write just goes to the leader.
     const applies =
       operation.run.kind === 'read'
         ? freshness.limitsOf(operation, request, payload).outageMs > 0
