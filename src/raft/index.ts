@@ -31,6 +31,7 @@ export {
   type RaftNode,
   type RaftStatus,
   type RaftTuning,
+  RoundTrip,
   refusalStatus,
   type SelfIdentity,
   type SnapshotMessage,

@@ -85,7 +85,9 @@ function isCommitIndexDue(core: CoreState, progress: Progress): boolean {
   const announcesChange = progress.commitSent < change && change <= core.announcedCommit;
   const canWait = core.entriesExpected && progress.commitSent >= progress.readIndex;
   const isBusy = progress.state === 'replicate' && (progress.inflights.count > 0 || canWait);
-  if (isBusy && !announcesChange) return false;
+  // A peer that has not even acknowledged what its read waits for is distant, and that may take another round trip.
+  const delaysRead = Math.max(progress.commitSent, progress.match) < progress.readIndex;
+  if (isBusy && !announcesChange && !delaysRead) return false;
   return core.announcedCommit > progress.commitSent && progress.commitSent < progress.next - 1;
 }
 

@@ -13,6 +13,7 @@ export { logBegins } from './log/segment-begins.ts';
 export type { LogHold } from './log-retention.ts';
 export { makeSoleVoter } from './make-sole-voter.ts';
 export type { Proposed, RaftNode, RaftStatus } from './raft-node.ts';
+export { RoundTrip } from './round-trip.ts';
 export { startRaftNode } from './start-raft-node.ts';
 export type { SnapshotSource, StateMachine } from './state-machine.ts';
 export { ConnectionCredentials } from './transport/connection-credentials.ts';

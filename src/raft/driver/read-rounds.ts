@@ -8,6 +8,7 @@ import {
 } from '../../lib/index.ts';
 import type { LogIndex, RaftCore, ReadState } from '../core/index.ts';
 import { noLeader, overloaded, readAborted } from './failures.ts';
+import { RoundTrip } from './round-trip.ts';
 
 interface Reader {
   readonly outcome: Deferred<LogIndex>;
@@ -15,8 +16,15 @@ interface Reader {
   readonly signal: Cancellation | undefined;
 }
 
+interface Round {
+  readonly beganAtMs: number;
+  readers: readonly Reader[];
+}
+
 /** The most rounds in progress at once, so that the next one need not wait for the last. */
 const ROUNDS_MAX = 4;
+/** The same far from the leader or the majority. Callers space their requests, so that these cover a round trip. */
+const DISTANT_ROUNDS_MAX = 128;
 /**
  * A round costs each voter the same, however many readers share it. So if the processor is the limit, all readers that
  * arrive during a round share the next one. They wait no longer than this, because the network may be slow, or the
@@ -32,7 +40,8 @@ export class ReadRounds {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #readersMax: number;
-  readonly #rounds = new NumberMap<readonly Reader[]>();
+  readonly #rounds = new NumberMap<Round>();
+  readonly #trip = new RoundTrip();
   #waiting: Reader[] = [];
   #readers = 0;
   #context = 0;
@@ -73,7 +82,9 @@ export class ReadRounds {
 
   /** Whether `flush` would start a round. */
   get isDue(): boolean {
-    if (this.#paused || this.#waiting.length === 0 || this.#rounds.size >= ROUNDS_MAX) return false;
+    if (this.#paused || this.#waiting.length === 0) return false;
+    if (this.#trip.isDistant) return this.#rounds.size < DISTANT_ROUNDS_MAX;
+    if (this.#rounds.size >= ROUNDS_MAX) return false;
     if (!this.#isBusy || this.#rounds.size === 0) return true;
     return this.#clock.monotonicMs() - this.#beganAtMs >= SHARING_MS;
   }
@@ -84,15 +95,17 @@ export class ReadRounds {
     if (!this.isDue) return;
     this.#beganAtMs = this.#clock.monotonicMs();
     this.#context += 1;
-    this.#rounds.set(this.#context, this.#waiting);
+    this.#rounds.set(this.#context, { beganAtMs: this.#beganAtMs, readers: this.#waiting });
     this.#waiting = [];
     core.readIndex(this.#context);
   }
 
   confirmed(reads: readonly ReadState[]): void {
     for (const { context, index } of reads) {
-      const readers = this.#rounds.get(context);
-      if (readers === undefined) continue;
+      const round = this.#rounds.get(context);
+      if (round === undefined) continue;
+      const { beganAtMs, readers } = round;
+      this.#trip.observe(this.#clock.monotonicMs() - beganAtMs);
       this.#rounds.delete(context);
       this.#readers -= readers.length;
       for (const reader of readers) reader.outcome.resolve(index);
@@ -102,7 +115,7 @@ export class ReadRounds {
   /** Puts the readers of failed rounds back into the queue. */
   failed(contexts: readonly number[]): void {
     for (const context of contexts) {
-      const readers = this.#rounds.get(context);
+      const readers = this.#rounds.get(context)?.readers;
       if (readers === undefined) continue;
       this.#rounds.delete(context);
       this.#waiting.push(...readers);
@@ -119,10 +132,9 @@ export class ReadRounds {
     if (isCutOff) this.#endAll(() => noLeader('answer a linearizable read'));
     const now = this.#clock.monotonicMs();
     this.#waiting = this.#expireReaders(this.#waiting, now);
-    for (const [context, readers] of this.#rounds.entries()) {
-      const stored = this.#expireReaders(readers, now);
-      if (stored.length === 0) this.#rounds.delete(context);
-      else if (stored.length < readers.length) this.#rounds.set(context, stored);
+    for (const [context, round] of this.#rounds.entries()) {
+      round.readers = this.#expireReaders(round.readers, now);
+      if (round.readers.length === 0) this.#rounds.delete(context);
     }
     return this.#waiting.length > 0;
   }
@@ -132,7 +144,7 @@ export class ReadRounds {
   }
 
   #endAll(error: () => StrongroomError): void {
-    for (const readers of [this.#waiting, ...this.#rounds.values()]) {
+    for (const { readers } of [{ readers: this.#waiting }, ...this.#rounds.values()]) {
       for (const reader of readers) reader.outcome.reject(error());
     }
     this.#waiting = [];

@@ -28,7 +28,16 @@ export function sourceOrder(
   // The first replicas of many regions spread over the voters, so that they do not all read from the same one.
   const offset = ({ node, kind }: SourceCandidate) =>
     kind === 'replica' ? node : (node + self.node) % Math.max(1, voters);
+  // The leader is most likely where most voters are. A read through a voter in a third region takes two round trips.
+  const votersBeside = ({ region }: SourceCandidate) =>
+    mayFeed.filter((member) => member.kind === 'voter' && member.region === region).length;
   return mayFeed
     .filter((member) => rank(member) < 3)
-    .sort((a, b) => rank(a) - rank(b) || offset(a) - offset(b) || a.node - b.node);
+    .sort(
+      (a, b) =>
+        rank(a) - rank(b) ||
+        votersBeside(b) - votersBeside(a) ||
+        offset(a) - offset(b) ||
+        a.node - b.node,
+    );
 }

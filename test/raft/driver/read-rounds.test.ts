@@ -55,3 +55,14 @@ it("a read that runs into the node's own time limit does not count as cancelled 
   limit.abort(new StrongroomError('replication.stale', 'No response'));
   await expect(read).rejects.toMatchObject({ code: 'replication.stale' });
 });
+
+it('a read at a distant voter never waits for earlier rounds', () => {
+  const { clock, rounds, core, contexts, confirm } = begun({ isBusy: false });
+  clock.nowMs += 160;
+  confirm(1);
+  for (let read = 0; read < 40; read++) {
+    void rounds.add(undefined);
+    rounds.flush(core, true);
+  }
+  expect(contexts).toHaveLength(44);
+});

@@ -36,11 +36,11 @@ describe("the order of a replica's sources", () => {
     expect(nodesOf(sourceOrder(place(7, 'north', 'replica'), members, []))[0]).toBe(3);
   });
 
-  it('spreads the relays of several regions over different voters', () => {
+  it('spreads the relays of several regions over the voters of the region that has most', () => {
     const firsts = [10, 11, 12].map(
       (node) => sourceOrder(place(node, `far-${node}`, 'replica'), members, [])[0]?.node,
     );
-    expect(new Set(firsts).size).toBe(3);
+    expect(new Set(firsts)).toEqual(new Set([1, 2]));
   });
 
   it('puts configured sources first, in their order, even from another region', () => {

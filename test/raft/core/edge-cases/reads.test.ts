@@ -41,6 +41,19 @@ describe('reads', () => {
     ]);
   });
 
+  test('a read on a distant follower does not wait for its acknowledgements to arrive', () => {
+    const { cluster, leader } = threeLedBy1();
+    cluster.drop((message) => message.kind === 'append-response' && message.from === 3);
+    leader.propose('a');
+    cluster.stabilize();
+    const distant = cluster.node(3);
+    expect(distant.core.status().commit).toBe(1);
+    distant.core.readIndex(11);
+    cluster.stabilize();
+    expect(distant.reads).toEqual([{ context: 11, index: 2 }]);
+    expect(distant.core.status().commit).toBe(2);
+  });
+
   test('a lone voter confirms itself', () => {
     const cluster = new CoreCluster({ voters: [1] });
     const only = cluster.elect(1);
