@@ -13,6 +13,8 @@ const RECEIVE_WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** The settings for pings, which check whether the other end of a connection is still there. */
 export interface KeepAlive {
+  /** Also pings a busy connection, as a sign of life for a sender whose own pings wait behind its data. */
+  readonly showsLife?: boolean;
   /** Time between two pings. */
   readonly everyMs: number;
   /** Time limit for the reply to a ping. */
@@ -120,7 +122,7 @@ function pingWhenIdle(
   session: ServerHttp2Session,
   socket: Socket,
   clock: Clock,
-  { everyMs, answerMs }: KeepAlive,
+  { everyMs, answerMs, showsLife = false }: KeepAlive,
 ): () => void {
   let timer: Timer;
   let receivedBytes = 0;
@@ -128,13 +130,20 @@ function pingWhenIdle(
     receivedBytes = session.destroyed ? 0 : session.socket.bytesRead;
     timer = clock.after(everyMs, ping);
   };
+  const isActive = () => !session.destroyed && session.socket.bytesRead !== receivedBytes;
   const ping = () => {
     if (session.destroyed) return;
-    if (session.socket.bytesRead !== receivedBytes) return wait();
+    if (isActive()) {
+      if (showsLife && !session.closed) session.ping(() => {});
+      return wait();
+    }
     // Node sends no ping after a GOAWAY, but the open streams must go on. So the kernel checks the other end instead.
     if (session.closed) return void socket.setKeepAlive(true, everyMs);
-    timer = clock.after(answerMs, () => session.destroy());
+    // On a slow link, the response may wait behind other data.
+    const deadline = clock.after(answerMs, () => (isActive() ? ping() : session.destroy()));
+    timer = deadline;
     const isSent = session.ping((error) => {
+      if (timer !== deadline) return;
       timer.cancel();
       if (error === null) wait();
       else session.destroy();

@@ -15,7 +15,7 @@ const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;
 /** Limit for the streams of a connection. Nodes use a separate connection with one stream for each purpose. */
 const CONNECTION_STREAMS_MAX = 100;
-const KEEP_ALIVE = { everyMs: 5_000, answerMs: 5_000 };
+const KEEP_ALIVE = { everyMs: 5_000, answerMs: 5_000, showsLife: true };
 
 /** Handles a call whose messages are bytes. */
 export type ResponseCall = (call: StreamingCall, from: PeerConnection) => void;

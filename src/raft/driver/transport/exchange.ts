@@ -1,5 +1,5 @@
 import type { ChannelCredentials, ClientDuplexStream } from '@grpc/grpc-js';
-import { asBuffer } from '../../../lib/index.ts';
+import { asBuffer, type Clock, type Timer } from '../../../lib/index.ts';
 import type { NodeId } from '../../core/index.ts';
 import { alternativeNames, helloMessage, peerUri, type SelfIdentity } from '../hello.ts';
 import { ConnectionCredentials } from './connection-credentials.ts';
@@ -10,6 +10,7 @@ import {
   peerChannelOptions,
   raftService,
 } from './raft-service.ts';
+import { bulkChannelOptions, watchSilence } from './watch-silence.ts';
 
 /** One stream to a peer, with its own connection. */
 export interface Exchange {
@@ -36,6 +37,8 @@ export interface GrpcExchangeOptions {
   readonly peer: NodeId;
   readonly credentials: ChannelCredentials;
   readonly requirePeerCertificate: boolean;
+  /** Set for a stream that carries entries. */
+  readonly bulk?: { readonly clock: Clock } | undefined;
 }
 
 /** A gRPC stream whose requests are already encoded. */
@@ -44,14 +47,20 @@ type Stream = ClientDuplexStream<Uint8Array, ExchangeResponse>;
 export function openGrpcExchange(
   address: string,
   listener: ExchangeListener,
-  { self, peer, credentials, requirePeerCertificate }: GrpcExchangeOptions,
+  { self, peer, credentials, requirePeerCertificate, bulk }: GrpcExchangeOptions,
 ): Exchange {
   const connecting = new ConnectionCredentials(credentials);
-  const client = openPeerClient(address, connecting, peerChannelOptions);
+  const client = openPeerClient(
+    address,
+    connecting,
+    bulk === undefined ? peerChannelOptions : bulkChannelOptions,
+  );
   const { path, requestSerialize, responseDeserialize } = raftService.exchange;
   const stream: Stream = client.makeBidiStreamRequest(path, asBuffer, responseDeserialize);
   let state: 'greeting' | 'accepted' | 'closed' = 'greeting';
+  let silence: Timer | undefined;
   const close = () => {
+    silence?.cancel();
     if (state === 'greeting') connecting.end();
     state = 'closed';
     stream.cancel();
@@ -75,6 +84,12 @@ export function openGrpcExchange(
       return;
     }
     state = 'accepted';
+    silence =
+      bulk &&
+      watchSilence(connecting, bulk.clock, () => {
+        end('it is silent');
+        connecting.end();
+      });
     listener.onAccepted(response);
   });
   stream.write(requestSerialize({ hello: helloMessage(self, peer) } as ExchangeRequest));

@@ -24,6 +24,7 @@ import {
 } from '../hello.ts';
 import type { PeerPledge, Reminder } from '../recovery-records.ts';
 import { decodeMessages, encodeMessages } from './codec.ts';
+import { ConnectionCredentials } from './connection-credentials.ts';
 import { isCertified, openGrpcExchange } from './exchange.ts';
 import { openPeerClient } from './peer-client.ts';
 import { PeerStream } from './peer-stream.ts';
@@ -33,11 +34,11 @@ import {
   type GroupReminder,
   type InstallSnapshotRequest,
   type InstallSnapshotResponse,
-  peerChannelOptions,
   raftService,
 } from './raft-service.ts';
 import { sendSnapshotStream, snapshotChunks } from './snapshot-stream.ts';
 import type { SnapshotMessage, Transport, TransportHandlers, TransportLink } from './transport.ts';
+import { bulkChannelOptions, watchSilence } from './watch-silence.ts';
 
 export interface GrpcTransportOptions {
   readonly self: SelfIdentity;
@@ -172,6 +173,7 @@ export class GrpcTransport implements Transport {
           peer,
           credentials: credentials(peer),
           requirePeerCertificate,
+          bulk: traffic === 'append' ? { clock: this.#clock } : undefined,
         }),
       clock: this.#clock,
       random: this.#random,
@@ -215,7 +217,9 @@ export class GrpcTransport implements Transport {
     const { self, addressOf, credentials, requirePeerCertificate } = this.#options;
     const address = addressOf(message.to);
     if (address === undefined) throw unknownAddress(message.to);
-    const client = openPeerClient(address, credentials(message.to), peerChannelOptions);
+    const connection = new ConnectionCredentials(credentials(message.to));
+    const client = openPeerClient(address, connection, bulkChannelOptions);
+    const silence = watchSilence(connection, this.#clock, () => connection.end());
     try {
       const { path, requestSerialize, responseDeserialize } = raftService.installSnapshot;
       const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
@@ -228,6 +232,7 @@ export class GrpcTransport implements Transport {
       const isPeer = () => !requirePeerCertificate || isCertified(call, uri);
       await sendSnapshotStream(call, first, chunks, { signal, isPeer });
     } finally {
+      silence.cancel();
       client.close();
     }
   }
