@@ -6,6 +6,7 @@ export { FeedServer, type FeedServerOptions } from './feed/feed-server.ts';
 export type { ProvenSource } from './feed/followed-source.ts';
 export { RecentEntries } from './feed/recent-entries.ts';
 export { ReplicaFollower, type ReplicaStatus, type Source } from './feed/replica-follower.ts';
+export { followsAnother, serveSource } from './feed/source-query.ts';
 export { duplex, openStream } from './peer-channel.ts';
 export { requireMember } from './peer-member.ts';
 export { SharedRound } from './shared-round.ts';

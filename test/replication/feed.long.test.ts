@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { Readable } from 'node:stream';
+import { describe, expect, it, vi } from 'vitest';
 import { TcpProxy } from '../../chaos/index.ts';
 import {
   type Cancellation,
@@ -13,16 +14,23 @@ import {
   utf8Bytes,
   utf8Text,
 } from '../../src/lib/index.ts';
-import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
+import {
+  type PromMetrics,
+  promMetrics,
+  quietLogger,
+  quietMetrics,
+} from '../../src/lib/telemetry/index.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import {
   ConsistencyGate,
   type EntrySource,
   FeedServer,
   type FeedServerOptions,
+  followsAnother,
   RecentEntries,
   ReplicaFollower,
   type Source,
+  serveSource,
 } from '../../src/replication/index.ts';
 import type { Store } from '../../src/store/index.ts';
 import { LossyProxy } from '../harness/lossy-proxy.ts';
@@ -46,7 +54,7 @@ interface Leader extends AsyncDisposable {
 async function startLeader(
   id: number,
   source?: (log: RecentEntries) => EntrySource,
-  showKeys?: FeedServerOptions['showKeys'],
+  special: Partial<FeedServerOptions> = {},
 ): Promise<Leader> {
   const directory = await tempDirectory();
   const store = await open(directory.path);
@@ -60,12 +68,13 @@ async function startLeader(
       if (!leader.confirmed) throw new StrongroomError('raft.no-leader', 'No quorum answers');
       return store.revision;
     },
-    showKeys,
+    special,
   );
   const server = await listen([feed]);
   return Object.assign(leader, {
     server,
     async [Symbol.asyncDispose]() {
+      feed[Symbol.dispose]();
       await server[Symbol.asyncDispose]();
       await store[Symbol.asyncDispose]();
       await directory[Symbol.asyncDispose]();
@@ -78,7 +87,7 @@ function feedOf(
   store: Store,
   source: EntrySource,
   readIndex: (signal: Cancellation) => Promise<number>,
-  showKeys?: FeedServerOptions['showKeys'],
+  special: Partial<FeedServerOptions> = {},
 ): FeedServer {
   return new FeedServer({
     self: identity(id),
@@ -89,8 +98,9 @@ function feedOf(
     log: quietLogger,
     metrics: quietMetrics,
     requirePeerCertificate: false,
-    ...(showKeys === undefined ? {} : { showKeys }),
     progressMs: 20,
+    resumesSnapshots: true,
+    ...special,
   });
 }
 
@@ -414,9 +424,9 @@ describe('a read replica', () => {
 
   it('accepts nothing from a source that may not feed it, and leaves one that loses that right', async () => {
     await using first = await startLeader(1);
-    await using second = await startLeader(2, undefined, (to, challenge) =>
-      utf8Bytes(`${to} ${challenge}`),
-    );
+    await using second = await startLeader(2, undefined, {
+      showKeys: (to, challenge) => utf8Bytes(`${to} ${challenge}`),
+    });
     commitTo(first, ['a', 'false']);
     let isUnsealed = true;
     const special: Partial<ConstructorParameters<typeof ReplicaFollower>[0]> = {
@@ -520,6 +530,155 @@ describe('a read replica', () => {
     });
     expect(replica.follower.lag().fresh).toBe(false);
   });
+});
+
+const slowLink = (bytesPerSecond: number) =>
+  ({
+    kind: 'shaped',
+    delayMs: 5,
+    jitterMs: 0,
+    lossRatio: 0,
+    corruptRatio: 0,
+    bytesPerSecond,
+  }) as const;
+
+async function scraped(metrics: PromMetrics, name: string): Promise<number | undefined> {
+  const found = new RegExp(`^strongroom_replication_${name}\\S* (.*)`, 'm').exec(
+    await metrics.text(),
+  );
+  return found === null ? undefined : Number(found[1]);
+}
+
+/** Gives a source a megabyte of state, and no log. */
+function fillAndCompact(leader: Leader): void {
+  for (let i = 0; i < 100; i++) commitTo(leader, [`k${i}`, 'x'.repeat(10_000)]);
+  leader.entries.reset(leader.store.revision);
+}
+
+/** Resolves when the replica has received a part of its snapshot. */
+async function untilPartial(metrics: PromMetrics): Promise<void> {
+  await expect.poll(() => scraped(metrics, 'snapshots_total'), poll).toBe(1);
+}
+
+describe('a replica on a slow link', () => {
+  const patient = { idleMs: 3_000, stalenessMaxMs: 4_000 };
+
+  it('stays with a source that needs longer for one entry than every time limit', async () => {
+    await using leader = await startLeader(1);
+    commitTo(leader, ['huge', 'x'.repeat(900_000)]);
+    await using proxy = await TcpProxy.listen(leader.server);
+    proxy.set(slowLink(125_000));
+    const metrics = promMetrics();
+    await using replica = await startReplica(9, () => [sourceAt(1, proxy.port)], 50, {
+      ...patient,
+      metrics,
+    });
+    await expect.poll(() => replica.store.revision, poll).toBe(1);
+    expect(await scraped(metrics, 'source_changes_total')).toBe(1);
+  });
+
+  it('resumes a snapshot after each break, while the source retains the log after it', async () => {
+    const holds = new Set<{ after: LogIndex }>();
+    await using leader = await startLeader(1, (log) => ({
+      get commitIndex() {
+        return log.commitIndex;
+      },
+      committedEntries: (from, signal) => log.committedEntries(from, signal),
+      holdLog(after) {
+        const hold = { after, release: (): void => void holds.delete(hold) };
+        holds.add(hold);
+        return hold;
+      },
+    }));
+    fillAndCompact(leader);
+    await using proxy = await TcpProxy.listen(leader.server);
+    proxy.set(slowLink(250_000));
+    const metrics = promMetrics();
+    await using replica = await startReplica(9, () => [sourceAt(1, proxy.port)], 50, {
+      ...patient,
+      metrics,
+    });
+    await untilPartial(metrics);
+    proxy.set({ kind: 'cut' });
+    await expect.poll(() => [...holds].map(({ after }) => after), poll).toEqual([100]);
+    commitTo(leader, ['k99', 'changed']);
+    proxy.set(slowLink(250_000));
+    // No connection lasts long enough for a whole chunk.
+    const breakAndLook = () => (proxy.resetConnections(), replica.store.revision);
+    await expect.poll(breakAndLook, { interval: 900 }).toBe(101);
+    expect(await scraped(metrics, 'snapshots_total')).toBe(1);
+    expect(await dump(replica.store)).toEqual(await dump(leader.store));
+    await expect.poll(() => [...holds].map(({ after }) => after), poll).toEqual([101]);
+  });
+
+  it.each([
+    ['entries', false],
+    ['a snapshot that cannot be resumed', true],
+  ])(
+    'gives up the snapshot of a lost source, and takes %s from another',
+    async (_, isCompacted) => {
+      await using first = await startLeader(1);
+      await using second = await startLeader(2, undefined, { resumesSnapshots: false });
+      fillAndCompact(first);
+      for (let i = 0; i < 100; i++) commitTo(second, [`k${i}`, 'x'.repeat(10_000)]);
+      if (isCompacted) second.entries.reset(100);
+      await using proxy = await TcpProxy.listen(first.server);
+      proxy.set(slowLink(100_000));
+      const metrics = promMetrics();
+      const sources = () => [sourceAt(1, proxy.port), sourceAt(2, second.server.port)];
+      await using replica = await startReplica(9, sources, 60_000, { ...patient, metrics });
+      await untilPartial(metrics);
+      proxy.set({ kind: 'cut' });
+      await expect.poll(() => replica.store.revision, poll).toBe(100);
+      expect(digestOf(replica.store)).toBe(digestOf(second.store));
+    },
+  );
+
+  it('refuses a snapshot with a gap, and requests a new one', async () => {
+    await using leader = await startLeader(1);
+    fillAndCompact(leader);
+    const whole = await leader.store.openSnapshot();
+    const chunks = await Array.fromAsync(whole.chunks());
+    vi.spyOn(leader.store, 'openSnapshot').mockResolvedValueOnce({
+      ...whole,
+      chunks: () => Readable.from(chunks.toSpliced(1, 1)),
+    });
+    const metrics = promMetrics();
+    await using replica = await startReplica(9, () => [sourceAt(1, leader.server.port)], 50, {
+      ...patient,
+      metrics,
+    });
+    await expect.poll(() => replica.store.revision, poll).toBe(100);
+    expect(await scraped(metrics, 'snapshots_total')).toBe(2);
+    expect(await dump(replica.store)).toEqual(await dump(leader.store));
+  });
+});
+
+it('lag grows at both ends during an outage, and a source drops the series when the replica has moved', async () => {
+  const atSource = promMetrics();
+  const atReplica = promMetrics();
+  let address = '';
+  const hasMoved = () => followsAnother(1, address, insecure, systemClock);
+  await using first = await startLeader(1, undefined, { metrics: atSource, hasMoved });
+  await using second = await startLeader(2);
+  await using proxy = await TcpProxy.listen(first.server);
+  const sources = [sourceAt(1, proxy.port)];
+  await using replica = await startReplica(9, () => sources, 60_000, { metrics: atReplica });
+  await using port = await listen([
+    { register: (server) => serveSource(server, replica.follower) },
+  ]);
+  address = port.address;
+  await expect.poll(() => replica.follower.lag().fresh, poll).toBe(true);
+  proxy.set({ kind: 'cut' });
+  for (const leader of [first, second]) commitTo(leader, ['a', '1']);
+  for (const metrics of [atSource, atReplica]) {
+    await expect.poll(() => scraped(metrics, 'lag_seconds'), { interval: 200 }).toBeGreaterThan(2);
+    expect(await scraped(metrics, 'lag_seconds')).toBeLessThan(600);
+  }
+  expect(await scraped(atSource, 'lag_entries')).toBe(1);
+  sources.push(sourceAt(2, second.server.port));
+  await expect.poll(() => scraped(atSource, 'lag_seconds'), { interval: 200 }).toBeUndefined();
+  await expect.poll(() => scraped(atReplica, 'lag_seconds'), poll).toBeLessThan(1);
 });
 
 describe('a read on a replica', () => {

@@ -30,6 +30,8 @@ export interface Metrics {
   counter(options: MetricOptions): Counter;
   gauge(options: MetricOptions): Gauge;
   histogram(options: MetricOptions & { readonly buckets: readonly number[] }): Histogram;
+  /** Runs `collector` before each scrape. Absent if nothing scrapes these metrics. */
+  beforeCollect?(collector: () => Promise<void>): () => void;
 }
 
 const quietInstrument = { add() {}, set() {}, clear() {}, observe() {} };

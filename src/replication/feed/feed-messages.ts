@@ -8,13 +8,25 @@ import {
   type NodeId,
   type Term,
 } from '../../raft/index.ts';
+import type { FollowRequestMessage } from '../peer-channel.ts';
 
 type FeedEntry = internal.internal.v1.FeedEntry.$Properties;
 type FeedMembership = internal.internal.v1.FeedMembership.$Properties;
 
-/** The limits of one message, in entries and in bytes. */
+/** The limits of one message, in entries and in bytes. A broken connection loses the message in transit. */
 const FEED_BATCH_ENTRIES = 512;
-const FEED_BATCH_BYTES = 1024 * 1024;
+const FEED_BATCH_BYTES = 64 * 1024;
+
+/** The age that a replica reports if it has no proof. */
+export const STALENESS_UNKNOWN_MS = 2 ** 31;
+/** A replica whose state is no older than this has no backlog. */
+export const CAUGHT_UP_MS = 2000;
+
+/** The age of a replica's state; infinite if it is unknown, or in a greeting, which has none. */
+export function reportedAgeMs({ hello, stalenessMs }: FollowRequestMessage): number {
+  const ageMs = stalenessMs ?? 0;
+  return hello || ageMs >= STALENESS_UNKNOWN_MS ? Number.POSITIVE_INFINITY : ageMs;
+}
 
 export function encodeEntry(entry: Entry): FeedEntry {
   const { index, term, kind, data } = entry;

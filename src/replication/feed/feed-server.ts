@@ -1,14 +1,16 @@
 import type { Server, ServerDuplexStream } from '@grpc/grpc-js';
 import {
   type Cancellation,
-  type Clock,
+  CancelSource,
+  type Deferred,
+  deferred,
   hasCode,
   InvariantError,
   invalidRequest,
   StrongroomError,
 } from '../../lib/index.ts';
 import { BackgroundJob, type NextRound } from '../../lib/jobs/index.ts';
-import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
+import type { Logger } from '../../lib/telemetry/index.ts';
 import type { internal } from '../../lib/wire/index.ts';
 import {
   acceptHello,
@@ -17,6 +19,7 @@ import {
   type NodeId,
   refusalStatus,
   type SelfIdentity,
+  type SnapshotMeta,
 } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import {
@@ -26,28 +29,25 @@ import {
 } from '../peer-channel.ts';
 import { requireMember } from '../peer-member.ts';
 import { raceAbort } from '../shared-round.ts';
-import type { EntrySource } from './entry-source.ts';
-import { encodeEntry, encodeMembership, feedBatches } from './feed-messages.ts';
-import { type ReplicaLagMetrics, replicaLagMetrics } from './lag-metrics.ts';
+import { FedReplicas, type FedReplicasOptions } from './fed-replicas.ts';
+import { encodeEntry, encodeMembership, feedBatches, reportedAgeMs } from './feed-messages.ts';
+import { OutgoingSnapshot } from './outgoing-snapshot.ts';
 
 type Failure = internal.internal.v1.PeerFailure.$Properties;
 
-export interface FeedServerOptions {
+export interface FeedServerOptions extends FedReplicasOptions {
   readonly self: SelfIdentity;
-  readonly source: EntrySource;
   readonly store: Store;
   /** An index that was committed after the call, from the leader or from this replica's source. */
   readonly readIndex: (signal: Cancellation) => Promise<number>;
-  readonly clock: Clock;
   readonly log: Logger;
-  readonly metrics: Metrics;
   /** Whether a replica must present a certificate. False only in tests without TLS. */
   readonly requirePeerCertificate: boolean;
   /** Proves to a replica that this node is unsealed; undefined while it is sealed. */
   readonly showKeys?: (to: NodeId, challenge: string) => Uint8Array | undefined;
   readonly incarnations?: Incarnations;
-  /** Whether a node is still a member. It is called repeatedly, so that the feed of a removed replica ends. */
-  readonly isMember?: (node: NodeId) => boolean;
+  /** Whether snapshots outlive their connection. If so, dispose of the server before the store. */
+  readonly resumesSnapshots?: boolean;
   readonly progressMs?: number;
 }
 
@@ -57,24 +57,34 @@ const PROGRESS_MS = 250;
 const FOLLOWERS_MAX = 256;
 
 /** Feeds the committed log to read replicas, from a voter or from a replica. */
-export class FeedServer {
+export class FeedServer implements Disposable {
   readonly #options: FeedServerOptions;
-  readonly #lag: ReplicaLagMetrics;
-  #followers = 0;
+  readonly #replicas: FedReplicas;
+  readonly #snapshots = new Map<NodeId, OutgoingSnapshot>();
+  /** Each of these ends one stream. */
+  readonly #streams = new Set<() => void>();
+  #isStopped = false;
 
   constructor(options: FeedServerOptions) {
     this.#options = options;
-    this.#lag = replicaLagMetrics(options.metrics);
+    this.#replicas = new FedReplicas(options);
   }
 
   register(port: Pick<Server, 'addService'>): void {
     port.addService(feedService, { follow: (call: Call) => this.#serve(call) });
   }
 
+  [Symbol.dispose](): void {
+    this.#isStopped = true;
+    this.#replicas[Symbol.dispose]();
+    for (const end of this.#streams) end();
+    for (const snapshot of this.#snapshots.values()) snapshot.release();
+  }
+
   #serve(call: Call): void {
-    const stop = new AbortController();
+    const stop = new CancelSource();
     const gone = (): void => {
-      if (stop.signal.aborted) return;
+      if (stop.aborted) return;
       stop.abort(new StrongroomError('request.cancelled', 'The replica disconnected'));
     };
     let session: FeedSession | undefined;
@@ -86,9 +96,10 @@ export class FeedServer {
       call.end();
     });
     call.on('data', (message: FollowRequestMessage) => {
-      if (stop.signal.aborted) return;
+      if (stop.aborted) return;
       try {
-        session ??= this.#accept(call, message, stop.signal);
+        session ??= this.#accept(call, message, stop);
+        this.#replicas.reported(session.node, message);
         session.receive(message);
       } catch (error) {
         this.#refuse(call, error);
@@ -100,18 +111,19 @@ export class FeedServer {
     const { self, log } = this.#options;
     const { node } = acceptHello(call, message.hello, self, this.#options);
     requireMember(node, this.#options.isMember);
-    if (this.#followers >= FOLLOWERS_MAX) {
+    if (this.#isStopped) throw stopping();
+    if (this.#streams.size >= FOLLOWERS_MAX) {
       throw new StrongroomError(
         'request.overloaded',
-        `Node ${self.node} already feeds ${this.#followers} replicas; follow another node`,
+        `Node ${self.node} already feeds ${this.#streams.size} replicas; follow another node`,
       );
     }
     const region = regionOf(message);
-    const session = new FeedSession(this.#options, this.#lag, call, { node, region }, signal);
-    this.#followers++;
-    signal.addEventListener('abort', () => {
-      this.#followers--;
-    });
+    const session = new FeedSession(this.#options, this.#snapshots, call, node, signal);
+    const end = (): void => this.#refuse(call, stopping());
+    this.#streams.add(end);
+    signal.addEventListener('abort', () => this.#streams.delete(end));
+    this.#replicas.connected(node, region, signal);
     log.info(
       { replica: node, region, from: message.appliedIndex ?? 0 },
       'Started feeding a replica',
@@ -125,7 +137,7 @@ export class FeedServer {
   #refuse(call: Call, error: unknown): void {
     const { log } = this.#options;
     // This node is stopping, and the replica changes to another source, as intended.
-    if (hasCode(error, 'raft.stopped')) log.info({}, 'Stopped feeding a replica');
+    if (hasCode(error, 'raft.stopped', 'node.stopping')) log.info({}, 'Stopped feeding a replica');
     else log.warn({ error }, 'Ended the feed of a replica');
     call.emit('error', refusalStatus(error));
   }
@@ -140,48 +152,50 @@ function regionOf(message: FollowRequestMessage): string {
   );
 }
 
-interface Replica {
-  readonly node: NodeId;
-  readonly region: string;
+function stopping(): StrongroomError {
+  return new StrongroomError('node.stopping', 'The node is stopping');
 }
 
 class FeedSession {
+  readonly node: NodeId;
   readonly #options: FeedServerOptions;
-  readonly #lag: ReplicaLagMetrics;
+  readonly #snapshots: Map<NodeId, OutgoingSnapshot>;
   readonly #call: Call;
-  readonly #replica: Replica;
   readonly #signal: Cancellation;
   /** The last entry that was sent. */
   #last = 0;
   #blocked = false;
+  #drained: Deferred<void> | undefined;
 
   constructor(
     options: FeedServerOptions,
-    lag: ReplicaLagMetrics,
+    snapshots: Map<NodeId, OutgoingSnapshot>,
     call: Call,
-    replica: Replica,
+    node: NodeId,
     signal: Cancellation,
   ) {
     this.#options = options;
-    this.#lag = lag;
+    this.#snapshots = snapshots;
     this.#call = call;
-    this.#replica = replica;
+    this.node = node;
     this.#signal = signal;
     call.on('drain', () => {
       this.#blocked = false;
+      this.#drained?.resolve();
+      this.#drained = undefined;
     });
   }
 
   receive(message: FollowRequestMessage): void {
-    const behind = this.#options.source.commitIndex - (message.appliedIndex ?? 0);
-    this.#lag.observe(this.#replica.region, Math.max(0, behind), message.stalenessMs ?? 0);
+    this.#snapshots.get(this.node)?.reported(message.appliedIndex ?? 0, reportedAgeMs(message));
     if ((message.readIndexAsk ?? 0) > 0) void this.#answerReadIndex(message.readIndexAsk ?? 0);
   }
 
   /** Sends everything after `applied`, until the replica disconnects. */
-  async run({ appliedIndex, challenge }: FollowRequestMessage): Promise<void> {
+  async run(greeting: FollowRequestMessage): Promise<void> {
+    const { appliedIndex, challenge } = greeting;
     const applied = appliedIndex ?? 0;
-    this.#sendProgress(this.#options.showKeys?.(this.#replica.node, challenge ?? ''));
+    this.#sendProgress(this.#options.showKeys?.(this.node, challenge ?? ''));
     const progress = new BackgroundJob(this.#options, {
       name: 'replica-progress',
       everyMs: this.#options.progressMs ?? PROGRESS_MS,
@@ -205,7 +219,7 @@ class FeedSession {
         // Without the log on disk, this source would need another snapshot after each one, forever. A source that has
         // the log on disk can help.
         if (this.#last === snapshot && hold === undefined) throw this.#outrun(snapshot);
-        await this.#sendSnapshot(sent);
+        await this.#sendSnapshot(greeting, sent);
         snapshot = this.#last;
       }
     }
@@ -223,7 +237,7 @@ class FeedSession {
     const next = (this.#last + 1) as LogIndex;
     for await (const entries of source.committedEntries(next, this.#signal)) {
       for (const batch of feedBatches(entries)) {
-        requireMember(this.#replica.node, isMember);
+        requireMember(this.node, isMember);
         const { membership } = store.applied();
         await this.#write({
           entries: batch.map(encodeEntry),
@@ -234,9 +248,55 @@ class FeedSession {
     }
   }
 
-  async #sendSnapshot(sent: (index: number) => void): Promise<void> {
-    await using snapshot = await this.#options.store.openSnapshot();
-    const { index, term, membership } = snapshot.meta;
+  async #sendSnapshot(
+    greeting: FollowRequestMessage,
+    sent: (index: number) => void,
+  ): Promise<void> {
+    if (greeting.resumesSnapshots === true && this.#options.resumesSnapshots === true) {
+      await this.#sendResumable(greeting, sent);
+    } else {
+      await using snapshot = await this.#options.store.openSnapshot();
+      await this.#announce(snapshot.meta, '', sent);
+      for await (const chunk of snapshot.chunks()) await this.#write({ snapshotChunk: chunk });
+    }
+    await this.#write({ snapshotEnd: true });
+  }
+
+  async #sendResumable(
+    greeting: FollowRequestMessage,
+    sent: (index: number) => void,
+  ): Promise<void> {
+    const retained = this.#snapshots.get(this.node);
+    const isResumed =
+      retained !== undefined &&
+      retained.id === greeting.snapshotId &&
+      retained.meta.index > this.#last;
+    const snapshot = isResumed ? retained : await this.#retainSnapshot();
+    const offset = isResumed ? (greeting.snapshotOffset ?? 0) : 0;
+    try {
+      await this.#announce(snapshot.meta, snapshot.id, sent);
+      for await (const piece of snapshot.pieces(offset)) await this.#write(piece);
+    } catch (error) {
+      if (!this.#signal.aborted) snapshot.release();
+      throw error;
+    }
+  }
+
+  /** Opens a snapshot in place of the replica's previous one. */
+  async #retainSnapshot(): Promise<OutgoingSnapshot> {
+    const opened = await this.#options.store.openSnapshot();
+    if (this.#signal.aborted) await opened[Symbol.asyncDispose]();
+    this.#signal.throwIfAborted();
+    this.#snapshots.get(this.node)?.release();
+    const snapshot: OutgoingSnapshot = new OutgoingSnapshot(opened, this.#options, () => {
+      if (this.#snapshots.get(this.node) === snapshot) this.#snapshots.delete(this.node);
+    });
+    this.#snapshots.set(this.node, snapshot);
+    return snapshot;
+  }
+
+  async #announce(meta: SnapshotMeta, id: string, sent: (index: number) => void): Promise<void> {
+    const { index, term, membership } = meta;
     if (index <= this.#last) {
       throw new StrongroomError(
         'replication.behind',
@@ -246,11 +306,9 @@ class FeedSession {
     // From now on, the log must retain everything after this entry.
     sent(index);
     await this.#write({
-      snapshotStart: { index, term },
+      snapshotStart: { index, term, id },
       membership: encodeMembership(membership),
     });
-    for await (const chunk of snapshot.chunks()) await this.#write({ snapshotChunk: chunk });
-    await this.#write({ snapshotEnd: true });
   }
 
   async #answerReadIndex(queryId: number): Promise<void> {
@@ -268,7 +326,7 @@ class FeedSession {
     const { source, store, isMember } = this.#options;
     if (this.#signal.aborted) return 'done';
     try {
-      requireMember(this.#replica.node, isMember);
+      requireMember(this.node, isMember);
     } catch (error) {
       this.#call.emit('error', refusalStatus(error));
       return 'done';
@@ -285,12 +343,8 @@ class FeedSession {
   async #write(message: FollowResponseMessage): Promise<void> {
     this.#signal.throwIfAborted();
     if (this.#blocked) {
-      await raceAbort(
-        new Promise<void>((resolve) => {
-          this.#call.once('drain', resolve);
-        }),
-        this.#signal,
-      );
+      this.#drained ??= deferred();
+      await raceAbort(this.#drained.promise, this.#signal);
     }
     this.#blocked = !this.#call.write(message);
   }

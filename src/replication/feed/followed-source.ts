@@ -11,6 +11,7 @@ import {
   type Timer,
 } from '../../lib/index.ts';
 import {
+  ConnectionCredentials,
   helloMessage,
   type LogIndex,
   type NodeId,
@@ -25,8 +26,14 @@ import {
   followMethod,
   openStream,
 } from '../peer-channel.ts';
-import { raceAbort } from '../shared-round.ts';
-import { decodeEntry, decodeMembership } from './feed-messages.ts';
+import { ROUNDS_MAX, raceAbort } from '../shared-round.ts';
+import {
+  CAUGHT_UP_MS,
+  decodeEntry,
+  decodeMembership,
+  STALENESS_UNKNOWN_MS,
+} from './feed-messages.ts';
+import type { IncomingSnapshot } from './incoming-snapshot.ts';
 import type { RecentEntries } from './recent-entries.ts';
 
 export interface FollowedSourceOptions {
@@ -38,8 +45,9 @@ export interface FollowedSourceOptions {
   readonly region: string;
   readonly store: Store;
   readonly recent: RecentEntries;
+  readonly snapshot: IncomingSnapshot;
   readonly clock: Clock;
-  /** A source that is silent for this long is abandoned. */
+  /** A source that sends no byte for this long is abandoned. */
   readonly idleMs: number;
   /** The timeout for the source's first message, including the time to connect. */
   readonly greetingMs: number;
@@ -50,7 +58,7 @@ export interface FollowedSourceOptions {
   readonly commitMin: () => number;
   readonly beforeFollowing: () => Promise<void> | undefined;
   readonly onProgress: (sourceCommit: number) => void;
-  readonly onSnapshot: (phase: 'started' | 'installed') => void;
+  readonly onSnapshot: (phase: 'started' | 'resumed' | 'installed') => void;
 }
 
 /** The facts that a source has proved about itself. */
@@ -63,14 +71,18 @@ export interface ProvenSource {
   readonly keyProof: Uint8Array;
 }
 
-const QUERIES_MAX = 64;
-const STALENESS_UNKNOWN_MS = 2 ** 31;
+/** Enough for the rounds of the replica's own reads, and those of its followers. */
+const QUERIES_MAX = 4 * ROUNDS_MAX;
+const CHECKS_PER_IDLE = 6;
+/** On a slow link, the response to a ping waits behind the backlog. `#checkIdle` counts bytes instead. */
+const WITHOUT_PINGS = { 'grpc.keepalive_time_ms': -1 };
 
 type Frames = AsyncIterator<FollowResponseMessage>;
 
 /** One stream from one source, from the greeting to the end. */
 export class FollowedSource {
   readonly #options: FollowedSourceOptions;
+  readonly #connection: ConnectionCredentials;
   readonly #client: Client;
   readonly #stream: ClientDuplexStream<FollowRequestMessage, FollowResponseMessage>;
   readonly #queries = new NumberMap<Deferred<number>>();
@@ -78,6 +90,13 @@ export class FollowedSource {
   /** Since when this replica has waited for the source; undefined while it processes received data. */
   #awaitsSinceMs: number | undefined;
   #idleTimer: Timer | undefined;
+  #bytesRead = 0;
+  /** What has happened since the last check for silence. */
+  #lately = { hasReceived: false, hasReported: false };
+  #deliveredAtMs = Number.NEGATIVE_INFINITY;
+  /** The source's last read index, however late it arrived; infinite if the source could not get one. */
+  #lastReadIndex = 0;
+  #isSourceBehind = false;
   #hasSpoken = false;
   #closed = false;
   #isRunning = false;
@@ -90,11 +109,12 @@ export class FollowedSource {
   constructor(options: FollowedSourceOptions) {
     this.#options = options;
     const { address, credentials, channelOptions } = options;
+    this.#connection = new ConnectionCredentials(credentials);
     ({ client: this.#client, stream: this.#stream } = openStream(
       address,
-      credentials,
+      this.#connection,
       followMethod,
-      channelOptions,
+      { ...WITHOUT_PINGS, ...channelOptions },
     ));
     // The reader handles errors; this listener only prevents later ones from being unhandled.
     this.#stream.on('error', () => undefined);
@@ -108,10 +128,17 @@ export class FollowedSource {
    *   or the stream's own error.
    */
   async run(): Promise<never> {
-    const { self, node, store, region, challenge } = this.#options;
+    const { self, node, store, region, challenge, snapshot, commitMin } = this.#options;
     const appliedIndex = store.revision;
     this.#isRunning = true;
-    this.#stream.write({ hello: helloMessage(self, node), appliedIndex, region, challenge });
+    this.#stream.write({
+      hello: helloMessage(self, node),
+      appliedIndex,
+      region,
+      challenge,
+      resumesSnapshots: true,
+      ...snapshot.resumption(node, commitMin()),
+    });
     const frames: Frames = this.#stream[Symbol.asyncIterator]();
     try {
       for (;;) {
@@ -134,7 +161,7 @@ export class FollowedSource {
     const response = deferred<number>();
     response.promise.catch(() => undefined);
     this.#queries.set(queryId, response);
-    this.#stream.write({ ...this.#state(), readIndexAsk: queryId });
+    this.#report(queryId);
     try {
       return await raceAbort(response.promise, signal);
     } finally {
@@ -148,6 +175,14 @@ export class FollowedSource {
     if (this.#proven === undefined) return undefined;
     if (this.#sourceCommit < commitMin()) return 'its state is from before the last recovery';
     return mayFeed(this.#proven) ? undefined : 'it does not show that it is unsealed';
+  }
+
+  /**
+   * When bytes of entries or of a snapshot last arrived from a source that is not behind itself. While they do, proofs
+   * of freshness wait behind them, and another source would have to send the same.
+   */
+  get deliveredAtMs(): number {
+    return this.#deliveredAtMs;
   }
 
   /** Whether this replica itself closed the stream while it was running. */
@@ -164,12 +199,15 @@ export class FollowedSource {
     this.#queries.clear();
     this.#stream.cancel();
     this.#client.close();
+    // Data that is still on its way would take a slow link from the next source.
+    this.#connection.end();
   }
 
   async #next(frames: Frames): Promise<IteratorResult<FollowResponseMessage>> {
     this.#awaitsSinceMs = this.#options.clock.monotonicMs();
     const next = await frames.next();
     this.#hasSpoken = true;
+    this.#lately.hasReceived = true;
     this.#awaitsSinceMs = undefined;
     return next;
   }
@@ -204,6 +242,7 @@ export class FollowedSource {
     if (message.readIndex) {
       const { ask, index, failure } = message.readIndex;
       const response = this.#queries.get(ask ?? 0);
+      this.#lastReadIndex = failure ? Number.POSITIVE_INFINITY : (index ?? 0);
       if (failure) response?.reject(reportedError(failure));
       else response?.resolve(index ?? 0);
     }
@@ -213,13 +252,17 @@ export class FollowedSource {
         this.#expected ??= { revision: (digestIndex ?? 0) as Revision, digest };
       }
       this.#compare();
+      this.#isSourceBehind = (commitIndex ?? 0) < this.#lastReadIndex;
+      if (this.#options.stalenessMs() <= CAUGHT_UP_MS) this.#options.snapshot.caughtUp();
       this.#options.onProgress(commitIndex ?? 0);
-      this.#stream.write(this.#state());
+      this.#report();
     }
   }
 
   async #apply(message: FollowResponseMessage): Promise<void> {
-    const { store, recent } = this.#options;
+    const { store, recent, snapshot, node } = this.#options;
+    this.#delivered();
+    await snapshot.beforeEntries(node);
     await store.whenWritable();
     const received = (message.entries ?? []).map(decodeEntry);
     await store.preload?.(received);
@@ -235,26 +278,30 @@ export class FollowedSource {
   }
 
   async #install(start: FollowResponseMessage, frames: Frames): Promise<void> {
-    const { store, recent, onSnapshot } = this.#options;
+    const { store, recent, snapshot, node, onSnapshot } = this.#options;
     const meta: SnapshotMeta = {
       index: (start.snapshotStart?.index ?? 0) as LogIndex,
       term: (start.snapshotStart?.term ?? 0) as Term,
       membership: decodeMembership(start.membership ?? {}),
     };
-    onSnapshot('started');
-    await store.installSnapshot(meta, this.#snapshotChunks(frames));
+    onSnapshot(await snapshot.start(node, start.snapshotStart?.id ?? '', meta));
+    await this.#receiveChunks(frames);
+    await snapshot.finish();
+    this.#delivered();
     this.#expected = undefined;
     recent.reset(store.revision);
     onSnapshot('installed');
   }
 
-  async *#snapshotChunks(frames: Frames): AsyncGenerator<Uint8Array> {
+  async #receiveChunks(frames: Frames): Promise<void> {
     for (;;) {
       const { done, value } = await this.#next(frames);
       if (done === true) throw this.#lost('the source ended in the middle of a snapshot');
       this.#receiveSmall(value);
       if (value.snapshotEnd === true) return;
-      if (value.snapshotChunk && value.snapshotChunk.length > 0) yield value.snapshotChunk;
+      if (value.snapshotChunk && value.snapshotChunk.length > 0) {
+        await this.#options.snapshot.add(value.snapshotChunk, value.chunkContinues === true);
+      }
     }
   }
 
@@ -273,22 +320,37 @@ export class FollowedSource {
     );
   }
 
-  #state(): FollowRequestMessage {
-    const stalenessMs = Math.min(this.#options.stalenessMs(), STALENESS_UNKNOWN_MS);
-    return {
-      appliedIndex: this.#options.store.revision,
-      stalenessMs: Math.round(stalenessMs),
-    };
+  #report(readIndexAsk = 0): void {
+    const stalenessMs = Math.round(Math.min(this.#options.stalenessMs(), STALENESS_UNKNOWN_MS));
+    this.#lately.hasReported = true;
+    this.#stream.write({ appliedIndex: this.#options.store.revision, stalenessMs, readIndexAsk });
+  }
+
+  #delivered(): void {
+    if (!this.#isSourceBehind) this.#deliveredAtMs = this.#options.clock.monotonicMs();
   }
 
   #watchIdle(): void {
+    const { clock, idleMs } = this.#options;
+    this.#idleTimer = clock.after(idleMs / CHECKS_PER_IDLE, () => this.#checkIdle());
+  }
+
+  #checkIdle(): void {
     const { clock, idleMs, greetingMs } = this.#options;
-    this.#idleTimer = clock.after(idleMs / 2, () => {
-      const nowMs = clock.monotonicMs();
-      const timeoutMs = this.#hasSpoken ? idleMs : greetingMs;
-      if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= timeoutMs) this.#stream.cancel();
-      else this.#watchIdle();
-    });
+    const nowMs = clock.monotonicMs();
+    const { bytesRead } = this.#connection;
+    const isInMessage = this.#hasSpoken && !this.#lately.hasReceived && bytesRead > this.#bytesRead;
+    if (isInMessage && this.#awaitsSinceMs !== undefined) {
+      this.#awaitsSinceMs = nowMs;
+      this.#delivered();
+    }
+    // The source would ping a silent replica, and give up before the ping has arrived.
+    if (this.#hasSpoken && !this.#lately.hasReported) this.#report();
+    this.#bytesRead = bytesRead;
+    this.#lately = { hasReceived: false, hasReported: false };
+    const timeoutMs = this.#hasSpoken ? idleMs : greetingMs;
+    if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= timeoutMs) this.#stream.cancel();
+    else this.#watchIdle();
   }
 
   #lost(because: string): StrongroomError {

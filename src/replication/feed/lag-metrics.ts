@@ -1,12 +1,30 @@
 import type { Metrics } from '../../lib/telemetry/index.ts';
 
-export interface ReplicaLagMetrics {
-  /** Records a replica's lag. `stalenessMs` is the greatest age that its state can have. */
-  observe(region: string, entries: number, stalenessMs: number): void;
+export interface RegionLag {
+  readonly region: string;
+  readonly entries: number;
+  /** The greatest age that the replica's state can have. While that is unknown, for how long it has been. */
+  readonly ms: number;
 }
 
-/** Metrics of replica lag by region, both on the node that feeds a replica and on the replica itself. */
-export function replicaLagMetrics(metrics: Metrics): ReplicaLagMetrics {
+type Measure = () => readonly RegionLag[];
+
+/** A replica measures itself and those that it feeds, and all of them share the series of their region. */
+const measuresOf = new WeakMap<Metrics, Set<Measure>>();
+
+/**
+ * Exports the lag of the worst replica of each region. It is measured at each scrape, because no message arrives during
+ * an outage.
+ *
+ * @returns a function that removes these replicas from the metrics.
+ */
+export function exportLag(metrics: Metrics, measure: Measure): () => void {
+  const measures = measuresOf.get(metrics) ?? createGauges(metrics);
+  if (metrics.beforeCollect !== undefined) measures.add(measure);
+  return () => void measures.delete(measure);
+}
+
+function createGauges(metrics: Metrics): Set<Measure> {
   const entries = metrics.gauge({
     name: 'strongroom_replication_lag_entries',
     help: 'Committed entries that a replica has not yet applied',
@@ -17,10 +35,16 @@ export function replicaLagMetrics(metrics: Metrics): ReplicaLagMetrics {
     help: "Maximum age of a replica's state",
     labels: ['region'],
   });
-  return {
-    observe(region, behind, stalenessMs) {
-      entries.set(behind, { region });
-      seconds.set(stalenessMs / 1000, { region });
-    },
-  };
+  const measures = new Set<Measure>();
+  measuresOf.set(metrics, measures);
+  metrics.beforeCollect?.(async () => {
+    entries.clear();
+    seconds.clear();
+    const all = [...measures].flatMap((measure) => measure());
+    for (const [region, lags] of Map.groupBy(all, (lag) => lag.region)) {
+      entries.set(Math.max(0, ...lags.map((lag) => lag.entries)), { region });
+      seconds.set(Math.max(...lags.map((lag) => lag.ms)) / 1000, { region });
+    }
+  });
+  return measures;
 }

@@ -20,8 +20,10 @@ import type { Counter, Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { NodeId, SelfIdentity } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import { Freshness } from '../consistency/freshness.ts';
+import { CAUGHT_UP_MS } from './feed-messages.ts';
 import { FollowedSource, type ProvenSource } from './followed-source.ts';
-import { type ReplicaLagMetrics, replicaLagMetrics } from './lag-metrics.ts';
+import { IncomingSnapshot } from './incoming-snapshot.ts';
+import { exportLag } from './lag-metrics.ts';
 import { RecentEntries } from './recent-entries.ts';
 
 export interface Source {
@@ -97,7 +99,8 @@ export class ReplicaFollower implements AsyncDisposable {
   readonly freshness: Freshness;
   readonly #options: ReplicaFollowerOptions;
   readonly #stop = new AbortController();
-  readonly #lag: ReplicaLagMetrics;
+  readonly #snapshot: IncomingSnapshot;
+  readonly #stopExporting: () => void;
   readonly #reconnects: Counter;
   readonly #snapshots: Counter;
   #session: FollowedSource | undefined;
@@ -122,7 +125,13 @@ export class ReplicaFollower implements AsyncDisposable {
       requestReadIndex: (signal) => this.readIndex(signal),
       probeIntervalMs: options.probeIntervalMs ?? PROBE_INTERVAL_MS,
     });
-    this.#lag = replicaLagMetrics(metrics);
+    this.#snapshot = new IncomingSnapshot(store);
+    const startedAtMs = clock.monotonicMs();
+    this.#stopExporting = exportLag(metrics, () => {
+      const { entries, ms } = this.lag();
+      const knownMs = Number.isFinite(ms) ? ms : clock.monotonicMs() - startedAtMs;
+      return [{ region: options.region, entries, ms: knownMs }];
+    });
     this.#reconnects = metrics.counter({
       name: 'strongroom_replication_source_changes_total',
       help: 'Times that this replica began to follow a source',
@@ -178,6 +187,7 @@ export class ReplicaFollower implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
+    this.#stopExporting();
     this.#session?.close();
     await this.#running;
     await this.freshness[Symbol.asyncDispose]();
@@ -185,14 +195,19 @@ export class ReplicaFollower implements AsyncDisposable {
 
   async #run(): Promise<void> {
     let failures = 0;
+    let retry: Source | undefined;
     while (!this.#stop.signal.aborted && this.#failure === undefined) {
-      const [source] = this.#inOrder();
+      const source = retry ?? this.#inOrder()[0];
       if (source !== undefined && (await this.#follow(source, failures))) failures = 0;
       else failures++;
+      const retaining = this.#snapshot.takeRetry();
+      retry = this.#inOrder().find(({ node }) => node === retaining);
+      if (retry !== undefined) continue;
       // Every source is tried once before the first pause.
       const [next] = this.#inOrder();
       if (next === undefined || this.#isAvoided(next)) await this.#pause(failures);
     }
+    await this.#snapshot.abandon();
     if (this.#failure === undefined) this.#state = 'stopped';
   }
 
@@ -222,7 +237,8 @@ export class ReplicaFollower implements AsyncDisposable {
 
   /**
    * Ends the session if its source cannot prove that it is fresh, because others may be able to, or if a better source
-   * may be available again. The next session continues exactly where the state is.
+   * may be available again. The next session continues exactly where the state is. A source that is delivering a
+   * backlog is never left.
    */
   #watchSource(source: Source, session: FollowedSource): Timer {
     const { clock, log, stalenessMaxMs, idleMs = IDLE_MS } = this.#options;
@@ -246,6 +262,8 @@ export class ReplicaFollower implements AsyncDisposable {
       // has recovered.
       const isLate = nowMs - this.#connectingSinceMs >= idleMs;
       if (this.#state === 'connecting' && isLate) this.#silent(source);
+      const isDelivering = nowMs - session.deliveredAtMs < idleMs;
+      if (isDelivering && this.freshness.stalenessMs() > Math.min(staleMs, CAUGHT_UP_MS)) return;
       const hadTime = followingMs !== undefined && nowMs - followingMs > staleMs;
       if (isFollowing && hadTime && this.freshness.stalenessMs() > staleMs) {
         log.warn(
@@ -338,6 +356,7 @@ export class ReplicaFollower implements AsyncDisposable {
       region,
       store,
       recent: this.recent,
+      snapshot: this.#snapshot,
       clock,
       idleMs,
       greetingMs: backoffMs({ minMs: idleMs, maxMs: GREETING_MS_MAX }, failures + 1),
@@ -350,11 +369,9 @@ export class ReplicaFollower implements AsyncDisposable {
         onHeard();
         if (this.#state === 'connecting') this.#state = 'following';
         this.#sourceCommit = sourceCommit;
-        const { entries, ms } = this.lag();
-        this.#lag.observe(region, entries, Number.isFinite(ms) ? ms : clock.monotonicMs());
       },
       onSnapshot: (phase) => {
-        this.#state = phase === 'started' ? 'snapshot' : 'following';
+        this.#state = phase === 'installed' ? 'following' : 'snapshot';
         if (phase === 'started') this.#snapshots.add();
       },
     });

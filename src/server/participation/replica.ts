@@ -2,13 +2,13 @@ import { type Cancellation, deferred, StrongroomError } from '../../lib/index.ts
 import { type NodeId, nextIncarnation } from '../../raft/index.ts';
 import {
   ConsistencyGate,
-  FeedServer,
   ReplicaFollower,
   SharedRound,
+  serveSource,
 } from '../../replication/index.ts';
-import { hasRight } from '../cluster/peer-rights.ts';
 import { watchForks } from '../lost-majority/recoveries.ts';
 import { forgetSoleVoter } from '../lost-majority/sole-voter.ts';
+import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
 import type { Participation } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
@@ -69,14 +69,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   });
   const age = trackAge(options, follower.freshness, () => follower.failure() !== undefined);
   const feed = { self, source: follower.recent, store, readIndex, clock };
-  new FeedServer({
-    ...feed,
-    log: log.child({ part: 'feed' }),
-    metrics,
-    requirePeerCertificate: true,
-    showKeys: (to, challenge) => keys.of({ as: 'asked', node, to, challenge })(),
-    isMember: (node) => hasRight(options.members.get(node), 'feed'),
-  }).register(options.peerServices);
+  const feeding = feedReplicas(feed, options);
+  serveSource(options.peerServices, follower);
   follower.start();
   // A voter knows the leader and forwards requests to it, unless it is cut off.
   const anyVoter = (tried: ReadonlySet<number>) => {
@@ -122,6 +116,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     onLeading: () => () => {},
     stopped: failed.promise,
     async [Symbol.asyncDispose]() {
+      feeding[Symbol.dispose]();
       age[Symbol.dispose]();
       await follower[Symbol.asyncDispose]();
     },

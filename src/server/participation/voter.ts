@@ -17,14 +17,13 @@ import {
   nodeDisk,
   startRaftNode,
 } from '../../raft/index.ts';
-import { ConsistencyGate, FeedServer, Freshness, raftSource } from '../../replication/index.ts';
+import { ConsistencyGate, Freshness, raftSource } from '../../replication/index.ts';
 import { encodeTransaction, type Store } from '../../store/index.ts';
 import { RestoreFence } from '../backups/snapshots/restore-fence.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
-import { hasRight } from '../cluster/peer-rights.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
@@ -33,6 +32,7 @@ import { watchForks } from '../lost-majority/recoveries.ts';
 import { becomeSoleVoter } from '../lost-majority/sole-voter.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
 import { readCaKey } from '../wiring/open-identity.ts';
+import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
 import { Leadership } from './leadership.ts';
 import type { Participation } from './participation.ts';
@@ -153,14 +153,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   });
   const age = trackAge(options, freshness);
   const feed = { self, source: raftSource(raft), store, readIndex, clock };
-  new FeedServer({
-    ...feed,
-    log: log.child({ part: 'feed' }),
-    metrics,
-    requirePeerCertificate: true,
-    showKeys: (to, challenge) => options.keys.of({ as: 'asked', node: id, to, challenge })(),
-    isMember: (node) => hasRight(options.members.get(node), 'feed'),
-  }).register(options.peerServices);
+  const feeding = feedReplicas(feed, options);
   return {
     self,
     raft,
@@ -180,6 +173,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     onLeading: (listener) => leadership.onChange(listener),
     stopped: raft.stopped,
     async [Symbol.asyncDispose]() {
+      feeding[Symbol.dispose]();
       leadership[Symbol.dispose]();
       age[Symbol.dispose]();
       position[Symbol.dispose]();
