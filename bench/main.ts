@@ -31,6 +31,7 @@ const about = {
   memory: 'the memory of nodes: empty, under load and after it',
   'move-in': 'an import from a snapshot of another vault',
   processes: 'one node with as many processes as there are cores',
+  regions: 'a distant region: reads, logins, a slow link and an outage',
   restore: 'secrets back from a snapshot',
   search: 'searching names',
   soak: 'an hour of mixed requests, with flat memory, descriptors and disk use',
