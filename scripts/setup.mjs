@@ -41,10 +41,16 @@ if (isLong) {
   // They are downloaded while the rest is unpacked and built.
   installOldestNode();
   installKubernetes();
+  if (spawnSync('go', ['version']).status !== 0)
+    installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the test of the examples is skipped');
   installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
 }
 if (isSystem) unpackMissing(purposes, say);
-if (isLong) installMoto();
+if (isLong) {
+  // A server that answers like AWS.
+  installFromPypi('.moto', 'moto.server', ['moto==5.2.1', 'flask', 'flask-cors']);
+  installFromPypi('.grpc-python', 'grpc_tools.protoc', ['-r', 'examples/python/requirements.txt']);
+}
 if (isLong) run('scripts/provider-models.mjs');
 // A file that is saved during the build may not be in it.
 const startedAt = new Date();
@@ -127,17 +133,16 @@ function installFromConda(name, program, packages, loss) {
   });
 }
 
-/** A server that answers like AWS. Only tests start it. */
-function installMoto() {
-  const folder = 'node_modules/.moto';
+/** Installs packages of PyPI into a folder of `node_modules/`, unless Python finds the module. */
+function installFromPypi(name, module, packages) {
+  const folder = `node_modules/${name}`;
   const env = { ...process.env, PYTHONPATH: folder };
-  if (spawnSync('python3', ['-c', 'import moto.server'], { env }).status === 0) return;
-  say('installing moto from PyPI, with which tests ask services of AWS (once)');
+  if (spawnSync('python3', ['-c', `import ${module}`], { env }).status === 0) return;
+  say(`installing ${module} from PyPI for tests (once)`);
   const flags = ['--quiet', '--disable-pip-version-check', '--root-user-action=ignore'];
-  const packages = ['moto==5.2.1', 'flask', 'flask-cors'];
   const pip = ['-m', 'pip', 'install', ...flags, '--target', folder, ...packages];
   if (spawnSync('python3', pip, { stdio: 'ignore' }).status !== 0)
-    say('moto is not available, so the tests of credentials for AWS are skipped');
+    say(`${module} is not available, so the tests that need it are skipped`);
 }
 
 function run(script, ...args) {

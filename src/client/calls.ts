@@ -262,7 +262,7 @@ export class Calls {
    */
   async #hasAlternative(
     cutOff: Node,
-    { hopeless, tried, options, deadlineMs }: Attempts,
+    { hopeless, tried, options, deadlineMs, isNear }: Attempts,
   ): Promise<boolean> {
     if (options.address !== undefined) return false;
     const leftMs = deadlineMs - this.settings.clock.monotonicMs();
@@ -277,7 +277,10 @@ export class Calls {
     }
     tried.clear();
     for (const target of hopeless) tried.add(target);
-    return silent.length < others.length;
+    const isAnyLeft = silent.length < others.length;
+    if (!isAnyLeft) this.nodes.worked(cutOff);
+    else if (!isNear) this.failed(cutOff, { lacksLeader: true });
+    return isAnyLeft;
   }
 
   #nextNode({ options, isNear, tried }: Attempts): Node {
@@ -359,7 +362,9 @@ export class Calls {
     count: number,
   ): Promise<boolean> {
     const { clock, random } = this.settings;
-    if (isNodeAtFault(error) && !isOutage(error)) {
+    // A near node that has only lost the leader may be the last one that still serves reads.
+    const isCutOff = isOutage(error) || hasCode(error, 'replication.outcome-unknown');
+    if (isNodeAtFault(error) && !(isNear && isCutOff)) {
       this.failed(node, { lacksLeader: hasCode(error, 'raft.no-leader', 'raft.not-leader') });
     }
     void this.discovery.learn(options);

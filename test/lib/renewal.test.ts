@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { keepRenewed, type Life, SeededRandom, sleepUntil } from '../../src/lib/index.ts';
+import {
+  keepRenewed,
+  type Life,
+  type Renewal,
+  SeededRandom,
+  sleepUntil,
+} from '../../src/lib/index.ts';
 import { SteppedClock } from '../harness/stepped-clock.ts';
 
 const MINUTE_MS = 60_000;
@@ -8,7 +14,7 @@ const MINUTE_MS = 60_000;
  * Renews something with the answers of the test.
  * @returns the times of each renewal, and of the end.
  */
-async function kept(first: Life, ...answers: readonly (Life | undefined | Error)[]) {
+async function kept(first: Life, ...answers: readonly (Renewal | Error)[]) {
   const clock = new SteppedClock();
   const beganMs = clock.nowMs;
   const askedMs: number[] = [];
@@ -47,6 +53,12 @@ it('a renewal is retried while nobody answers, until the lease expires', async (
   expect(askedMs.length).toBeGreaterThan(5);
   expect(askedMs.every((ms) => ms < hour.ttlMs)).toBe(true);
   expect(endedMs).toBeGreaterThanOrEqual(hour.ttlMs);
+});
+
+it('a token that a cut-off node cannot renew is replaced before it expires', async () => {
+  const { endedMs } = await kept(hour, 'cut-off', 'cut-off', 'cut-off');
+  expect(endedMs / hour.ttlMs).toBeGreaterThanOrEqual(0.75);
+  expect(endedMs / hour.ttlMs).toBeLessThan(0.95);
 });
 
 it('a lease that is not renewable is never renewed, and is used for longer', async () => {

@@ -22,7 +22,7 @@ interface Parts {
 }
 
 /** One login, with the time at which its token expires. */
-interface Session {
+export interface Session {
   readonly token: string;
   /** When the token expires. It is wall time, because a serverless function may be frozen in between. */
   endsAtMs: number;
@@ -43,6 +43,10 @@ export class OwnLogin {
   constructor(login: ClientLogin, parts: Parts) {
     this.#login = login;
     this.#parts = parts;
+  }
+
+  get session(): Session | undefined {
+    return this.#session;
   }
 
   get token(): string | undefined {
@@ -71,10 +75,10 @@ export class OwnLogin {
   }
 
   /** @returns whether the error says that the token is invalid. The next call then logs in. */
-  dropIfRefused(token: string | undefined, error: unknown): boolean {
+  dropIfRefused(used: Session | undefined, error: unknown): boolean {
     if (!hasCode(error, 'auth.permission-denied') || error.details['because'] !== 'bad-token')
       return false;
-    if (this.#session !== undefined && this.token === token) this.#session.endsAtMs = 0;
+    if (used !== undefined) used.endsAtMs = 0;
     // A request id counts only with its token, so with a new one the write could be applied twice.
     return error.details['mayBeApplied'] !== true;
   }
@@ -82,7 +86,7 @@ export class OwnLogin {
   /** Makes a call with a valid token. If somebody has revoked it, the client logs in once more. */
   async with<T>(call: () => Promise<T>): Promise<T> {
     await this.ready();
-    const used = this.token;
+    const used = this.#session;
     try {
       return await call();
     } catch (error) {
