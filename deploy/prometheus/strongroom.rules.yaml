@@ -140,7 +140,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Read replicas exceed their staleness limit
-          description: "Region {{ $labels.region }} refuses bounded reads."
+          description: "A replica in {{ $labels.region }} is cut off or behind. It refuses reads, unless the consistency setting allows that age."
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/concepts/replication.md#lag'
       - alert: StrongroomAuditFails
         expr: increase(strongroom_audit_failures_total[5m]) > 0
