@@ -59,8 +59,17 @@ const mayImport = {
   'seal/kms': ['outbound/aws', 'outbound/azure', 'outbound/google', 'outbound/egress', 'lib'],
   seal: ['hsm', 'seal/kms', 'barrier', 'lib', 'lib/telemetry'],
   // The auditor's part: nothing but this is needed to check a transcript.
-  'seal/ceremony/transcript': ['lib'],
-  'seal/ceremony': ['seal/ceremony/transcript', 'seal', 'hsm', 'lib', 'lib/wire', 'lib/telemetry'],
+  'seal/ceremony/transcript': ['formats/x509', 'lib'],
+  'seal/ceremony': [
+    'seal/ceremony/transcript',
+    'formats/key-pairs',
+    'formats/x509',
+    'seal',
+    'hsm',
+    'lib',
+    'lib/wire',
+    'lib/telemetry',
+  ],
   store: ['raft', 'lib', 'lib/telemetry'],
   replication: ['store', 'raft', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   vault: [

@@ -1,6 +1,7 @@
 export {
   type AltNames,
   addressBytes,
+  addressText,
   dnsName,
   ipName,
   noAltNames,
@@ -10,6 +11,7 @@ export {
 } from './alt-names.ts';
 export { keyIdOf, signCertificate, signRequest } from './certificate.ts';
 export { certificateBag } from './certificate-bag.ts';
+export { type CrlContent, crlEntry, signCrl } from './crl.ts';
 export {
   bitString,
   der,
@@ -59,7 +61,7 @@ export {
   required,
   subjectKeyIdIn,
 } from './read-certificate.ts';
-export { readCrl } from './read-crl.ts';
+export { readCrl, readCrlDetails } from './read-crl.ts';
 export {
   allowsKeyUsage,
   authorityKeyIdIn,
@@ -69,4 +71,10 @@ export {
 export { parseRequest, type ReadRequest, readRequest, readRequestPem } from './read-request.ts';
 export { signRootCertificate } from './root-certificate.ts';
 export { createServiceCertificate } from './service-certificate.ts';
-export { algorithmOf, isSignedBy, isSignedWeakly, type SignatureChoice } from './signature.ts';
+export {
+  algorithmOf,
+  isSignedBy,
+  isSignedWeakly,
+  type SignatureChoice,
+  signed,
+} from './signature.ts';

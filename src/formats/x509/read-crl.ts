@@ -1,6 +1,7 @@
 import { type DerValue, derInside, derValues } from '../../lib/index.ts';
 import { tags } from './der-writer.ts';
-import { readSerial, readTime, required } from './read-certificate.ts';
+import { extensionIds } from './object-ids.ts';
+import { readExtensions, readSerial, readTime, required } from './read-certificate.ts';
 
 /** A certificate revocation list (RFC 5280 5.1). */
 export interface ReadCrl {
@@ -32,5 +33,41 @@ export function readCrl(bytes: Uint8Array): ReadCrl {
         readSerial(required(derValues(entry.content)[0])),
       ),
     ),
+  };
+}
+
+interface ReadCrlEntry {
+  /** The whole entry, in DER. */
+  readonly whole: Uint8Array;
+  readonly serial: string;
+  readonly revokedAtMs: number;
+  readonly reason: number | undefined;
+}
+
+/** Parses what an issuer needs to continue a list of version 2. @throws RangeError also if it has no number. */
+export function readCrlDetails(bytes: Uint8Array): {
+  readonly number: number;
+  readonly entries: readonly ReadCrlEntry[];
+} {
+  const [, , , ...others] = derValues(required(derInside(bytes)[0]).content);
+  const extensions = readExtensions(derInside(required(others.at(-1)).content));
+  const [number] = derValues(required(extensions.get(extensionIds.crlNumber)).value);
+  const revoked = others.find(({ tag }) => tag === tags.sequence);
+  return {
+    number: Number.parseInt(readSerial(required(number)), 16),
+    entries: derValues(revoked?.content ?? new Uint8Array()).map(readEntry),
+  };
+}
+
+function readEntry({ whole, content }: DerValue): ReadCrlEntry {
+  const [serial, revokedAt, extensions] = derValues(content);
+  const reason = readExtensions(extensions && derValues(extensions.content)).get(
+    extensionIds.crlReason,
+  );
+  return {
+    whole,
+    serial: readSerial(required(serial)),
+    revokedAtMs: readTime(required(revokedAt)),
+    reason: reason?.value.at(-1),
   };
 }

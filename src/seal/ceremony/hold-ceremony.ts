@@ -1,12 +1,15 @@
 import { programVersion, StrongroomError } from '../../lib/index.ts';
 import { runSteps } from './run-steps.ts';
 import { seatPeople } from './seat-people.ts';
+import { custodianDuties } from './shares.ts';
 import { signRound } from './signing-round.ts';
 import type { Table } from './table.ts';
 import {
   type CeremonyRecord,
   checkTranscript,
+  grouped,
   headOf,
+  isOffline,
   NO_REHEARSAL,
   parseScript,
   recordsOf,
@@ -47,6 +50,8 @@ export async function beginCeremony(
     say: script.about,
     expect: '',
   });
+  table.report([["Script's SHA-256", grouped(sha256Hex(wanted.script))]]);
+  const duties = custodianDuties(script);
   const excuse = await excuseForNone(table, wanted.rehearsal || rehearsed !== null);
   const writer = TranscriptWriter.begin(folder, clock, random, wanted.rehearsal);
   using _held = folder.hold();
@@ -54,6 +59,7 @@ export async function beginCeremony(
     kind: 'opened',
     script: wanted.script,
     program: programVersion(),
+    ...(duties.length === 0 ? {} : { duties }),
     unattended: !table.isAttended,
     rehearsed,
   });
@@ -97,7 +103,8 @@ export async function resumeCeremony(deps: CeremonyDeps): Promise<TranscriptWrit
   if (isSeated && headOf(writer.records) === undefined) {
     // The ceremony was interrupted during these signatures. Those that were made on other machines meanwhile are still
     // valid.
-    if (writer.records.at(-1)?.kind !== 'resumed') writer.write({ kind: 'resumed' });
+    if (writer.records.at(-1)?.kind !== 'resumed')
+      writer.write({ kind: 'resumed', program: programVersion() });
     await signRound(writer, script, deps.table, 'resumed');
   }
   await lead(deps, writer, script);
@@ -121,14 +128,16 @@ async function lead(deps: CeremonyDeps, writer: TranscriptWriter, script: Script
   }
   const head = headOf(writer.records) ?? '';
   const { ceremony } = writer;
-  await environment.call(
-    'seal.recordCeremony',
-    { ceremony, head, kind: script.kind },
-    await firstToken(),
-  );
+  if (!isOffline(script)) {
+    await environment.call(
+      'seal.recordCeremony',
+      { ceremony, head, kind: script.kind },
+      await firstToken(),
+    );
+    table.report([['The cluster', 'has written down that it is of this ceremony']]);
+  }
   folder.releaseReserve();
   table.report([
-    ['The cluster', 'has written down that it is of this ceremony'],
     ['Transcript', folder.transcript],
     ['Its words', spoken(head)],
   ]);

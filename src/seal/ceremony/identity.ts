@@ -20,7 +20,13 @@ import {
   StrongroomError,
   utf8Bytes,
 } from '../../lib/index.ts';
-import { type Person, type Signature, type Signed, signedBytes } from './transcript/index.ts';
+import {
+  hasDuplicateName,
+  type Person,
+  type Signature,
+  type Signed,
+  signedBytes,
+} from './transcript/index.ts';
 
 /** The public part of an identity, as printed on a card or listed in a roster. */
 export type Card = Omit<Person, 'role'>;
@@ -176,7 +182,8 @@ export const cardText = ({ name, key, box }: Card): string =>
   `${JSON.stringify({ name, key, box })}\n`;
 
 function fieldsOf(text: string): Payload | undefined {
-  return jsonObjectIn(text.replace(/^\ufeff/, ''));
+  const fields = jsonObjectIn(text.replace(/^\ufeff/, ''));
+  return fields === undefined || hasDuplicateName(text, fields) ? undefined : fields;
 }
 
 const isHex = (value: unknown, bytes: number): boolean =>

@@ -16,6 +16,10 @@ export {
   parseRoster,
   unlockIdentity,
 } from './identity.ts';
+export { createRehearsalRoots, offlineEnvironment } from './offline-ca/environment.ts';
+export { checklistOf } from './papers/checklist.ts';
+export { pageOf } from './papers/page.ts';
+export { receiptsOf } from './papers/receipts.ts';
 export { answerQuestion } from './remote/answer.ts';
 export { CodeReader, codeLines, type Taken, takeWhole } from './remote/code-text.ts';
 export { explainQuestion } from './remote/explain.ts';
@@ -35,9 +39,9 @@ export {
   checkTranscript,
   ENGINE_HSM,
   grouped,
+  isOffline,
   kindNames,
   type Person,
-  pageOf,
   parseScript,
   type Role,
   readTranscript,

@@ -6,9 +6,11 @@ import { isNeeded, requireSame, signRound } from './signing-round.ts';
 import {
   actions,
   type CanonicalJson,
+  describeDraft,
   type Entry,
   faultsOfLast,
   type Person,
+  pendingDraft,
   recordsOf,
   type Script,
   type Step,
@@ -33,6 +35,9 @@ export async function runSteps(
       say: step.say,
       expect: step.expect,
     });
+    // People see the draft whenever they are about to sign it, also after a pause.
+    const draft = step.action === 'sign-draft' ? pendingDraft(writer.records) : undefined;
+    if (draft !== undefined) deps.table.report(describeDraft(draft));
     if (actions[step.action].changes) await approve(deps, writer, script, step);
     try {
       await runStep(deps, writer, script, step, secrets);

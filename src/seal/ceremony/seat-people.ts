@@ -1,5 +1,6 @@
 import { type Clock, StrongroomError } from '../../lib/index.ts';
 import type { Attendee } from './attendee.ts';
+import { describeDuties } from './shares.ts';
 import type { Table } from './table.ts';
 import type { Person, Role, Script, Signature } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
@@ -22,14 +23,14 @@ export async function seatPeople(
   const seated: Seated[] = [];
   try {
     for (const role of script.roles) {
+      if (role.name === 'custodian') table.report(describeDuties(writer.records));
       for (let number = 1; number <= role.people; number++) {
-        seated.push(await seatOne(role, number, seated, table, clock));
+        seated.push(await seatOne(role, number, seated, writer.people, table, clock));
       }
     }
     const people = seated.map(({ person }) => person);
     // If the process ended during the signatures, the record exists already and the same people have to come.
     if (writer.people.length === 0) writer.write({ kind: 'seated', people });
-    else requireSamePeople(writer.people, people);
     const { head: over } = writer;
     const matter = writer.matter(script, 'seated');
     const signatures: Signature[] = [];
@@ -49,28 +50,30 @@ export async function seatPeople(
   }
 }
 
+/** Asks until the seat is taken by somebody who may take it. A file of answers would only repeat its mistake. */
 async function seatOne(
   role: Role,
   number: number,
   seated: readonly Seated[],
+  recorded: readonly Person[],
   table: Table,
   clock: Clock,
 ): Promise<Seated> {
-  const { attendee, made } = await table.seat(role, number);
-  try {
+  for (;;) {
+    const { attendee, made } = await table.seat(role, number);
     const { name, key, box } = attendee.card;
-    const other = seated.find(({ person }) => person.key === key || person.name === name);
-    if (other !== undefined) {
-      throw new StrongroomError(
-        'ceremony.stopped',
-        `${name} already takes part as ${other.person.role}: a person can have only one role`,
-      );
+    const person = { name, key, box, role: role.name };
+    try {
+      if (made !== undefined) requireClock(made, name, clock);
+    } catch (error) {
+      attendee[Symbol.dispose]();
+      throw error;
     }
-    if (made !== undefined) requireClock(made, name, clock);
-    return { attendee, person: { name, key, box, role: role.name } };
-  } catch (error) {
+    const fault = faultOfSeat(person, seated, recorded);
+    if (fault === undefined) return { attendee, person };
     attendee[Symbol.dispose]();
-    throw error;
+    if (!table.isAttended) throw new StrongroomError('ceremony.stopped', fault);
+    table.report([['Not accepted', fault]]);
   }
 }
 
@@ -84,11 +87,18 @@ function requireClock(createdAt: string, name: string, clock: Clock): void {
   );
 }
 
-function requireSamePeople(before: readonly Person[], now: readonly Person[]): void {
-  const newcomer = now.find((person) => !before.some((previous) => previous.key === person.key));
-  if (newcomer === undefined) return;
-  throw new StrongroomError(
-    'ceremony.stopped',
-    `${newcomer.name} did not take part before: start over in another folder to change the participants`,
-  );
+function faultOfSeat(
+  { name, key, role }: Person,
+  seated: readonly Seated[],
+  recorded: readonly Person[],
+): string | undefined {
+  const other = seated.find(({ person }) => person.key === key || person.name === name);
+  if (other !== undefined)
+    return `${name} already takes part as ${other.person.role}: a person can have only one role`;
+  if (
+    recorded.length === 0 ||
+    recorded.some((person) => person.key === key && person.role === role)
+  )
+    return undefined;
+  return `${name} did not take part before as ${role}: start over in another folder to change the participants`;
 }

@@ -2,7 +2,16 @@ import { hex, StrongroomError, utf8Bytes } from '../../lib/index.ts';
 import { decodeShare, type SealFacts } from '../index.ts';
 import type { SealedBox } from './folder.ts';
 import { sealFor } from './identity.ts';
-import { type Person, type SharesEvidence, sha256Hex } from './transcript/index.ts';
+import {
+  type CeremonyRecord,
+  type Evidence,
+  type Fact,
+  type Person,
+  recordsOf,
+  type Script,
+  type SharesEvidence,
+  sha256Hex,
+} from './transcript/index.ts';
 
 export const custodiansOf = (people: readonly Person[]): readonly Person[] =>
   people.filter((person) => person.role === 'custodian');
@@ -49,3 +58,34 @@ export function sharesIn(
 }
 
 export const digestOfBox = (sealed: string): string => sha256Hex(Buffer.from(sealed, 'hex'));
+
+/** The sets of shares that a ceremony issued. */
+export function sharesIssuedIn(
+  records: readonly CeremonyRecord[],
+): readonly (SharesEvidence & { readonly at: string; readonly clusterId: string | undefined })[] {
+  return recordsOf(records, 'done')
+    .filter(({ action }) => action === 'found' || action === 'new-shares')
+    .flatMap(({ evidence, seal, at }) => {
+      const { shares = [], clusterId = seal?.clusterId } = evidence as Partial<Evidence['found']>;
+      return shares.map((set) => ({ ...set, at, clusterId }));
+    });
+}
+
+/** The duties of a script's custodians. Empty if it has none. */
+export function custodianDuties({ roles }: Script): readonly string[] {
+  const role = roles.find(({ name }) => name === 'custodian');
+  if (role === undefined) return [];
+  return [
+    'I keep my share, my identity and its passphrase under my sole control, and store the passphrase separately.',
+    "I never disclose my share to another person, and never hold another custodian's.",
+    'I use my share only for an unsealing or a consent whose purpose I have checked myself.',
+    'I report at once if any of them is lost or may have been disclosed.',
+    'I stay reachable, give notice before I leave this role, and destroy my share when it is retired.',
+    `My task in the script: ${role.task}`,
+  ];
+}
+
+export function describeDuties(records: readonly CeremonyRecord[]): readonly Fact[] {
+  const duties = recordsOf(records, 'opened')[0]?.duties;
+  return Array.isArray(duties) ? [['By signing in, each custodian accepts', duties.join(' ')]] : [];
+}

@@ -22,6 +22,8 @@ export interface CeremonyEnvironment extends NodeActions {
   readonly slots: readonly SlotConfig[];
   /** How this machine reaches the HSMs whose keys engines use. Their names begin with `hsm/`. */
   readonly hsms: readonly Pkcs11SlotConfig[];
+  /** Only without a cluster: the directory in which each root CA has a folder. */
+  readonly authoritiesDir?: string;
   /** Calls an operation of the cluster, with a new cluster's first `token` or else the operator's own login. */
   readonly call: CallOperation<[token?: string]>;
   /** The public facts of the cluster's seal; undefined if it has no root key yet. */

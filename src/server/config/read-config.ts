@@ -57,9 +57,7 @@ export function readNodeConfig(file: string): NodeConfig {
             : slot,
       ),
     },
-    hsms: config.hsms.map(({ pinFile, ...hsm }) =>
-      pinFile === undefined ? hsm : { ...hsm, pinFile: absolute(pinFile) },
-    ),
+    hsms: hsmsWith(config.hsms, absolute),
     ...(config.tracing === undefined ? {} : { tracing: receiverWith(config.tracing, absolute) }),
     emergency: {
       webhooks: config.emergency.webhooks.map((webhook) => receiverWith(webhook, absolute)),
@@ -95,6 +93,26 @@ export function readNodeConfig(file: string): NodeConfig {
       ...(config.log.file === undefined ? {} : { file: absolute(config.log.file) }),
     },
   };
+}
+
+/** Reads the HSMs of a machine without a node, from a file that needs only `hsms`. */
+export function readHsmsConfig(file: string): NodeConfig['hsms'] {
+  const { hsms } = parseWith(
+    z.object({ hsms: nodeConfigSchema.shape.hsms.unwrap() }),
+    readText(file),
+    file,
+  );
+  const folder = dirname(resolve(file));
+  return hsmsWith(hsms, (path) => resolve(folder, homePath(path, folder)));
+}
+
+function hsmsWith(
+  hsms: NodeConfig['hsms'],
+  absolute: (path: string) => string,
+): NodeConfig['hsms'] {
+  return hsms.map(({ pinFile, ...hsm }) =>
+    pinFile === undefined ? hsm : { ...hsm, pinFile: absolute(pinFile) },
+  );
 }
 
 function apiWith(api: NodeConfig['api'], absolute: (path: string) => string): NodeConfig['api'] {
@@ -159,8 +177,12 @@ export function parseNodeConfig(text: string, source: string): NodeConfig {
       `Cannot use configuration ${source}: it is written for Vault (HCL), and this one is YAML or JSON with other fields; "strongroom vault server -config=${source}" accepts it unchanged`,
     );
   }
+  return parseWith(nodeConfigSchema, text, source);
+}
+
+function parseWith<Config>(schema: z.ZodType<Config>, text: string, source: string): Config {
   const { raw, locationOf } = parseYaml(text, source);
-  const result = nodeConfigSchema.safeParse(raw);
+  const result = schema.safeParse(raw);
   if (result.success) return result.data;
   const problems = result.error.issues.flatMap((issue) => explain(issue, raw, locationOf));
   throw new StrongroomError(

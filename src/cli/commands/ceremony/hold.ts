@@ -1,5 +1,5 @@
-import { existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
 import {
   beginCeremony,
@@ -7,19 +7,21 @@ import {
   CeremonyFolder,
   clusterEnvironment,
   endOf,
+  isOffline,
+  offlineEnvironment,
   parseScript,
-  readTranscript,
   resumeCeremony,
-  shippedScript,
+  type Script,
   type Table,
 } from '../../../seal/ceremony/index.ts';
+import { readHsmsConfig } from '../../../server/config/index.ts';
 import type { Cli } from '../../cli.ts';
 import { usageError } from '../../errors/usage.ts';
-import { readTextFile } from '../../input/secret-text.ts';
 import { resolveTarget } from '../../requests/target.ts';
 import { tableFromFile } from './answers-file.ts';
+import { scriptFrom, transcriptIn } from './input-files.ts';
 import { nodeActions } from './node-actions.ts';
-import { tokensOfConfig } from './node-slots.ts';
+import { engineTokens, tokensOfConfig } from './node-slots.ts';
 import { folderForCeremony, folderForRehearsal, rehearsalOf } from './own-folder.ts';
 import { rehearsalEnvironment } from './rehearsal-environment.ts';
 import { terminalTable } from './terminal-table.ts';
@@ -46,16 +48,11 @@ export async function run(cli: Cli, which: string): Promise<void> {
     rehearsalFolder === undefined ? rehearsalOf(text) : transcriptIn(rehearsalFolder);
   const named = cli.options.text('folder');
   const folder = named === undefined ? folderForCeremony() : new CeremonyFolder(named);
-  await using environment = await realEnvironment(cli);
+  await using environment = await realEnvironment(cli, parseScript(text, source));
   const deps = partsOf(cli, folder, environment, false);
   await withResumeHint(deps, () =>
     beginCeremony(deps, { script: text, source, rehearsal: false, rehearsed }),
   );
-}
-
-function transcriptIn(path: string) {
-  const file = path.endsWith('.jsonl') ? path : join(path, 'transcript.jsonl');
-  return readTranscript(readTextFile(file), file);
 }
 
 export async function resume(cli: Cli, path: string): Promise<void> {
@@ -65,14 +62,24 @@ export async function resume(cli: Cli, path: string): Promise<void> {
       'Cannot continue a rehearsal: its cluster was removed when it stopped; start a new one',
     );
   }
-  await using environment = await realEnvironment(cli);
+  const [first] = folder.records();
+  const script =
+    first?.kind === 'opened' ? parseScript(first.script, 'of this ceremony') : undefined;
+  await using environment = await realEnvironment(cli, script);
   const deps = partsOf(cli, folder, environment, false);
   await withResumeHint(deps, () => resumeCeremony(deps));
 }
 
-async function realEnvironment(cli: Cli) {
+async function realEnvironment(cli: Cli, script: Script | undefined) {
   const { io, options } = cli;
   const config = options.text('config') ?? '';
+  if (script !== undefined && isOffline(script)) {
+    const hsms = await engineTokens(io, readHsmsConfig(config));
+    return {
+      ...offlineEnvironment(hsms, dirname(resolve(config))),
+      async [Symbol.asyncDispose]() {},
+    };
+  }
   const target = resolveTarget(io, options);
   const open = (token: string | undefined) =>
     io.connect({ ...target, token: token ?? target.token });
@@ -122,12 +129,4 @@ function printNextSteps(folder: CeremonyFolder, table: Table): void {
     ['The witness writes down', folder.words()],
     ['To continue', way],
   ]);
-}
-
-/** Reads a script from a file, or a built-in one by its kind. */
-export function scriptFrom(which: string): { readonly text: string; readonly source: string } {
-  if (existsSync(which)) return { text: readTextFile(which), source: which };
-  const text = shippedScript(which);
-  if (text !== undefined) return { text, source: which };
-  return { text: readTextFile(which), source: which };
 }

@@ -9,6 +9,7 @@ const loadSign = () => import('./sign.ts');
 
 const scriptArg = { '<script>': 'a file, or a kind such as found-cluster' };
 const transcriptArg = { '<file>': 'the transcript' };
+const pageFlags = { '--out <file>': flag.text('where the page is written', { isRequired: true }) };
 const answersFlag = {
   '--answers <file>': 'read people, identities and passphrases from a file instead of prompting',
 };
@@ -17,7 +18,7 @@ const passphraseFlag = {
 };
 const nodeFlags = {
   '-c, --config <file>': flag.text(
-    'configuration of a node whose HSM is reachable from this machine',
+    'configuration of a node whose HSM is reachable from this machine; for an offline CA, only "hsms"',
     {
       isRequired: true,
     },
@@ -67,8 +68,20 @@ export const ceremonyCommands: CommandTable = {
   'ceremony page': {
     about: 'create a page to print and archive',
     args: transcriptArg,
-    flags: { '--out <file>': flag.text('where the page is written', { isRequired: true }) },
+    flags: pageFlags,
     run: async (cli, file: string) => (await loadPapers()).page(cli, file),
+  },
+  'ceremony checklist': {
+    about: 'create the pages of a script, with boxes for the witness to tick',
+    args: scriptArg,
+    flags: pageFlags,
+    run: async (cli, script: string) => (await loadPapers()).checklist(cli, script),
+  },
+  'ceremony receipts': {
+    about: 'create a page for each custodian, on which they accept their share and duties',
+    args: transcriptArg,
+    flags: pageFlags,
+    run: async (cli, file: string) => (await loadPapers()).receipts(cli, file),
   },
   'ceremony attestation': {
     about: "extract the attestation of an HSM, for the vendor's own tool",

@@ -6,6 +6,7 @@ import {
   type CeremonyEnvironment,
   type CeremonyRecord,
   cardText,
+  checklistOf,
   checkTranscript,
   faultsOfLive,
   grouped,
@@ -16,6 +17,7 @@ import {
   parseIdentity,
   parseRoster,
   readTranscript,
+  receiptsOf,
   type SealedBox,
   shippedScript,
   signingMachineOf,
@@ -33,6 +35,7 @@ import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
 import { newDestination, writeNewSecret, writeTo } from '../../output/write-file.ts';
 import { attestationsIn, type CheckedAttestation } from './attestations.ts';
 import { type CheckedCertificate, certificatesOf } from './certificates.ts';
+import { scriptFrom, transcriptIn } from './input-files.ts';
 
 export async function identity(cli: Cli, name: string): Promise<void> {
   const { io, options } = cli;
@@ -188,8 +191,20 @@ function printVerdict(
 }
 
 export async function page(cli: Cli, file: string): Promise<void> {
-  const records = readTranscript(readTextFile(file), file);
-  const html = pageOf(records, checkTranscript(records));
+  const records = transcriptIn(file);
+  await writePage(cli, pageOf(records, checkTranscript(records)));
+}
+
+export async function checklist(cli: Cli, which: string): Promise<void> {
+  const { text, source } = scriptFrom(which);
+  await writePage(cli, checklistOf(text, source));
+}
+
+export async function receipts(cli: Cli, path: string): Promise<void> {
+  await writePage(cli, receiptsOf(transcriptIn(path)));
+}
+
+async function writePage(cli: Cli, html: string): Promise<void> {
   const out = cli.options.text('out') ?? '';
   await writeTo(cli.io, destinationOf(out), [utf8Bytes(html)]);
   if (out !== '-') cli.printDone(`Written to ${out}`, { file: out });

@@ -2,19 +2,23 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { initSoftHsmToken } from '../../../hsm/index.ts';
-import { SecretBytes } from '../../../lib/index.ts';
+import { SecretBytes, SystemRandom, systemClock } from '../../../lib/index.ts';
 import {
   type ActionName,
   type CeremonyEnvironment,
   clusterEnvironment,
+  createRehearsalRoots,
   ENGINE_HSM,
+  isOffline,
+  offlineEnvironment,
   type Script,
 } from '../../../seal/ceremony/index.ts';
+import { readHsmsConfig } from '../../../server/config/index.ts';
 import { usageError } from '../../errors/usage.ts';
 import type { CliIo } from '../../io.ts';
 import { missingForToken } from '../../local-cluster/index.ts';
 import { nodeActions } from './node-actions.ts';
-import { tokensOfConfig } from './node-slots.ts';
+import { engineTokens, tokensOfConfig } from './node-slots.ts';
 import { type EngineHsms, type Slots, TemporaryNode } from './temporary-node.ts';
 
 /** Starts a cluster of one node with SoftHSM tokens. A rehearsal runs on it like the ceremony will on the real one. */
@@ -26,6 +30,11 @@ export async function rehearsalEnvironment(
   if (missing !== undefined) throw usageError(`Cannot rehearse: ${missing.why}; ${missing.remedy}`);
   const node = new TemporaryNode(io);
   try {
+    if (isOffline(script)) {
+      // The node is never started. Only its temporary folder is used.
+      const offline = await offlineRehearsal(io, script, node.folder);
+      return { ...offline, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() };
+    }
     const { before, added } = await slotsFor(node.folder, script);
     await node.start(before, await hsmsFor(node.folder, script));
     const isFounded = script.kind !== 'found-cluster';
@@ -50,6 +59,23 @@ export async function rehearsalEnvironment(
     await node[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+async function offlineRehearsal(
+  io: CliIo,
+  script: Script,
+  folder: string,
+): Promise<CeremonyEnvironment> {
+  const config = join(folder, 'hsms.json');
+  writeFileSync(config, JSON.stringify({ hsms: await hsmsFor(folder, script) }));
+  const environment = offlineEnvironment(await engineTokens(io, readHsmsConfig(config)), folder);
+  await createRehearsalRoots({
+    environment,
+    script,
+    clock: systemClock,
+    random: new SystemRandom(),
+  });
+  return environment;
 }
 
 /** Creates the slots that the script names. A slot for shares is added only if there are custodians. */

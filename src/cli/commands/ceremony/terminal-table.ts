@@ -42,7 +42,8 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
     return answer;
   };
   const remote = (card: Card): Attendee => {
-    apart.add(card.key);
+    // A card that is named by mistake must not move a seated person to another machine.
+    if (!known.has(card.key)) apart.add(card.key);
     return remoteAttendee(card, (task, fault) => desk.send(task, fault));
   };
   const here = async (locked: LockedIdentity, file: string, why: string): Promise<Attendee> => {

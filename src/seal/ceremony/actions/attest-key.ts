@@ -1,5 +1,5 @@
-import { closeSync, openSync, readSync } from 'node:fs';
-import { hex, homePath, StrongroomError } from '../../../lib/index.ts';
+import { hex, StrongroomError } from '../../../lib/index.ts';
+import { readStepFile } from '../step-file.ts';
 import {
   type AttestedKey,
   authorityKeysIn,
@@ -10,9 +10,6 @@ import {
 } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 import { slotIn } from './inspect-key.ts';
-
-/** The size limit of an attestation. Vendors need a few thousand bytes, and the transcript contains all of them. */
-const ATTESTATION_BYTES_MAX = 64 * 1024;
 
 /**
  * Records the HSM vendor's attestation of the key. PKCS#11 has no function for that, so the vendor's own tool writes it
@@ -62,44 +59,12 @@ function authorityKeyOf({ step, records }: Work): Named {
 }
 
 async function attestationOf(work: Work): Promise<AttestedKey['attestation']> {
-  const { step, table, rehearsal } = work;
   // SoftHSM keys have no attestation.
-  if (rehearsal) return null;
-  if (step.file !== '') return read(step.file);
-  for (;;) {
-    const file = await table.file(step.by, "the attestation that the HSM maker's tool has written");
-    if (file === undefined) return null;
-    try {
-      return read(file);
-    } catch (error) {
-      if (!(error instanceof StrongroomError)) throw error;
-      table.report([['Not accepted', error.message]]);
-    }
-  }
+  if (work.rehearsal) return null;
+  const attestation = await readStepFile(
+    work,
+    "the attestation that the HSM maker's tool has written",
+    (bytes) => ({ sha256: sha256Hex(bytes), base64: bytes.toString('base64') }),
+  );
+  return attestation ?? null;
 }
-
-function read(file: string): AttestedKey['attestation'] {
-  const bytes = Buffer.alloc(ATTESTATION_BYTES_MAX + 1);
-  let length: number;
-  try {
-    const opened = openSync(homePath(file), 'r');
-    try {
-      length = readSync(opened, bytes);
-    } finally {
-      closeSync(opened);
-    }
-  } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause);
-    throw unfit(file, `it cannot be read (${code})`, cause);
-  }
-  if (length === 0) throw unfit(file, 'it is empty');
-  if (length > ATTESTATION_BYTES_MAX)
-    throw unfit(file, `it is over ${ATTESTATION_BYTES_MAX} bytes`);
-  const whole = bytes.subarray(0, length);
-  return { sha256: sha256Hex(whole), base64: whole.toString('base64') };
-}
-
-const unfit = (file: string, why: string, cause?: unknown) =>
-  new StrongroomError('ceremony.stopped', `Cannot store the attestation ${file}: ${why}`, {
-    cause,
-  });

@@ -1,13 +1,17 @@
 import { createPublicKey } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { type KeyPair, tokenKey } from '../../../hsm/index.ts';
 import { hasCode, hex, StrongroomError } from '../../../lib/index.ts';
 import type { Pkcs11SlotConfig } from '../../index.ts';
+import { authorityPath } from '../offline-ca/environment.ts';
 import { tokenSlots, withToken } from '../tokens.ts';
 import {
+  describeProbe,
   ENGINE_HSM,
   evidenceFrom,
   faultsOfAuthorityKey,
   grouped,
+  isOffline,
   possessionBytes,
   possessionHash,
   privateKeyCalled,
@@ -17,14 +21,17 @@ import {
 import type { Action, Work } from '../work.ts';
 
 /**
- * Creates the key pair of an authority in the inspected HSM, and registers it in the vault. After an interruption, the
- * ceremony finds the existing key and does not create a second one.
+ * Creates the key pair of an authority in the inspected HSM, and registers it in the vault if there is one. After an
+ * interruption, the ceremony finds the existing key and does not create a second one.
  */
 export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const { step, table, environment, firstToken } = work;
   const hsm = hsmOf(work);
   requireUnused(work);
-  const registered = await registeredKey(work);
+  const hasVault = !isOffline(work.script);
+  if (!hasVault && existsSync(authorityPath(work)))
+    throw stopped(`${authorityPath(work)} already exists: move it away, or choose another name`);
+  const registered = hasVault ? await registeredKey(work) : undefined;
   const { pair, serial } = await withToken(work, hsm, async (token) => {
     const found = await token.findKeyPair({ label: step.key });
     // The vault's key of this name is checked before a key is created, because the vault would not replace it.
@@ -40,10 +47,13 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const id = hex(pair.id);
   const library = hsm.name.slice(ENGINE_HSM.length);
   const managed = { name: step.key, library, keyLabel: step.key, keyId: id };
-  await environment.call('hsm.putKey', managed, await firstToken());
+  if (hasVault) await environment.call('hsm.putKey', managed, await firstToken());
   const fingerprint = fingerprintOf(pair);
   table.report([
-    [`Key ${step.key}`, `is in token "${hsm.token.label}", and the vault may sign with it`],
+    [
+      `Key ${step.key}`,
+      `is in token "${hsm.token.label}"${hasVault ? ', and the vault may sign with it' : ''}`,
+    ],
     ['Type', pair.type],
     ['Fingerprint', grouped(fingerprint)],
   ]);
@@ -55,7 +65,7 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
 export const inspectAuthorityKey: Action<'inspect-authority-key'> = async (work) => {
   const { step, table, ceremony, rehearsal } = work;
   const { slot, key } = step;
-  const registered = (await registeredKey(work)) ?? '';
+  const registered = isOffline(work.script) ? null : ((await registeredKey(work)) ?? '');
   const evidence = await withToken(work, hsmOf(work), async (token) => {
     const pair = await token.findKeyPair({ label: key });
     if (pair === undefined) throw stopped(`the HSM has no key "${key}"`);
@@ -78,17 +88,11 @@ export const inspectAuthorityKey: Action<'inspect-authority-key'> = async (work)
       signature: hex(signature),
     };
   });
-  const checks = (wasRefused: boolean) =>
-    evidence.probe
-      .filter(({ refused }) => refused === wasRefused)
-      .map(({ check }) => check)
-      .join(', ') || 'nothing';
   table.report([
     [`CA key ${key}`, `${evidence.type}, id ${evidence.id || 'none'}`],
     ['Fingerprint', grouped(evidence.fingerprint)],
     ['Aloud', spoken(evidence.fingerprint)],
-    ['Tried, and refused by the HSM', checks(true)],
-    ['Tried, and allowed', checks(false)],
+    ...describeProbe(evidence.probe),
     ['Faults', faultsOfAuthorityKey(evidence, { ceremony, rehearsal }).join(', ') || 'none'],
   ]);
   return evidence;

@@ -12,6 +12,7 @@ import { exportKek } from './export-kek.ts';
 import { found } from './found.ts';
 import { inspectKey } from './inspect-key.ts';
 import { inspectToken } from './inspect-token.ts';
+import { draftCrl, draftIntermediate, draftRoot, signDraft } from './offline-ca.ts';
 import { proveShares } from './prove-shares.ts';
 import { readAloud } from './read-aloud.ts';
 import { restoreBackup } from './restore-backup.ts';
@@ -40,4 +41,8 @@ export const actionTable: { readonly [Name in ActionName]: Action<Name> } = {
   'change-pin': changePin,
   'restore-backup': restoreBackup,
   'export-kek': exportKek,
+  'draft-root': draftRoot,
+  'draft-intermediate': draftIntermediate,
+  'draft-crl': draftCrl,
+  'sign-draft': signDraft,
 };

@@ -1,7 +1,13 @@
 import { hex, StrongroomError } from '../../../lib/index.ts';
 import type { SealFacts, SlotFacts } from '../../index.ts';
 import { proveKey, tokenSlots, withToken } from '../tokens.ts';
-import { faultsOfKey, grouped, type KeyEvidence, spoken } from '../transcript/index.ts';
+import {
+  describeProbe,
+  faultsOfKey,
+  grouped,
+  type KeyEvidence,
+  spoken,
+} from '../transcript/index.ts';
 import type { Action } from '../work.ts';
 
 /** Finds the key that the cluster uses in its token, reads its permitted uses, and tries the forbidden ones. */
@@ -46,20 +52,13 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
       [`Key of slot ${key.slot}`, key.label],
       ['Fingerprint', grouped(key.fingerprint)],
       ['Aloud', spoken(key.fingerprint)],
-      ['Tried, and refused by the HSM', checksOf(key, true)],
-      ['Tried, and allowed', checksOf(key, false)],
+      ...describeProbe(key.probe),
       ['Faults', faultsOfKey(key).join(', ') || 'none'],
     ]);
   }
   work.table.report([['Root key, by name', grouped(facts.rootId)]]);
   return { rootId: facts.rootId, keys };
 };
-
-const checksOf = ({ probe }: KeyEvidence, wasRefused: boolean): string =>
-  probe
-    .filter(({ refused }) => refused === wasRefused)
-    .map(({ check }) => check)
-    .join(', ') || 'nothing';
 
 export function slotIn(facts: SealFacts, name: string): SlotFacts {
   const slot = facts.slots.find((candidate) => candidate.name === name);

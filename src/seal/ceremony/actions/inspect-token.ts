@@ -1,5 +1,5 @@
 import { tokenSlots, withToken } from '../tokens.ts';
-import { ENGINE_HSM, type TokenEvidence } from '../transcript/index.ts';
+import { ENGINE_HSM, isOffline, type TokenEvidence } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
 /** Records the token's details, and the objects in it that do not belong to this cluster. */
@@ -26,10 +26,14 @@ export const inspectToken: Action<'inspect-token'> = async (work) => {
   return { tokens };
 };
 
-/** Returns the labels of the HSM's keys that the vault already manages. */
+/** Returns the labels of the HSM's keys that the vault already manages, or that an offline script uses. */
 async function managedLabels(work: Work, slot: string): Promise<readonly string[]> {
   if (!slot.startsWith(ENGINE_HSM)) return [];
-  const { environment, firstToken } = work;
+  const { environment, firstToken, script } = work;
+  if (isOffline(script))
+    return script.steps
+      .filter((step) => step.slot === slot && step.key !== '')
+      .map(({ key }) => key);
   const token = await firstToken();
   const { keys } = await environment.call('hsm.listKeys', {}, token);
   const labels: string[] = [];

@@ -1,21 +1,23 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import type { Card } from '../identity.ts';
+import { describeDuties } from '../shares.ts';
 import {
   authorityKeysIn,
   type CeremonyRecord,
   checkTranscript,
+  describeDraft,
   digestOf,
+  type Fact,
   type KeyEvidence,
   matterOf,
   type Purpose,
+  pendingDraft,
   recordsOf,
   type Script,
   type SharesEvidence,
   spoken,
 } from '../transcript/index.ts';
 import type { Question, ReadQuestion } from './question.ts';
-
-type Fact = readonly [label: string, text: string];
 
 const statements: Readonly<Record<Purpose, string>> = {
   seated: 'I am here, and take part in this ceremony.',
@@ -47,6 +49,7 @@ export function explainQuestion({ question, records }: ReadQuestion, who: Card):
     ],
     ...(matter.step === '' ? [] : [['Step', stepIn(read, matter.step)] as const]),
     ...(records === undefined ? [] : factsOf(records)),
+    ...(matter.purpose === 'seated' ? describeDuties(records ?? []) : []),
     ['Its words', spoken(matter.over)],
     records === undefined
       ? [
@@ -97,6 +100,7 @@ function factsOf(records: readonly CeremonyRecord[]): readonly Fact[] {
   );
   const bySlot = new Map(keys.map((key) => [key.slot, key]));
   const done = recordsOf(records, 'done').map(({ step }) => step);
+  const draft = pendingDraft(records);
   return [
     ...(done.length === 0 ? [] : [['Done so far', done.join(', ')] as const]),
     ...[...bySlot.values()].map(
@@ -105,6 +109,7 @@ function factsOf(records: readonly CeremonyRecord[]): readonly Fact[] {
     ...authorityKeysIn(records).map(
       ({ key, fingerprint }) => [`CA key ${key}`, spoken(fingerprint)] as const,
     ),
+    ...(draft === undefined ? [] : describeDraft(draft)),
     ...recordsOf(records, 'exception').map(
       ({ what, reason }) => ['Deviated', `${what}: ${reason}`] as const,
     ),

@@ -2,7 +2,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { fromHex, lengthPrefixed, utf8Bytes } from '../../../lib/index.ts';
 import { sha256Hex } from './canonical.ts';
 import type { AuthorityKeyEvidence } from './evidence.ts';
-import { faultsOfAttributes, faultsOfProbe } from './key-policy.ts';
+import { faultsOfAttributes, faultsOfProbe, remarksOnProbe } from './key-policy.ts';
 import { type CeremonyRecord, recordsOf } from './record.ts';
 
 /** The bytes that the private key signs to prove its possession. No certificate or request begins like this. */
@@ -49,7 +49,6 @@ const wanted: Readonly<Record<string, boolean>> = {
   private: true,
   alwaysSensitive: true,
   neverExtractable: true,
-  local: true,
   sign: true,
   wrap: false,
   unwrap: false,
@@ -73,7 +72,7 @@ export function faultsOfAuthorityKey(
   if (sha256Hex(Buffer.from(publicKey, 'base64')) !== fingerprint) {
     faults.push('its fingerprint is not that of its public key');
   }
-  if (registered !== fingerprint) {
+  if (registered !== null && registered !== fingerprint) {
     faults.push(
       `the key in the HSM has fingerprint ${fingerprint}, and the vault would sign with ${registered}`,
     );
@@ -82,10 +81,19 @@ export function faultsOfAuthorityKey(
   return faults;
 }
 
-export function remarksOnAuthorityKey({ attributes }: AuthorityKeyEvidence): readonly string[] {
-  return Object.entries(remarkable).flatMap(([name, value]) =>
+export function remarksOnAuthorityKey({
+  attributes,
+  probe,
+}: AuthorityKeyEvidence): readonly string[] {
+  const remarks = Object.entries(remarkable).flatMap(([name, value]) =>
     attributes[name] === !value ? [`its attribute "${name}" is ${!value}`] : [],
   );
+  // NetHSM reports this for every key, so people decide whether their device explains it.
+  if (attributes['local'] === false)
+    remarks.push(
+      'its token does not confirm that it generated the key: its attribute "local" is false',
+    );
+  return [...remarks, ...remarksOnProbe(probe)];
 }
 
 function isPossessed(

@@ -2,7 +2,9 @@ import { checkAttestation } from './attestation.ts';
 import { authorityKeysIn, faultsOfAuthorityKey, remarksOnAuthorityKey } from './authority-key.ts';
 import { sha256Hex } from './canonical.ts';
 import type { Findings } from './check-signatures.ts';
+import { describeDraft, isSignedDraft, pendingDraft } from './drafts.ts';
 import type {
+  Draft,
   Evidence,
   KeyEvidence,
   NewAuthorityKey,
@@ -11,7 +13,7 @@ import type {
   TokenEvidence,
 } from './evidence.ts';
 import { faultsOfKey, signsOfExport, usesToKnow } from './key-policy.ts';
-import { type ActionName, ENGINE_HSM } from './kinds.ts';
+import { type ActionName, ENGINE_HSM, isOffline } from './kinds.ts';
 import { matterOf } from './matter.ts';
 import {
   type CeremonyRecord,
@@ -115,9 +117,29 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ...(created?.fingerprint === key.fingerprint && created.slot === key.slot
         ? []
         : [`${name}: it is not the one that was created in this ceremony`]),
+      ...(key.registered === null && !isOffline(known.script)
+        ? [`${name}: the vault has not registered it`]
+        : []),
       ...faultsOfAuthorityKey(key, record).map((fault) => `${name}: ${fault}`),
       ...remarksOnAuthorityKey(key).map((remark) => ({ excusable: `${name}: ${remark}` })),
     ];
+  },
+  'draft-root': (draft, { made }) => {
+    const fingerprint = sha256Hex(Buffer.from(draft.publicKey, 'base64'));
+    const isNew = made.some((key) => key.fingerprint === fingerprint);
+    return isNew
+      ? faultsOfDraft(draft, 'root')
+      : ["the root's key was not created in this ceremony"];
+  },
+  'draft-intermediate': (draft) => faultsOfDraft(draft, 'intermediate'),
+  'draft-crl': (draft) => faultsOfDraft(draft, 'crl'),
+  'sign-draft': ({ signed }, { records }, record) => {
+    const approval = records.findIndex(
+      (other) => other.kind === 'begun' && other.step === record.step,
+    );
+    const draft = pendingDraft(records.slice(0, Math.max(0, approval)));
+    const isApproved = draft !== undefined && isSignedDraft(Buffer.from(signed, 'base64'), draft);
+    return isApproved ? [] : ["the result is not the approved draft with the root's signature"];
   },
   'check-nodes': ({ nodes }) =>
     nodes.flatMap(({ node, restartReady, closed, reason }) => [
@@ -243,6 +265,13 @@ const keysIn = (records: readonly CeremonyRecord[]): readonly KeyEvidence[] =>
     const { keys } = evidence as Partial<Evidence['inspect-key']>;
     return Array.isArray(keys) ? (keys as readonly KeyEvidence[]) : [];
   });
+
+function faultsOfDraft(draft: Draft, what: Draft['what']): readonly (string | Excusable)[] {
+  if (draft.what !== what) return ['it drafted something else than the script says'];
+  // This throws for a draft that people could not have read.
+  describeDraft(draft);
+  return draft.remarks.map((excusable) => ({ excusable }));
+}
 
 function faultsOfSerial(
   known: CheckedSoFar,

@@ -3,6 +3,9 @@
  * them as JSON. All of it is public: names, digests, and responses of a token.
  */
 
+/** A line of evidence for people to read. */
+export type Fact = readonly [label: string, text: string];
+
 export type TokenEvidence = {
   readonly slot: string;
   readonly label: string;
@@ -32,6 +35,8 @@ export type KeyEvidence = {
     readonly check: string;
     readonly answer: string;
     readonly refused: boolean;
+    /** The token lacks what the attempt needs, so it neither refused nor allowed it. */
+    readonly untried?: true;
   }[];
 };
 
@@ -53,8 +58,8 @@ export type NewAuthorityKey = {
 export type AuthorityKeyEvidence = NewAuthorityKey & {
   /** SubjectPublicKeyInfo as base64. */
   readonly publicKey: string;
-  /** The fingerprint of the key that the vault has under this name. */
-  readonly registered: string;
+  /** The fingerprint of the key that the vault has under this name. Null for an offline CA. */
+  readonly registered: string | null;
   readonly attributes: KeyEvidence['attributes'];
   readonly probe: KeyEvidence['probe'];
   /** Signature with the private key over the name of this ceremony. Hex. */
@@ -103,7 +108,44 @@ export type AttestedKey = {
 /** Fingerprints of keys, or ids of root keys. */
 export type Rotation = { readonly before: string; readonly after: string };
 
+/** A certificate or CRL that an offline root is about to sign. */
+export type Draft = {
+  readonly what: 'root' | 'intermediate' | 'crl';
+  /** The root's key: its name, and its SubjectPublicKeyInfo as base64. */
+  readonly key: string;
+  readonly publicKey: string;
+  /** DER with an empty signature, as base64. */
+  readonly unsigned: string;
+  /** Warnings that people have to accept. */
+  readonly remarks: readonly string[];
+};
+
+/** A way to the root key. */
+export type SlotState = {
+  readonly name: string;
+  readonly kind: string;
+  /** The fingerprint of the slot's key, which for shares is the key that they combine to. */
+  readonly fingerprint: string;
+};
+
+/** The cluster's seal at one moment. These states link ceremonies into a chain. */
+export type SealState = {
+  readonly clusterId: string;
+  /** How often a slot was added, removed or given a new key since the founding. */
+  readonly slotChanges: number;
+  readonly dualControl: boolean;
+  readonly slots: readonly SlotState[];
+};
+
+/** A consent under dual control, with the numbers of the shares that gave it. */
+export type ConsentEvidence = { readonly id: string; readonly given: readonly number[] };
+
 export type Evidence = {
+  readonly 'draft-root': Draft;
+  readonly 'draft-intermediate': Draft;
+  readonly 'draft-crl': Draft;
+  /** `signed` is DER as base64. */
+  readonly 'sign-draft': { readonly file: string; readonly signed: string };
   readonly 'read-aloud': Record<string, never>;
   readonly 'check-clock': { readonly shown: string };
   readonly 'check-software': {

@@ -6,24 +6,44 @@ export {
   possessionBytes,
   possessionHash,
 } from './authority-key.ts';
-export { type CanonicalJson, sha256Hex } from './canonical.ts';
+export { type CanonicalJson, hasDuplicateName, sha256Hex } from './canonical.ts';
 export { faultsOfChain } from './check-chain.ts';
 export { faultsOfLast, privateKeyCalled, serialsSeen } from './check-evidence.ts';
 export { checkTranscript, NO_REHEARSAL, type Verdict } from './check-transcript.ts';
+export { type DraftTerms, revocationReasons } from './draft-terms.ts';
+export {
+  bytesToSign,
+  describeDraft,
+  extensionName,
+  isSignedDraft,
+  pendingDraft,
+  timeText,
+} from './drafts.ts';
 export type {
   AttestedKey,
   AuthorityKeyEvidence,
+  ConsentEvidence,
+  Draft,
   Evidence,
+  Fact,
   KeyEvidence,
   NodeEvidence,
+  SealState,
   ShareProof,
   SharesEvidence,
   TokenEvidence,
 } from './evidence.ts';
-export { faultsOfKey } from './key-policy.ts';
-export { type ActionName, actions, ENGINE_HSM, kindNames, type RoleName } from './kinds.ts';
+export { describeProbe, faultsOfKey } from './key-policy.ts';
+export {
+  type ActionName,
+  actions,
+  ENGINE_HSM,
+  isDrafting,
+  isOffline,
+  kindNames,
+  type RoleName,
+} from './kinds.ts';
 export { matterOf } from './matter.ts';
-export { pageOf } from './page.ts';
 export { readTranscript } from './read-transcript.ts';
 export {
   type CeremonyRecord,
@@ -35,6 +55,7 @@ export {
   type Person,
   type Purpose,
   peopleOf,
+  type RecordOf,
   recordsOf,
   type Signature,
 } from './record.ts';

@@ -1,4 +1,4 @@
-import type { KeyEvidence } from './evidence.ts';
+import type { Fact, KeyEvidence } from './evidence.ts';
 
 /**
  * Required attributes of a key that wraps a root key. A token may not know all of them, but without the first two the
@@ -63,8 +63,37 @@ export function faultsOfProbe(probe: KeyEvidence['probe']): readonly string[] {
     ...tried
       .filter((check) => !probe.some((finding) => finding.check === check))
       .map((check) => `nobody tried to ${check}`),
-    ...probe.filter(({ refused }) => !refused).map(({ check }) => `its token allowed to ${check}`),
+    ...probe
+      .filter((finding) => outcomeOf(finding) === 'allowed')
+      .map(({ check }) => `its token allowed to ${check}`),
   ];
+}
+
+/** An attempt that could not be made proves nothing, so people have to accept that it is missing. */
+export function remarksOnProbe(probe: KeyEvidence['probe']): readonly string[] {
+  return probe
+    .filter((finding) => outcomeOf(finding) === 'untried')
+    .map(({ check, answer }) => `"${check}" could not be tried on its token (${answer})`);
+}
+
+export function describeProbe(probe: KeyEvidence['probe']): readonly Fact[] {
+  const checks = (outcome: Outcome): string =>
+    probe
+      .filter((finding) => outcomeOf(finding) === outcome)
+      .map(({ check, answer }) => `${check} (${answer})`)
+      .join(', ') || 'nothing';
+  return [
+    ['Tried, and refused by the HSM', checks('refused')],
+    ['Tried, and allowed', checks('allowed')],
+    ['Could not be tried', checks('untried')],
+  ];
+}
+
+type Outcome = 'refused' | 'allowed' | 'untried';
+
+function outcomeOf({ refused, untried }: KeyEvidence['probe'][number]): Outcome {
+  if (untried === true) return 'untried';
+  return refused ? 'refused' : 'allowed';
 }
 
 /**
@@ -75,7 +104,8 @@ const isReportedUse = ({ mechanism, attributes }: KeyEvidence, name: string): bo
   name === 'sign' && mechanism.startsWith('rsa') && attributes['sign'] === true;
 
 export function usesToKnow(key: KeyEvidence): readonly string[] {
-  return isReportedUse(key, 'sign') ? ['its token does not prevent it from signing'] : [];
+  const signing = isReportedUse(key, 'sign') ? ['its token does not prevent it from signing'] : [];
+  return [...signing, ...remarksOnProbe(key.probe)];
 }
 
 /** Returns the attributes that show that a key was imported or was exportable for a time. */

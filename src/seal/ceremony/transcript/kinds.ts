@@ -1,3 +1,5 @@
+import type { DraftTerms } from './draft-terms.ts';
+
 interface ActionTraits {
   /** Whether a step names a slot. With `may`, no name means all slots. */
   readonly slot: 'none' | 'may' | 'must';
@@ -13,7 +15,11 @@ interface ActionTraits {
   readonly changes: boolean;
   /** The HSM of the slot, or every HSM, gets a new key that seals the root key. */
   readonly makesKey?: true;
+  /** The step drafts a certificate or CRL, and takes these fields for it. */
+  readonly terms?: readonly (keyof DraftTerms)[];
 }
+
+const drafting = { slot: 'must', ofEngines: 'must', key: 'named', changes: false } as const;
 
 /** The actions that a step can have. */
 export const actions = {
@@ -38,10 +44,51 @@ export const actions = {
   'change-pin': { slot: 'must', changes: true },
   'restore-backup': { slot: 'none', changes: false },
   'export-kek': { slot: 'must', to: 'must', changes: true, makesKey: true },
+  'draft-root': { ...drafting, terms: ['subject', 'days', 'pathLength'] },
+  'draft-intermediate': {
+    ...drafting,
+    file: 'may',
+    terms: ['days', 'pathLength', 'permittedDomains', 'crlUrls', 'issuerUrls'],
+  },
+  'draft-crl': { ...drafting, terms: ['days', 'revoke'] },
+  'sign-draft': { slot: 'none', changes: true },
 } as const satisfies Record<string, ActionTraits>;
 
 export type ActionName = keyof typeof actions;
 export const actionNames = Object.keys(actions) as readonly ActionName[];
+
+export const isDrafting = (action: string): boolean => action.startsWith('draft-');
+
+/** The actions that work both with a cluster and without one. */
+export const actionsAnywhere: readonly ActionName[] = [
+  'read-aloud',
+  'check-clock',
+  'check-software',
+  'inspect-token',
+  'attest-key',
+  'make-authority-key',
+  'inspect-authority-key',
+];
+
+const opening = ['check-clock', 'check-software', 'inspect-token'] as const;
+
+/** The ceremonies of a root CA, on a machine with an HSM and no cluster. */
+const offlineKinds = {
+  'create-root-ca': [
+    ...opening,
+    'make-authority-key',
+    'inspect-authority-key',
+    'draft-root',
+    'sign-draft',
+    'draft-crl',
+    'sign-draft',
+  ],
+  'sign-intermediate': [...opening, 'draft-intermediate', 'sign-draft'],
+  'sign-crl': [...opening, 'draft-crl', 'sign-draft'],
+} as const;
+
+export const isOffline = ({ kind }: { readonly kind: CeremonyKind }): boolean =>
+  kind in offlineKinds;
 
 /** The actions that each kind of ceremony requires, in this order. A script may add others. */
 export const kinds = {
@@ -76,6 +123,7 @@ export const kinds = {
     'inspect-authority-key',
   ],
   'retire-hsm': ['check-clock', 'check-nodes', 'remove-slot', 'destroy-keys', 'check-nodes'],
+  ...offlineKinds,
 } as const satisfies Record<string, readonly ActionName[]>;
 
 export type CeremonyKind = keyof typeof kinds;

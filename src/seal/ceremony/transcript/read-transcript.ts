@@ -1,4 +1,5 @@
 import { type Payload, StrongroomError } from '../../../lib/index.ts';
+import { type CanonicalJson, canonical, hasDuplicateName } from './canonical.ts';
 import type { CeremonyRecord } from './record.ts';
 
 const RECORDS_MAX = 10_000;
@@ -25,6 +26,7 @@ export function readTranscript(
   return lines.map((line, at) => {
     const value = parsed(line);
     if (value === undefined) throw invalid(source, at + 1, 'this is not a record of a ceremony');
+    if (hasDuplicateName(line, value)) throw invalid(source, at + 1, 'a field appears twice');
     return value;
   });
 }
@@ -33,6 +35,8 @@ function parsed(line: string): CeremonyRecord | undefined {
   let value: unknown;
   try {
     value = JSON.parse(line);
+    // A record without a canonical form has no digest.
+    canonical(value as CanonicalJson);
   } catch {
     return undefined;
   }

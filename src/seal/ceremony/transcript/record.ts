@@ -1,5 +1,5 @@
 import { type CanonicalJson, canonical, sha256Hex } from './canonical.ts';
-import type { Evidence } from './evidence.ts';
+import type { ConsentEvidence, Evidence, SealState } from './evidence.ts';
 
 /** The public data of a participant. */
 export interface Person {
@@ -28,13 +28,15 @@ export interface Signature {
  */
 export type Purpose = 'seated' | 'approved' | 'resumed' | 'holds' | 'closed';
 
-/** The content of a record. Everything in it is public. */
+/** The content of a record. Everything in it is public. Older transcripts lack the optional fields. */
 export type Entry =
   | {
       readonly kind: 'opened';
       /** The script's whole text, so that the transcript can be checked without other files. */
       readonly script: string;
       readonly program: string;
+      /** The duties that custodians accept by signing in. */
+      readonly duties?: readonly string[];
       /** The answers came from a file and not from people. */
       readonly unattended: boolean;
       /** The rehearsal of the same script. Null only with an exception. */
@@ -49,7 +51,7 @@ export type Entry =
       readonly signatures: readonly Signature[];
     }
   /** Written before a step that changes something, so that an interrupted change is known. */
-  | { readonly kind: 'begun'; readonly step: string }
+  | { readonly kind: 'begun'; readonly step: string; readonly seal?: SealState }
   | {
       readonly kind: 'done';
       readonly step: string;
@@ -57,6 +59,9 @@ export type Entry =
       /** The names of the people who confirmed the result. Empty without people. */
       readonly confirmed: readonly string[];
       readonly evidence: CanonicalJson;
+      /** The seal after a step that changes slots. `begun` has the one before. */
+      readonly seal?: SealState;
+      readonly consents?: readonly ConsentEvidence[];
     }
   | {
       readonly kind: 'exception';
@@ -65,7 +70,7 @@ export type Entry =
       readonly what: string;
       readonly reason: string;
     }
-  | { readonly kind: 'resumed' }
+  | { readonly kind: 'resumed'; readonly program?: string }
   | { readonly kind: 'closed' };
 
 export type EntryKind = Entry['kind'];

@@ -1,13 +1,17 @@
 import { isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
 import { nearestWord, plainLines, StrongroomError } from '../../../lib/index.ts';
+import { type DraftTerms, type Fields, readTerms, termNames, type Value } from './draft-terms.ts';
 import {
   type ActionName,
   type AuthorityKeyType,
   actionNames,
   actions,
+  actionsAnywhere,
   authorityKeyTypes,
   type CeremonyKind,
   ENGINE_HSM,
+  isDrafting,
+  isOffline,
   kindNames,
   kinds,
   type RoleName,
@@ -42,6 +46,7 @@ export interface Step {
   readonly key: string;
   /** The type of a new key. Ignored by actions that create none. */
   readonly type: AuthorityKeyType;
+  readonly terms: DraftTerms;
 }
 
 /** The plan of a ceremony, on which the participants agreed in advance. */
@@ -93,6 +98,8 @@ export function parseScript(text: string, source: string): Script {
       `a ceremony of kind "${kind}" needs a step with "do: ${missing}" there; in this order: ${kinds[kind].join(', ')}`,
     );
   }
+  const misplaced = misplacedStep(script);
+  if (misplaced !== undefined) reader.fail(at, misplaced);
   return script;
 }
 
@@ -107,11 +114,19 @@ function missingAction({ kind, steps }: Script): ActionName | undefined {
   return undefined;
 }
 
-type Value = Node | null | undefined;
-
-interface Fields {
-  get(name: string): Value;
-  need(name: string): Value;
+/** Checks that offline steps and those of a cluster are not mixed, and that drafting and signing alternate. */
+function misplacedStep(script: Script): string | undefined {
+  let hasDraft = false;
+  for (const { id, action } of script.steps) {
+    if (actionsAnywhere.includes(action)) continue;
+    const isSigning = action === 'sign-draft';
+    if ((isSigning || isDrafting(action)) !== isOffline(script)) {
+      return `step "${id}" ${isOffline(script) ? 'needs a cluster' : 'is for an offline root CA'}, unlike a ceremony of kind "${script.kind}"`;
+    }
+    if (isSigning !== hasDraft) return `step "${id}": each draft is followed by one "sign-draft"`;
+    hasDraft = isDrafting(action);
+  }
+  return hasDraft ? 'the last draft is not followed by "sign-draft"' : undefined;
 }
 
 class Reader {
@@ -192,6 +207,7 @@ class Reader {
       'file',
       'key',
       'type',
+      ...termNames,
     ]);
     const id = this.text(fields.need('id'));
     if (!NAME.test(id)) {
@@ -226,7 +242,16 @@ class Reader {
       to: this.text(to),
       file: this.text(file),
       ...this.#authorityKey(node, action, fields),
+      terms: this.#terms(action, fields),
     };
+  }
+
+  #terms(action: ActionName, fields: Fields): DraftTerms {
+    const traits = actions[action];
+    const taken: readonly string[] = 'terms' in traits ? traits.terms : [];
+    const extra = termNames.find((name) => fields.get(name) !== undefined && !taken.includes(name));
+    if (extra !== undefined) this.fail(fields.get(extra), `"${action}" takes no "${extra}"`);
+    return readTerms(this, fields, taken);
   }
 
   #requireKindOfSlot(slot: Value, action: ActionName): void {
@@ -266,18 +291,18 @@ class Reader {
 
   #role(name: RoleName, node: Value): Role {
     const fields = this.fields(node, ['people', 'quorum', 'task']);
-    const people = this.#count(fields.get('people'), 1, PEOPLE_MAX, 1);
+    const people = this.count(fields.get('people'), 1, PEOPLE_MAX, 1);
     const task = this.text(fields.get('task'));
     // The default is a majority, such as two of three.
     const usual = Math.floor(people / 2) + 1;
-    const quorum = this.#count(fields.get('quorum'), 1, people, usual);
+    const quorum = this.count(fields.get('quorum'), 1, people, usual);
     if (name === 'custodian' && people > 1 && quorum === 1) {
       this.fail(fields.get('quorum'), 'one of several custodians could unseal alone');
     }
     return { name, people, quorum, task: task === '' ? roles[name] : task };
   }
 
-  #count(node: Value, min: number, max: number, usual: number): number {
+  count(node: Value, min: number, max: number, usual: number): number {
     if (node === undefined) return usual;
     const value = isScalar(node) ? Number(node.value) : Number.NaN;
     if (Number.isInteger(value) && value >= min && value <= max) return value;

@@ -1,9 +1,9 @@
+import { crlEntry } from '../../../../formats/x509/index.ts';
 import type { MountRef, StorageTransaction } from '../../../../vault/index.ts';
 import { allIssuers, requireSigning, type SigningIssuer } from '../issuers.ts';
 import { type ReadIn, readRecord, someNames, type WriteIn } from '../mount-records.ts';
 import type { RevocationRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
-
 import { type CrlConfig, crlConfig } from './crl-config.ts';
 import { entriesOf } from './crl-files.ts';
 import {
@@ -17,7 +17,7 @@ import {
   TIDIED,
   writeCrlState,
 } from './crl-state.ts';
-import { crlEntry, entriesIn, serialOfEntry, signList } from './signed-list.ts';
+import { entriesIn, serialOfEntry, signList } from './signed-list.ts';
 
 /** The parts of a background job's context that building a revocation list needs. */
 export interface CrlContext {
