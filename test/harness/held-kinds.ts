@@ -6,9 +6,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { TokenAddress } from '../../src/hsm/index.ts';
 import {
   type AttestedKey,
+  type CeremonyRecord,
   checkAttestation,
+  checkLive,
   checkTranscript,
-  faultsOfLive,
   type Player,
   shippedScript,
 } from '../../src/seal/ceremony/index.ts';
@@ -42,6 +43,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
   let hsm: SoftHsm;
   let cluster: CeremonyGround;
   let copy: TokenSlot;
+  const transcripts: (readonly CeremonyRecord[])[] = [];
   beforeAll(async () => {
     hsm = new SoftHsm();
     players = await makePlayers([
@@ -79,12 +81,21 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     const { records } = await beginCeremony(parts, { script, source: kind, rehearsal: false });
     const { faults, deviations: shown } = checkTranscript(records);
     const deviations = shown.filter((one) => !remarks.test(one));
-    return { faults, deviations, live: await faultsOfLive(records, cluster.ground.call) };
+    transcripts.push(records);
+    const { faults: live, slots } = await checkLive(transcripts, cluster.ground.call);
+    // No ceremony founded this cluster, so its first slots are unexplained until one replaces their keys.
+    if (kind === 'export-kek')
+      expect(slots.filter(({ ceremony }) => ceremony === null)).toEqual([]);
+    return {
+      faults,
+      deviations,
+      live: live.filter((fault) => !/^Slot "(hsm|shares)" uses/.test(fault)),
+    };
   };
   const accepted = {
     faults: [],
     deviations: ['Nobody was asked: the answers came from a file', 'no rehearsal: this is a test'],
-    live: [],
+    live: ['None of these ceremonies founded the cluster'],
   };
 
   it.each(kinds)('holds a ceremony of kind %s that an auditor accepts', async (kind) => {
@@ -107,6 +118,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     const parts = cluster.parts(table, 'attested');
     const { records } = await beginCeremony(parts, { script, source: '', rehearsal: false });
     expect(checkTranscript(records).faults).toEqual([]);
+    transcripts.push(records);
     const done = records.find((one) => one.kind === 'done' && one.action === 'attest-key');
     const { evidence } = done as unknown as { readonly evidence: AttestedKey };
     const roots = [new X509Certificate(maker.rootPem)];

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { StrongroomError } from '../../lib/index.ts';
 import { type Attendee, attendeeHere } from './attendee.ts';
 import { type Card, type LockedIdentity, unlockIdentity } from './identity.ts';
@@ -5,6 +6,8 @@ import { takeWhole } from './remote/code-text.ts';
 import { remoteAttendee } from './remote/remote-attendee.ts';
 import type { Table } from './table.ts';
 import type { RoleName } from './transcript/index.ts';
+
+const POLL_MS = 1_000;
 
 /** A participant who answers automatically, for rehearsals in CI and for tests. */
 export interface Player {
@@ -31,6 +34,7 @@ export function answeringTable(
   players: readonly (Player | RemotePlayer)[],
   excuse: string | undefined,
   print: (text: string) => void,
+  signal?: AbortSignal,
 ): Table {
   return {
     isAttended: false,
@@ -48,6 +52,7 @@ export function answeringTable(
     // The script has to name the file, because nobody can be asked.
     file: async () => undefined,
     excuse: async () => excuse,
+    wait: () => pause(POLL_MS, undefined, { signal }),
     async seat({ name }, number) {
       const player = players.filter((candidate) => candidate.role === name)[number - 1];
       if (player === undefined) {

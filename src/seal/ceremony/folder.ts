@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { StrongroomError, takeProcessLock } from '../../lib/index.ts';
 import {
   type CeremonyRecord,
+  type ConsentEvidence,
   digestOf,
   lineOf,
   readTranscript,
@@ -56,6 +57,10 @@ export class CeremonyFolder {
 
   get boxesFile(): string {
     return join(this.path, 'boxes.json');
+  }
+
+  get #consentFile(): string {
+    return join(this.path, 'awaited-consent.json');
   }
 
   get #reserve(): string {
@@ -162,11 +167,28 @@ export class CeremonyFolder {
 
   /** Saves the sealed boxes, all or none. */
   saveBoxes(boxes: readonly SealedBox[]): void {
+    this.#saveJson(this.boxesFile, boxes);
+  }
+
+  /** The consent that the current step requested. It lists shares once it is granted. */
+  awaitedConsent(): ConsentEvidence | undefined {
+    if (!existsSync(this.#consentFile)) return undefined;
+    return JSON.parse(readFileSync(this.#consentFile, 'utf8')) as ConsentEvidence;
+  }
+
+  saveAwaitedConsent(consent: ConsentEvidence | undefined): void {
+    if (consent === undefined) rmSync(this.#consentFile, { force: true });
+    else this.#saveJson(this.#consentFile, consent);
+  }
+
+  #saveJson(file: string, value: object): void {
     this.#attempt(() => {
-      const beside = `${this.boxesFile}.new`;
-      const text = `${JSON.stringify(boxes, undefined, 2)}\n`;
-      writeFileSync(beside, text, { mode: OWNER_ONLY, flush: true });
-      renameSync(beside, this.boxesFile);
+      const beside = `${file}.new`;
+      writeFileSync(beside, `${JSON.stringify(value, undefined, 2)}\n`, {
+        mode: OWNER_ONLY,
+        flush: true,
+      });
+      renameSync(beside, file);
     });
   }
 

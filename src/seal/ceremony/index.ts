@@ -1,6 +1,6 @@
 export { answeringTable, type Player, type RemotePlayer } from './answers.ts';
 export { type Attendee, attendeeHere } from './attendee.ts';
-export { faultsOfLive } from './check-live.ts';
+export { checkLive, type LiveFindings } from './check-live.ts';
 export { clusterEnvironment } from './cluster-environment.ts';
 export { CeremonyFolder, type SealedBox } from './folder.ts';
 export { beginCeremony, resumeCeremony } from './hold-ceremony.ts';
@@ -38,6 +38,7 @@ export {
   checkAttestation,
   checkTranscript,
   ENGINE_HSM,
+  evidenceFrom,
   grouped,
   isOffline,
   kindNames,

@@ -1,7 +1,9 @@
 import { StrongroomError, utf8Text } from '../../lib/index.ts';
 import { actionTable } from './actions/index.ts';
+import { withConsents } from './dual-control.ts';
 import { FIRST_TOKEN } from './folder.ts';
 import { reopenedBy } from './reopened-secret.ts';
+import { sealFieldOf } from './seal-state.ts';
 import { isNeeded, requireSame, signRound } from './signing-round.ts';
 import {
   actions,
@@ -50,7 +52,7 @@ export async function runSteps(
 
 /** Collects the approval of all participants, which every change needs. */
 async function approve(
-  { folder, table }: CeremonyDeps,
+  { environment, folder, table }: CeremonyDeps,
   writer: TranscriptWriter,
   script: Script,
   step: Step,
@@ -60,7 +62,7 @@ async function approve(
   if (last?.kind === 'begun' && last.step === step.id) return;
   await signRound(writer, script, table, 'approved');
   folder.reserve();
-  writer.write({ kind: 'begun', step: step.id });
+  writer.write({ kind: 'begun', step: step.id, ...(await sealFieldOf(environment, step)) });
 }
 
 async function runStep(
@@ -73,8 +75,17 @@ async function runStep(
   const { ceremony, rehearsal, people, records } = writer;
   const action = actionTable[step.action] as Action<'read-aloud'>;
   const work: Work = { ...deps, ...secrets, ceremony, rehearsal, script, step, people, records };
-  const evidence = (await action(work)) as CanonicalJson;
-  const done = { kind: 'done', step: step.id, action: step.action, evidence } as const;
+  const { result, consents } = await withConsents(deps, (environment) =>
+    action({ ...work, environment }),
+  );
+  const done = {
+    kind: 'done',
+    step: step.id,
+    action: step.action,
+    evidence: result as CanonicalJson,
+    ...(await sealFieldOf(deps.environment, step)),
+    ...(consents.length === 0 ? {} : { consents }),
+  } as const;
   await checkResult(deps, writer, script, { ...done, confirmed: [] });
   const answer = await deps.table.confirm(step.by, step.expect);
   if (answer.kind === 'deviates') {
@@ -83,6 +94,7 @@ async function runStep(
   const isPrompted = deps.table.isAttended;
   const confirmed = people.filter(({ role }) => isPrompted && role === step.by);
   writer.write({ ...done, confirmed: confirmed.map(({ name }) => name) });
+  deps.folder.saveAwaitedConsent(undefined);
 }
 
 /** Applies the checks of an auditor now, while problems can still be fixed. */

@@ -16,6 +16,10 @@ import {
 export const custodiansOf = (people: readonly Person[]): readonly Person[] =>
   people.filter((person) => person.role === 'custodian');
 
+/** The custodians' cards, to which the leader seals new shares under dual control. */
+export const holdersOf = (people: readonly Person[]): readonly Omit<Person, 'role'>[] =>
+  custodiansOf(people).map(({ name, key, box }) => ({ name, key, box }));
+
 /** Returns one share for each custodian in their order, sealed to that person. */
 export async function sealShares(
   slot: string,

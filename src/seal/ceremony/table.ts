@@ -35,6 +35,8 @@ export interface Table {
   file(by: RoleName, what: string): Promise<string | undefined>;
   /** Asks for the reason to continue in spite of a deviation. Undefined to stop. */
   excuse(what: string): Promise<string | undefined>;
+  /** Waits for something that happens on other machines. Returns when it is time to check again. */
+  wait(progress: string): Promise<void>;
   /** Registers a person, with their identity or only their card. */
   seat(role: Role, number: number): Promise<Seat>;
   /** Asks a registered person again. Undefined if they have left. */

@@ -10,7 +10,7 @@ import {
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../lib/telemetry/index.ts';
 import type { Pkcs11SlotConfig } from '../index.ts';
-import { serialsSeen } from './transcript/index.ts';
+import { type KeyEvidence, serialsSeen } from './transcript/index.ts';
 import type { Work } from './work.ts';
 
 /** The PIN guard of the whole process, so that a rejected PIN is never tried again. */
@@ -57,6 +57,17 @@ export async function withToken<T>(
   const options = { clock, random, log: quietLogger, metrics: quietMetrics, guard: own };
   await using token = await openToken(slot.token, pin, options);
   return await task(token);
+}
+
+/** Records the results of a probe. An attempt that could not be made is not a refusal. */
+export function probeEvidence(
+  findings: Awaited<ReturnType<Token['probeKek']>>,
+): KeyEvidence['probe'] {
+  return findings.map(({ check, answer, passed, isUntried }) =>
+    isUntried === true
+      ? { check, answer, refused: false, untried: true }
+      : { check, answer, refused: passed },
+  );
 }
 
 /** Proves that the token has the slot's key. @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch` */

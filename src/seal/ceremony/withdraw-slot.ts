@@ -1,7 +1,8 @@
 import { errorMessage, hasCode, StrongroomError } from '../../lib/index.ts';
+import { withConsents } from './dual-control.ts';
 import { actions, evidenceFrom, recordsOf, type Script } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
-import type { CeremonyEnvironment, Work } from './work.ts';
+import type { CeremonyDeps, CeremonyEnvironment, Work } from './work.ts';
 
 /** The exception in the transcript if a ceremony ended because an HSM was exchanged. */
 const WITHDRAWN = 'slot withdrawn';
@@ -9,20 +10,18 @@ const WITHDRAWN = 'slot withdrawn';
 /**
  * Removes the slot of an exchanged HSM. The root key was sealed for another HSM than the one that answers now, so one
  * of the two is in unknown hands, and both accept the same PIN. The slot is removed at once, before anybody has read
- * the message.
+ * the message. Under dual control, the custodians are warned and have to consent.
  *
  * @returns the message for the participants.
  */
 export async function withdrawExchanged(
-  {
-    environment,
-    firstToken,
-  }: { readonly environment: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
+  deps: CeremonyDeps & Pick<Work, 'firstToken'>,
   writer: TranscriptWriter,
   script: Script,
   step: string,
   error: unknown,
 ): Promise<unknown> {
+  const { environment, firstToken, table } = deps;
   const isExchanged = hasCode(error, 'hsm.token-exchanged', 'hsm.key-missing', 'hsm.key-mismatch');
   const slot = isExchanged ? String(error.details['slot'] ?? '') : '';
   if (!isExchanged || slot === '' || !(await hasKeyFromHere(environment, writer, script, slot))) {
@@ -38,8 +37,12 @@ export async function withdrawExchanged(
       `${error.message}. This ceremony had sealed the root key for it. ${outcome} ${advice}`,
       { details: error.details, cause: error },
     );
+  table.report([
+    ['Warning', `The HSM of slot "${slot}" was exchanged, so the slot has to be removed now`],
+  ]);
   try {
-    await environment.call('seal.removeSlot', { name: slot }, await firstToken());
+    const token = await firstToken();
+    await withConsents(deps, ({ call }) => call('seal.removeSlot', { name: slot }, token));
   } catch (cause) {
     return failure(`Slot "${slot}" still unseals the vault (${errorMessage(cause)}): remove it.`);
   }

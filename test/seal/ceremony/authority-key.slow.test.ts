@@ -8,14 +8,16 @@ import {
   type AuthorityKeyEvidence,
   authorityKeysIn,
   type CeremonyRecord,
+  checkLive,
   checkTranscript,
-  faultsOfLive,
   type Player,
   pageOf,
   parseScript,
   shippedScript,
   spoken,
 } from '../../../src/seal/ceremony/index.ts';
+import { probeEvidence } from '../../../src/seal/ceremony/tokens.ts';
+import { describeProbe, faultsOfLast } from '../../../src/seal/ceremony/transcript/index.ts';
 import {
   beginCeremony,
   CeremonyGround,
@@ -89,7 +91,10 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
       faults: [],
       deviations: ['Nobody was asked: the answers came from a file', 'no rehearsal: a test'],
     });
-    expect(await faultsOfLive(records, cluster.ground.call)).toEqual([]);
+    expect((await checkLive([records], cluster.ground.call)).faults).toEqual([
+      expect.stringContaining('Slot "seal" uses key'),
+      'None of these ceremonies founded the cluster',
+    ]);
     expect(made()).toMatchObject({ key: 'root-ca', type: 'ecdsa-p384' });
     expect(pageOf(records, checkTranscript(records))).toContain(spoken(made().fingerprint));
   });
@@ -143,6 +148,28 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     // A signature from another ceremony.
     const foreign = records.map((record) => ({ ...record, ceremony: '00'.repeat(16) }));
     expect(checkTranscript(foreign).faults.join()).toContain('did not sign with its private key');
+  });
+
+  it('needs a signed reason if a use could not be tried, or the token does not confirm its origin', () => {
+    const check = 'wrap it under another key';
+    const probe = [
+      ...made().probe.filter((finding) => finding.check !== check),
+      ...probeEvidence([{ check, answer: 'no helper key', passed: true, isUntried: true }]),
+    ];
+    const evidence = { ...made(), probe, attributes: { ...made().attributes, local: false } };
+    const changed = records.map((record) =>
+      record.kind === 'done' && record.step === 'key' ? { ...record, evidence } : record,
+    );
+    expect(faultsOfLast(parseScript(script, ''), changed)).toEqual({
+      grave: [],
+      excusable: [
+        expect.stringContaining('"local" is false'),
+        expect.stringContaining('could not be tried'),
+      ],
+    });
+    expect(describeProbe(probe).filter(([, text]) => text.includes(check))).toEqual([
+      ['Could not be tried', `${check} (no helper key)`],
+    ]);
   });
 
   it('is never an existing key: the next ceremony requires another name, and creates nothing', async () => {

@@ -11,8 +11,8 @@ import {
   type CeremonyEnvironment,
   CeremonyFolder,
   type CeremonyRecord,
+  checkLive,
   checkTranscript,
-  faultsOfLive,
   type Player,
   pageOf,
   shippedScript,
@@ -148,8 +148,8 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
       faults: [],
       deviations: ['Nobody was asked: the answers came from a file'],
     });
-    expect(await faultsOfLive(real, cluster.ground.call)).toEqual([]);
-    expect(await faultsOfLive(rehearsal, cluster.ground.call)).toContain(
+    expect((await checkLive([real], cluster.ground.call)).faults).toEqual([]);
+    expect((await checkLive([rehearsal], cluster.ground.call)).faults.join()).toContain(
       'The cluster has no record of this ceremony',
     );
   });
@@ -255,11 +255,13 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     }
     expect(await cluster.ground.call('seal.status', {})).toMatchObject({ sealed: false });
     // Keys that are changed later don't belong to this ceremony. The node replaces a root key that shares have opened.
-    const faults = () => faultsOfLive(real, cluster.ground.call);
-    const ofRoot = expect.stringContaining('The cluster uses root key');
-    await expect.poll(faults).toEqual([ofRoot]);
+    const live = () => checkLive([real], cluster.ground.call);
+    await expect
+      .poll(async () => (await live()).notes.join())
+      .toContain('The root key was rotated');
+    expect((await live()).faults).toEqual([]);
     await cluster.ground.call('seal.rotateKek', { slot: 'hsm' }, token);
-    expect(await faults()).toEqual([ofRoot, expect.stringContaining('Slot "hsm" uses key')]);
+    expect((await live()).faults.join()).toContain('Slot "hsm" uses key');
   });
 
   it('warns a custodian about a share that is not theirs', async () => {

@@ -52,7 +52,7 @@ export function tableFromFile(
   });
   if (players.length === 0) throw unusable(file, 'it names no people');
   const excuse = typeof written.excuse === 'string' ? written.excuse : undefined;
-  return answeringTable(players, excuse, notify);
+  return answeringTable(players, excuse, notify, signal);
 }
 
 function playerFrom(

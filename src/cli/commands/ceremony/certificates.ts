@@ -4,6 +4,7 @@ import {
   authorityKeysIn,
   type CeremonyRecord,
   certificatesIn,
+  evidenceFrom,
 } from '../../../seal/ceremony/index.ts';
 import { readFileBytes } from '../../input/secret-text.ts';
 
@@ -12,11 +13,13 @@ export interface CheckedCertificate {
   readonly subject: string;
   /** The matching key of the ceremony, or null. */
   readonly key: string | null;
+  /** An offline root signed exactly this certificate in the ceremony. */
+  readonly signedHere?: true;
 }
 
 /**
- * Checks whether an authority uses a key that was created in the ceremony. The file holds its certificate, alone or in
- * a chain, or its public key.
+ * Checks whether an authority uses a key that was created in the ceremony, or was signed in it. The file holds its
+ * certificate, alone or in a chain, or its public key.
  *
  * @throws StrongroomError `cli.file-unreadable` if the file holds neither.
  */
@@ -25,11 +28,18 @@ export function certificatesOf(
   file: string,
 ): { readonly checked: readonly CheckedCertificate[]; readonly faults: readonly string[] } {
   const keys = authorityKeysIn(records);
-  const checked = publicKeysIn(file).map(({ subject, publicKey }) => {
+  const signed = evidenceFrom(records, 'sign-draft').map((result) => result?.signed);
+  const checked = publicKeysIn(file).map(({ subject, publicKey, raw }): CheckedCertificate => {
     const spki = publicKey.export({ type: 'spki', format: 'der' });
     const fingerprint = createHash('sha256').update(spki).digest('hex');
-    return { subject, key: keys.find((key) => key.fingerprint === fingerprint)?.key ?? null };
+    const key = keys.find((candidate) => candidate.fingerprint === fingerprint)?.key ?? null;
+    const isSigned = raw !== undefined && signed.includes(raw.toString('base64'));
+    return isSigned ? { subject, key, signedHere: true } : { subject, key };
   });
+  if (signed.length > 0 && keys.length === 0) {
+    const isSigned = checked.some(({ signedHere }) => signedHere);
+    return { checked, faults: isSigned ? [] : [`Nothing in ${file} was signed in this ceremony`] };
+  }
   if (keys.length === 0) {
     return { checked, faults: ['This ceremony created no CA key'] };
   }
@@ -40,6 +50,7 @@ export function certificatesOf(
 interface NamedKey {
   readonly subject: string;
   readonly publicKey: KeyObject;
+  readonly raw?: Buffer;
 }
 
 function publicKeysIn(file: string): readonly NamedKey[] {
@@ -47,7 +58,8 @@ function publicKeysIn(file: string): readonly NamedKey[] {
   const bytes = readFileBytes(path);
   const certificates = certificatesIn(bytes);
   if (certificates.length > 0) {
-    return certificates.map(({ subject, publicKey }) => ({
+    return certificates.map(({ subject, publicKey, raw }) => ({
+      raw,
       subject: subject.replaceAll('\n', ', '),
       publicKey,
     }));

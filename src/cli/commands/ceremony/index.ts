@@ -5,6 +5,7 @@ import { flag } from '../../input/flag.ts';
 const load = () => import('./hold.ts');
 const loadPapers = () => import('./papers.ts');
 const loadAttestations = () => import('./attestations.ts');
+const loadVerify = () => import('./verify.ts');
 const loadSign = () => import('./sign.ts');
 
 const scriptArg = { '<script>': 'a file, or a kind such as found-cluster' };
@@ -50,20 +51,21 @@ export const ceremonyCommands: CommandTable = {
   'ceremony script': {
     about: 'print a script to read, adapt and keep; without a kind, list them',
     args: { '[kind]': 'such as found-cluster' },
+    flags: { '--dual-control': 'let found-cluster turn dual control on' },
     run: async (cli, kind) => (await loadPapers()).script(cli, kind),
   },
   'ceremony verify': {
     about: "check a transcript, without a cluster; exit status 3 if it isn't valid",
-    args: transcriptArg,
+    args: { '<files...>': 'transcripts, or the folders of their ceremonies' },
     flags: {
       '--roster <file>': 'cards of the people you know',
       '--script <file>': 'the script that was agreed on',
       '--attestation-root <file>': "certificates of the HSM's vendor",
       '--certificate <file>': 'also check that a CA certificate has the key of this ceremony',
       '--rehearsal': 'expect the transcript of a rehearsal',
-      '--live': 'also check that the keys of the running cluster come from this ceremony',
+      '--live': 'also check that every slot of the running cluster comes from these ceremonies',
     },
-    run: async (cli, file: string) => (await loadPapers()).verify(cli, file),
+    run: async (cli, ...files: string[]) => (await loadVerify()).verify(cli, files),
   },
   'ceremony page': {
     about: 'create a page to print and archive',

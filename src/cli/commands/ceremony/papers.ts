@@ -2,39 +2,27 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, StrongroomError, SystemRandom, utf8Bytes, utf8Text } from '../../../lib/index.ts';
 import {
-  authorityKeysIn,
-  type CeremonyEnvironment,
-  type CeremonyRecord,
   cardText,
   checklistOf,
   checkTranscript,
-  faultsOfLive,
   grouped,
   identityText,
   kindNames,
   makeIdentity,
   pageOf,
   parseIdentity,
-  parseRoster,
-  readTranscript,
   receiptsOf,
   type SealedBox,
   shippedScript,
-  signingMachineOf,
   spoken,
   unlockIdentity,
-  type Verdict,
 } from '../../../seal/ceremony/index.ts';
 import type { Cli } from '../../cli.ts';
-import { exitStatus } from '../../errors/exit-status.ts';
-import { explainFailure } from '../../errors/explain.ts';
 import { usageError } from '../../errors/usage.ts';
 import { readSecretText, readTextFile } from '../../input/secret-text.ts';
 import { destinationOf } from '../../output/destination.ts';
-import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
+import { renderKeyValues } from '../../output/table.ts';
 import { newDestination, writeNewSecret, writeTo } from '../../output/write-file.ts';
-import { attestationsIn, type CheckedAttestation } from './attestations.ts';
-import { type CheckedCertificate, certificatesOf } from './certificates.ts';
 import { scriptFrom, transcriptIn } from './input-files.ts';
 
 export async function identity(cli: Cli, name: string): Promise<void> {
@@ -70,124 +58,20 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
   const text = shippedScript(kind);
   if (text === undefined)
     throw usageError(`Unknown script "${kind}": choose one of ${kindNames.join(', ')}`);
-  cli.io.out(text);
-}
-
-export async function verify(cli: Cli, file: string): Promise<number> {
-  const { options, io } = cli;
-  const text = readTextFile(file);
-  let records: readonly CeremonyRecord[];
-  try {
-    records = readTranscript(text, file);
-  } catch (error) {
-    // An unreadable transcript was altered or never was one, so the check fails.
-    io.err(explainFailure(error, cli.format));
-    return exitStatus.failedCheck;
+  if (!cli.options.flag('dual-control')) {
+    cli.io.out(text);
+    return;
   }
-  const roster = options.text('roster');
-  const agreed = options.text('script');
-  const verdict = checkTranscript(records, {
-    known: roster === undefined ? undefined : parseRoster(readTextFile(roster), roster),
-    script: agreed === undefined ? undefined : readTextFile(agreed),
-  });
-  const attestations = attestationsIn(records, options.text('attestation-root'));
-  const certificate = options.text('certificate');
-  const certificates = certificate === undefined ? undefined : certificatesOf(records, certificate);
-  const faults = [
-    ...verdict.faults,
-    ...(certificates?.faults ?? []),
-    ...attestations.flatMap(({ slot, faults: found }) =>
-      found
-        // The attestation's content was checked with the transcript. Only faults of its signature are new here.
-        .filter((fault) => !verdict.faults.some((reported) => reported.endsWith(fault)))
-        .map((fault) => `Attestation of slot "${slot}": ${fault}`),
+  if (kind !== 'found-cluster')
+    throw usageError(
+      '--dual-control is only for found-cluster: later ceremonies ask for consent by themselves',
+    );
+  cli.io.out(
+    text.replace(
+      /^roles:/m,
+      "dualControl: true # Changes of keys and members need the custodians' consent.\nroles:",
     ),
-    ...faultsOfUse(verdict, options.flag('rehearsal')),
-  ];
-  if (options.flag('live')) {
-    const client = await cli.client();
-    const call: CeremonyEnvironment['call'] = (operation, payload) =>
-      client.call(operation, payload, { signal: io.signal });
-    faults.push(...(await faultsOfLive(records, call)));
-  }
-  const papers = { attestations, certificates: certificates?.checked ?? [] };
-  printVerdict(cli, records, verdict, faults, papers);
-  return faults.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
-}
-
-/** Reports a rehearsal where a real ceremony is expected, or the reverse, so that nobody confuses them. */
-function faultsOfUse({ rehearsal }: Verdict, isWanted: boolean): readonly string[] {
-  if (rehearsal === isWanted) return [];
-  return rehearsal
-    ? ['This is a rehearsal, not the record of a real ceremony']
-    : ['This is a real ceremony, not a rehearsal'];
-}
-
-function printVerdict(
-  cli: Cli,
-  records: readonly CeremonyRecord[],
-  verdict: Verdict,
-  faults: readonly string[],
-  papers: {
-    readonly attestations: readonly CheckedAttestation[];
-    readonly certificates: readonly CheckedCertificate[];
-  },
-): void {
-  const { attestations, certificates } = papers;
-  const authorityKeys = authorityKeysIn(records).map(({ key, type, fingerprint }) => ({
-    key,
-    type,
-    fingerprint,
-  }));
-  const { ceremony, rehearsal, deviations, head = '', scriptDigest } = verdict;
-  const people = verdict.people.map((person) => ({
-    ...person,
-    signedOn: signingMachineOf(records, person),
-  }));
-  const aloud = head === '' ? '' : spoken(head);
-  const kind = verdict.script?.kind;
-  const known = { ceremony, kind, rehearsal, head, aloud, scriptDigest };
-  cli.print({
-    document: {
-      ...known,
-      valid: faults.length === 0,
-      people,
-      faults,
-      deviations,
-      authorityKeys,
-      ...papers,
-    },
-    table: () =>
-      renderKeyValues({
-        valid: faults.length === 0,
-        ceremony,
-        kind,
-        rehearsal,
-        ...Object.fromEntries(
-          people.map(({ name, role, key }) => [`${role} ${name}`, spoken(key)]),
-        ),
-        signed_on_own_machine: people
-          .filter(({ signedOn }) => signedOn === 'own machine')
-          .map(({ name }) => name)
-          .join(', '),
-        ...Object.fromEntries(
-          authorityKeys.map(({ key, fingerprint }) => [`key ${key}`, spoken(fingerprint)]),
-        ),
-        script: grouped(scriptDigest),
-        transcript: grouped(head),
-        aloud,
-      }),
-  });
-  for (const { slot, proved, unchecked } of attestations) {
-    for (const one of proved) cli.io.err(`Attestation of slot ${slot}: ${one}\n`);
-    for (const one of unchecked) cli.io.err(`Attestation of slot ${slot}, not checked: ${one}\n`);
-  }
-  for (const { subject, key } of certificates) {
-    const has = key === null ? 'another key' : `key "${key}" of this ceremony`;
-    cli.io.err(`${safeForTerminal(`${subject} has ${has}`)}\n`);
-  }
-  for (const deviation of deviations) cli.io.err(`Deviation: ${deviation}\n`);
-  for (const fault of faults) cli.io.err(`Fault: ${fault}\n`);
+  );
 }
 
 export async function page(cli: Cli, file: string): Promise<void> {

@@ -86,6 +86,9 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
       );
       return reason === '' ? undefined : reason;
     },
+    async wait(progress) {
+      await ask(`${progress}. Enter checks again, "stop" continues later`);
+    },
     async seat(role: Role, number: number) {
       const position = role.people === 1 ? '' : ` ${number} of ${role.people}`;
       screen.line(`${titled(role.name)}${position}: ${role.task}.`);

@@ -4,7 +4,7 @@ import { type KeyPair, tokenKey } from '../../../hsm/index.ts';
 import { hasCode, hex, StrongroomError } from '../../../lib/index.ts';
 import type { Pkcs11SlotConfig } from '../../index.ts';
 import { authorityPath } from '../offline-ca/environment.ts';
-import { tokenSlots, withToken } from '../tokens.ts';
+import { probeEvidence, tokenSlots, withToken } from '../tokens.ts';
 import {
   describeProbe,
   ENGINE_HSM,
@@ -84,7 +84,7 @@ export const inspectAuthorityKey: Action<'inspect-authority-key'> = async (work)
       publicKey: Buffer.from(pair.publicKey).toString('base64'),
       registered,
       attributes,
-      probe: probe.map(({ check, answer, passed }) => ({ check, answer, refused: passed })),
+      probe: probeEvidence(probe),
       signature: hex(signature),
     };
   });

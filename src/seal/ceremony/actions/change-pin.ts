@@ -33,7 +33,14 @@ export const changePin: Action<'change-pin'> = async (work) => {
   using pin = await reopenedBy(work, officer, box, 'set the new PIN, which is sealed to you');
   const next = pinFromPrompt(async () => utf8Text(pin.reveal()));
   const isSet = before !== undefined && (await opens(work, next));
-  if (!isSet) await withToken(work, slot, (token) => token.changePin(pin));
+  try {
+    if (!isSet) await withToken(work, slot, (token) => token.changePin(pin));
+  } catch (error) {
+    // The token keeps its PIN. The unused one is discarded, because trying it later would count as a wrong PIN.
+    if (hasCode(error, 'hsm.policy-violation'))
+      work.folder.saveBoxes(work.folder.boxes().filter(({ sealed }) => sealed !== box.sealed));
+    throw error;
+  }
   const serial = await withToken(work, slot, async (token) => token.info.serial, next);
   const file = await work.environment.putPin(slot.name, pin);
   work.table.report([
@@ -52,7 +59,8 @@ async function drawPin(work: Work, officer: Person, slot: string): Promise<Seale
     const { pinCharsMax } = await token.inventory();
     const chance = createHash('sha256').update(await token.randomBytes(32));
     const digits = chance.update(work.random.bytes(32)).digest('hex');
-    return digits.slice(0, Math.min(PIN_CHARS, pinCharsMax));
+    // NetHSM reports a limit of 0, which means that it is unknown.
+    return digits.slice(0, pinCharsMax > 0 ? Math.min(PIN_CHARS, pinCharsMax) : PIN_CHARS);
   });
   using pin = SecretBytes.take(utf8Bytes(drawn));
   const sealed = hex(await sealFor(officer, pin.reveal()));

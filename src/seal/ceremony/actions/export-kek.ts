@@ -1,7 +1,8 @@
 import { carryKek, createPinGuard } from '../../../hsm/index.ts';
 import { hex, StrongroomError } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
-import type { Pkcs11SlotConfig } from '../../index.ts';
+import type { Pkcs11SlotConfig, SealFacts } from '../../index.ts';
+import { fingerprintAtApproval } from '../seal-state.ts';
 import { serialsNow, tokenSlots, withToken } from '../tokens.ts';
 import { grouped } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
@@ -19,7 +20,31 @@ export const exportKek: Action<'export-kek'> = async (work) => {
   if (from === undefined || to === undefined || facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet');
   }
-  const { kekGeneration, kekFingerprint } = slotIn(facts, from.name);
+  const { kek, kekFingerprint } = slotIn(facts, from.name);
+  const before = fingerprintAtApproval(work) ?? kekFingerprint;
+  // The ceremony was interrupted after the change if the slot has a new key, which both tokens must then hold.
+  const isExported = before !== kekFingerprint && kek !== undefined;
+  if (isExported) await withToken(work, to, (token) => token.proveKek(kek));
+  const fingerprint = isExported ? kekFingerprint : await exportNewKey(work, facts, from, to);
+  const serialOf = (slot: Pkcs11SlotConfig) =>
+    withToken(work, slot, async (token) => token.info.serial);
+  const evidence = { serial: await serialOf(from), toSerial: await serialOf(to) };
+  table.report([
+    ['The new key', `is in the tokens of slots ${from.name} and ${to.name}, and leaves neither`],
+    ['Fingerprint in both', grouped(fingerprint)],
+  ]);
+  return { slot: from.name, to: to.name, ...evidence, before, after: fingerprint };
+};
+
+/** A key from before a pause is never adopted, because nobody witnessed what happened to it. @returns the fingerprint. */
+async function exportNewKey(
+  work: Work,
+  facts: SealFacts,
+  from: Pkcs11SlotConfig,
+  to: Pkcs11SlotConfig,
+): Promise<string> {
+  const { environment, table } = work;
+  const { kekGeneration } = slotIn(facts, from.name);
   const { [from.name]: tokenSerial = '' } = await serialsNow(work, [from.name, to.name]);
   const own = `strongroom/${facts.clusterId}/${from.name}/g`;
   const taken = [...(await labelsIn(work, from)), ...(await labelsIn(work, to))];
@@ -46,17 +71,11 @@ export const exportKek: Action<'export-kek'> = async (work) => {
   await environment.call('seal.rotateKek', {
     slot: from.name,
     kekFingerprint: fingerprint,
+    ...(kek.canary === undefined ? {} : { kekCanary: hex(kek.canary) }),
     tokenSerial,
   });
-  const serialOf = (slot: Pkcs11SlotConfig) =>
-    withToken(work, slot, async (token) => token.info.serial);
-  const evidence = { serial: await serialOf(from), toSerial: await serialOf(to) };
-  table.report([
-    ['The new key', `is in the tokens of slots ${from.name} and ${to.name}, and leaves neither`],
-    ['Fingerprint in both', grouped(fingerprint)],
-  ]);
-  return { slot: from.name, to: to.name, ...evidence, before: kekFingerprint, after: fingerprint };
-};
+  return fingerprint;
+}
 
 function labelsIn(work: Work, slot: Pkcs11SlotConfig): Promise<readonly string[]> {
   return withToken(work, slot, async (token) => {

@@ -1,7 +1,8 @@
 import { hex, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
+import { hasDualControl } from '../dual-control.ts';
 import { FIRST_TOKEN, type SealedBox } from '../folder.ts';
 import { sealFor } from '../identity.ts';
-import { custodiansOf, sealShares, sharesIn } from '../shares.ts';
+import { custodiansOf, holdersOf, sealShares, sharesIn } from '../shares.ts';
 import { serialsNow } from '../tokens.ts';
 import type { Person } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
@@ -26,6 +27,7 @@ export const found: Action<'found'> = async (work) => {
   const facts = await environment.sealFacts();
   work.table.report([
     ['Cluster', facts?.clusterId ?? ''],
+    ['Dual control', (await hasDualControl(environment.call)) === true ? 'on' : 'off'],
     ['The first token', `is sealed to ${holder.name}`],
   ]);
   return {
@@ -48,12 +50,24 @@ async function foundNow(
     work,
     work.environment.slots.map(({ name }) => name),
   );
-  const request = { ...counts, tokenSerials };
-  const { rootToken: token, shares } = await work.environment.call('seal.init', request);
-  const boxes = [
-    await tokenBox(holder, token),
-    ...(slot === undefined ? [] : await sealShares(slot, shares, custodians)),
-  ];
+  const { dualControl } = work.script;
+  // An older node would ignore the new fields, and found the cluster without dual control.
+  if (dualControl && (await hasDualControl(work.environment.call)) === undefined) {
+    throw new StrongroomError(
+      'ceremony.stopped',
+      "The node's release has no dual control: upgrade it, and resume",
+    );
+  }
+  const control = dualControl ? { dualControl, holders: holdersOf(work.people) } : {};
+  const response = await work.environment.call('seal.init', {
+    ...counts,
+    ...control,
+    tokenSerials,
+  });
+  const { rootToken: token, shares } = response;
+  const sealed =
+    dualControl || slot === undefined ? response.boxes : await sealShares(slot, shares, custodians);
+  const boxes = [await tokenBox(holder, token), ...sealed];
   work.folder.releaseReserve();
   work.folder.saveBoxes(boxes);
   work.saveFirstToken(token);

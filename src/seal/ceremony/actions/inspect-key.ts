@@ -1,6 +1,6 @@
 import { hex, StrongroomError } from '../../../lib/index.ts';
 import type { SealFacts, SlotFacts } from '../../index.ts';
-import { proveKey, tokenSlots, withToken } from '../tokens.ts';
+import { probeEvidence, proveKey, tokenSlots, withToken } from '../tokens.ts';
 import {
   describeProbe,
   faultsOfKey,
@@ -40,11 +40,7 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
         fingerprint: hex(found?.fingerprint ?? new Uint8Array(0)),
         clusterFingerprint: kekFingerprint,
         attributes: await token.attributesOf(kek),
-        probe: (await token.probeKek(kek)).map(({ check, answer, passed }) => ({
-          check,
-          answer,
-          refused: passed,
-        })),
+        probe: probeEvidence(await token.probeKek(kek)),
       };
     });
     keys.push(key);

@@ -1,6 +1,10 @@
-import { StrongroomError } from '../../../lib/index.ts';
-import type { SealFacts } from '../../index.ts';
-import { custodiansOf, sealShares, sharesIn } from '../shares.ts';
+import { StrongroomError, utf8Text } from '../../../lib/index.ts';
+import type { SealFacts, SlotFacts } from '../../index.ts';
+import { publicRecords } from '../cluster-environment.ts';
+import { hasDualControl } from '../dual-control.ts';
+import type { SealedBox } from '../folder.ts';
+import { fingerprintAtApproval } from '../seal-state.ts';
+import { custodiansOf, holdersOf, sealShares, sharesIn } from '../shares.ts';
 import { serialsNow } from '../tokens.ts';
 import { type Evidence, evidenceFrom, lineOf, serialsSeen } from '../transcript/index.ts';
 import type { Action, CeremonyEnvironment, Work } from '../work.ts';
@@ -15,6 +19,12 @@ export const addSlot: Action<'add-slot'> = async (work) => {
   const before = await factsNow(environment);
   const exists = before.slots.some(({ name }) => name === slot);
   const kind = environment.slots.find(({ name }) => name === slot)?.kind ?? 'pkcs11';
+  if (exists && slotIn(before, slot).kind !== kind) {
+    throw new StrongroomError(
+      'ceremony.stopped',
+      `Slot "${slot}" was added outside this ceremony, and is not of kind ${kind}: find out who did`,
+    );
+  }
   const { [slot]: serial } = await serialsNow(work, [slot]);
   if (!exists)
     await environment.call('seal.addSlot', { name: slot, kind, tokenSerial: serial ?? '' });
@@ -35,6 +45,7 @@ export const rotateKek: Action<'rotate-kek'> = async (work) => {
   const { environment, step, table } = work;
   const now = slotIn(await factsNow(environment), step.slot);
   const before =
+    fingerprintAtApproval(work) ??
     lastSeen(work)?.keys.find(({ slot }) => slot === step.slot)?.clusterFingerprint ??
     now.kekFingerprint;
   const { [step.slot]: serial } = await serialsNow(work, [step.slot]);
@@ -62,26 +73,45 @@ export const rotateRoot: Action<'rotate-root'> = async (work) => {
 
 /** Creates new shares for the custodians who are present. The previous shares become invalid. */
 export const newShares: Action<'new-shares'> = async (work) => {
-  const { environment, step, people, script, records, folder, table } = work;
+  const { environment, step, folder, table } = work;
   const { slot } = step;
-  const { shares: previous } = slotIn(await factsNow(environment), slot);
+  const now = slotIn(await factsNow(environment), slot);
+  const { shares: previous } = now;
   if (previous === undefined) {
     throw new StrongroomError('ceremony.stopped', `Slot "${slot}" is not a shamir slot`);
   }
   if (!folder.boxes().some((box) => box.set === previous.id)) {
-    const custodians = custodiansOf(people);
-    const threshold = script.roles.find(({ name }) => name === 'custodian')?.quorum ?? 0;
-    const counts = { shares: custodians.length, threshold };
-    // With a token alone, nobody gets new shares, because the cluster checks the signatures in the transcript.
-    const ceremony = records.map(lineOf).join('\n');
-    const { shares } = await environment.call('seal.rotateKek', { slot, ...counts, ceremony });
-    const boxes = await sealShares(slot, shares, custodians);
+    const boxes = await issueShares(work, now);
     folder.releaseReserve();
     folder.saveBoxes(boxes);
   }
   table.report([[`Slot ${slot}`, 'has new shares; those of the previous set are no longer valid']]);
   return { shares: sharesIn(folder.boxes(), await factsNow(environment)) };
 };
+
+async function issueShares(work: Work, now: SlotFacts): Promise<readonly SealedBox[]> {
+  const { environment, people, script, records } = work;
+  const holders = holdersOf(people);
+  const threshold = script.roles.find(({ name }) => name === 'custodian')?.quorum ?? 0;
+  // With a token alone, nobody gets new shares, because the cluster checks the signatures in the transcript.
+  const ceremony = records.map(lineOf).join('\n');
+  const request = { slot: now.name, shares: holders.length, threshold, ceremony };
+  if ((await hasDualControl(environment.call)) !== true) {
+    const { shares } = await environment.call('seal.rotateKek', request);
+    return sealShares(now.name, shares, custodiansOf(people));
+  }
+  // If the response was lost, the cluster still has the boxes. The custodians then prove that they are theirs.
+  const stored = (await publicRecords(environment.call)).read(`seal/boxes/${now.name}`);
+  const boxes = stored === undefined ? [] : (JSON.parse(utf8Text(stored)) as readonly SealedBox[]);
+  const isIssued =
+    now.kekFingerprint !== (fingerprintAtApproval(work) ?? now.kekFingerprint) &&
+    now.shares?.threshold === threshold &&
+    now.shares.digests.length === holders.length &&
+    holders.every(({ name }, at) => boxes[at]?.name === name && boxes[at].set === now.shares?.id);
+  return isIssued
+    ? boxes
+    : (await environment.call('seal.rotateKek', { ...request, holders })).boxes;
+}
 
 async function factsNow(environment: CeremonyEnvironment): Promise<SealFacts> {
   const facts = await environment.sealFacts();

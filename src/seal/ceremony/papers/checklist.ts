@@ -52,7 +52,7 @@ export function checklistOf(scriptText: string, source: string): string {
     `<article><h1>Script: ${text(script.title)}</h1>
 <p>${text(script.about)}</p>
 ${factTable([
-  ['Kind', script.kind],
+  ['Kind', script.dualControl ? `${script.kind}, with dual control` : script.kind],
   ["Script's SHA-256", grouped(digest)],
   ['Date and place', ''],
 ])}

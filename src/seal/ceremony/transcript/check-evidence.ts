@@ -149,9 +149,11 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
   'prove-shares': ({ set, proofs }, known, record) => faultsOfShares(set, proofs, known, record),
   drill: ({ sealed, unsealed }) =>
     sealed && unsealed ? [] : ['the cluster did not seal and unseal again'],
-  found: ({ shares }, known) => {
+  found: ({ shares }, known, { seal }) => {
     known.shares.push(...shares);
-    return [];
+    return known.script.dualControl && seal?.dualControl !== true
+      ? ['the script turns dual control on, and it is off']
+      : [];
   },
   'new-shares': ({ shares }, known) => {
     known.shares.push(...shares);

@@ -37,10 +37,12 @@ export { describeProbe, faultsOfKey } from './key-policy.ts';
 export {
   type ActionName,
   actions,
+  changesSlots,
   ENGINE_HSM,
   isDrafting,
   isOffline,
   kindNames,
+  kinds,
   type RoleName,
 } from './kinds.ts';
 export { matterOf } from './matter.ts';

@@ -57,6 +57,10 @@ export const actions = {
 export type ActionName = keyof typeof actions;
 export const actionNames = Object.keys(actions) as readonly ActionName[];
 
+/** Whether an action adds or removes a slot, or gives one a new key or new shares. */
+export const changesSlots = (action: string): boolean =>
+  ['found', 'add-slot', 'remove-slot', 'rotate-kek', 'export-kek', 'new-shares'].includes(action);
+
 export const isDrafting = (action: string): boolean => action.startsWith('draft-');
 
 /** The actions that work both with a cluster and without one. */

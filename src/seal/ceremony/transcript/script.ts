@@ -54,6 +54,8 @@ export interface Script {
   readonly kind: CeremonyKind;
   readonly title: string;
   readonly about: string;
+  /** Whether the founding turns dual control on. */
+  readonly dualControl: boolean;
   readonly roles: readonly Role[];
   readonly steps: readonly Step[];
 }
@@ -73,15 +75,30 @@ const LIKE_AN_ID = /^[0-9a-f]{32}$/;
  */
 export function parseScript(text: string, source: string): Script {
   const reader = new Reader(plainLines(text), source);
-  const top = reader.fields(reader.root, ['ceremony', 'title', 'about', 'roles', 'steps']);
+  const top = reader.fields(reader.root, [
+    'ceremony',
+    'title',
+    'about',
+    'dualControl',
+    'roles',
+    'steps',
+  ]);
   const kind = reader.word(top.need('ceremony'), kindNames, 'kind of ceremony');
   const script: Script = {
     kind,
     title: reader.text(top.need('title')),
     about: reader.text(top.get('about')),
+    dualControl: reader.flag(top.get('dualControl')),
     roles: reader.roles(top.need('roles')),
     steps: reader.items(top.need('steps'), STEPS_MAX).map((node) => reader.step(node)),
   };
+  const hasQuorum = script.roles.some(({ name, quorum }) => name === 'custodian' && quorum > 1);
+  if (script.dualControl && (kind !== 'found-cluster' || !hasQuorum)) {
+    reader.fail(
+      top.get('dualControl'),
+      '"dualControl" is for "found-cluster" with a quorum of two or more custodians',
+    );
+  }
   const at = top.need('steps');
   for (const step of script.steps) {
     if (!script.roles.some((role) => role.name === step.by)) {
@@ -167,6 +184,13 @@ class Reader {
     if (!isText) return this.fail(node, 'expected a string');
     const text = String(node.value).trim();
     return text.length <= TEXT_MAX ? text : this.fail(node, `it is over ${TEXT_MAX} characters`);
+  }
+
+  flag(node: Value): boolean {
+    if (node === undefined) return false;
+    return isScalar(node) && typeof node.value === 'boolean'
+      ? node.value
+      : this.fail(node, 'expected true or false');
   }
 
   word<Word extends string>(node: Value, known: readonly Word[], what: string): Word {

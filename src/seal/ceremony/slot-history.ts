@@ -1,0 +1,82 @@
+import {
+  type CeremonyRecord,
+  changesSlots,
+  type Evidence,
+  evidenceFrom,
+  type RecordOf,
+  recordsOf,
+  type SealState,
+} from './transcript/index.ts';
+
+/** A step that changed the cluster's slots. */
+export interface SlotChange {
+  readonly ceremony: string;
+  readonly isFounding: boolean;
+  /** The keys that the step created, by slot: a fingerprint, the id of a set of shares, or undefined if unrecorded. */
+  readonly created: ReadonlyMap<string, string | undefined>;
+  readonly removed: string | undefined;
+  /** What the step added to the cluster's count of slot changes. */
+  readonly count: 0 | 1;
+  /** Older transcripts lack this. */
+  readonly after: SealState | undefined;
+}
+
+/** Returns what a valid transcript changed. A key that it only inspected, or found in place, is not its own. */
+export function slotChangesIn(records: readonly CeremonyRecord[]): readonly SlotChange[] {
+  return recordsOf(records, 'done')
+    .filter(({ action }) => changesSlots(action))
+    .map((done) => {
+      const { ceremony, action, seal: after } = done;
+      const { slot = '' } = done.evidence as { readonly slot?: string };
+      const before = recordsOf(records, 'begun').find(({ step }) => step === done.step)?.seal;
+      const isFounding = action === 'found';
+      const isIdle =
+        before !== undefined && slot !== '' && keyIn(before, slot) === keyIn(after, slot);
+      return {
+        ceremony,
+        isFounding,
+        created: new Map(isIdle ? [] : createdBy(done, records.slice(records.indexOf(done)))),
+        removed: action === 'remove-slot' ? slot : undefined,
+        count: isFounding || isIdle ? 0 : 1,
+        after,
+      };
+    });
+}
+
+type CreatedKey = readonly [slot: string, key: string | undefined];
+
+function createdBy(
+  { action, evidence, seal }: RecordOf<'done'>,
+  later: readonly CeremonyRecord[],
+): readonly CreatedKey[] {
+  const {
+    slot = '',
+    after,
+    shares = [],
+  } = evidence as Partial<Evidence['rotate-kek'] & Evidence['new-shares']>;
+  const sets = shares.map((created): CreatedKey => [created.slot, created.set]);
+  // The first inspection of each slot comes last, so that it wins in a map.
+  const inspected = evidenceFrom(later, 'inspect-key')
+    .flatMap(({ keys }) => keys.map((key): CreatedKey => [key.slot, key.clusterFingerprint]))
+    .reverse();
+  switch (action) {
+    case 'found': {
+      // After a pause, the recorded seal may include slots that somebody added meanwhile.
+      const founded =
+        seal?.slotChanges === 0
+          ? seal.slots.map(({ name, fingerprint }): CreatedKey => [name, fingerprint])
+          : inspected;
+      return [...founded, ...sets];
+    }
+    case 'add-slot':
+      return [[slot, keyIn(seal, slot) ?? new Map(inspected).get(slot)]];
+    case 'rotate-kek':
+    case 'export-kek':
+      return [[slot, after]];
+    default:
+      return sets;
+  }
+}
+
+const keyIn = (seal: SealState | undefined, slot: string): string | undefined =>
+  seal?.slots.find(({ name }) => name === slot)?.fingerprint;
