@@ -12,8 +12,9 @@ export {
   NAMESPACES_MAX,
   newKeyring,
   removeNamespaceKey,
+  withCustodians,
 } from './keyring.ts';
-export { openKeyring, sealKeyring } from './keyring-blob.ts';
+export { hasCustodians, openKeyring, sealKeyring } from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,

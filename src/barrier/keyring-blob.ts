@@ -14,6 +14,8 @@ import { KEY_BYTES, NONCE_BYTES } from './sodium.ts';
 const FORMAT = 1;
 /** The format with wrapping keys. An older release rejects it, because it would take key records for destroyed keys. */
 const WRAPPING_FORMAT = 2;
+/** The format with custodians. An older release rejects it, because it would not ask for their consent. */
+const CUSTODIANS_FORMAT = 3;
 const LABEL = utf8Bytes('strongroom/barrier/keyring/v1');
 const HEAD_BYTES = 1 + 8 + 4 + KEY_BYTES + 4 + 4;
 /** An epoch's key or a wrapping key, with its number. */
@@ -53,10 +55,10 @@ export function sealKeyring(
  *   `barrier.tampered` when its content was changed.
  */
 export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8Array): Keyring {
-  if (blob[0] !== FORMAT && blob[0] !== WRAPPING_FORMAT) {
+  if (blob[0] !== FORMAT && blob[0] !== WRAPPING_FORMAT && blob[0] !== CUSTODIANS_FORMAT) {
     throw new StrongroomError(
       'barrier.tampered',
-      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT} and ${WRAPPING_FORMAT}`,
+      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT} to ${CUSTODIANS_FORMAT}`,
     );
   }
   const opened = openCommitted({
@@ -85,6 +87,11 @@ export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8A
   }
 }
 
+/** Whether a sealed keyring names custodians. This needs no key, and a blob with a changed format does not open. */
+export function hasCustodians(blob: Uint8Array | undefined): boolean {
+  return blob?.[0] === CUSTODIANS_FORMAT;
+}
+
 function aadOf(context: Uint8Array): WriteAad {
   return (draft) => {
     draft.part(LABEL);
@@ -93,17 +100,22 @@ function aadOf(context: Uint8Array): WriteAad {
 }
 
 function formatOf(keyring: Keyring): number {
+  if (keyring.custodians !== undefined) return CUSTODIANS_FORMAT;
   return keyring.hasKeyRecords ? WRAPPING_FORMAT : FORMAT;
 }
 
-/** Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces, wrapping keys. */
+/**
+ * Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces, wrapping keys. Format 3
+ * continues with the custodians and their length (4).
+ */
 function encode(keyring: Keyring): Uint8Array {
-  const { generation, epoch, secretsKey, epochKeys, namespaceKeys, wrappingKeys } =
+  const { generation, epoch, secretsKey, epochKeys, namespaceKeys, wrappingKeys, custodians } =
     keyring.reveal();
   const out = new Uint8Array(
     HEAD_BYTES +
       (epochKeys.size + wrappingKeys.size) * NUMBERED_BYTES +
-      namespaceKeys.size * NAMESPACE_BYTES,
+      namespaceKeys.size * NAMESPACE_BYTES +
+      (custodians === undefined ? 0 : custodians.length + 4),
   );
   const view = new DataView(out.buffer);
   out[0] = formatOf(keyring);
@@ -127,6 +139,10 @@ function encode(keyring: Keyring): Uint8Array {
     at += NAMESPACE_BYTES;
   }
   writeNumbered(wrappingKeys);
+  if (custodians !== undefined) {
+    out.set(custodians, at);
+    view.setUint32(out.length - 4, custodians.length);
+  }
   return out;
 }
 
@@ -136,14 +152,16 @@ function decode(bytes: Uint8Array, format: number): Keyring {
   const epochs = bytes.length >= HEAD_BYTES ? view.getUint32(13 + KEY_BYTES) : 0;
   const namespaces = bytes.length >= HEAD_BYTES ? view.getUint32(17 + KEY_BYTES) : 0;
   const wanted = HEAD_BYTES + epochs * NUMBERED_BYTES + namespaces * NAMESPACE_BYTES;
-  const wrapping = (bytes.length - wanted) / NUMBERED_BYTES;
+  const tail =
+    format === CUSTODIANS_FORMAT && epochs > 0 ? view.getUint32(bytes.length - 4) + 4 : 0;
+  const wrapping = (bytes.length - tail - wanted) / NUMBERED_BYTES;
   if (
     bytes[0] !== format ||
     epochs < 1 ||
     epochs > EPOCHS_MAX ||
     namespaces > NAMESPACES_MAX ||
     !Number.isInteger(wrapping) ||
-    (format === FORMAT ? wrapping !== 0 : wrapping < 1)
+    (format === FORMAT ? wrapping !== 0 : wrapping < (format === WRAPPING_FORMAT ? 1 : 0))
   ) {
     throw new StrongroomError(
       'barrier.tampered',
@@ -171,5 +189,6 @@ function decode(bytes: Uint8Array, format: number): Keyring {
     epochKeys,
     namespaceKeys,
     wrappingKeys: readNumbered(wrapping),
+    custodians: tail === 0 ? undefined : bytes.slice(-tail, -4),
   });
 }

@@ -21,6 +21,8 @@ export interface KeyringContent {
   readonly namespaceKeys: ReadonlyMap<string, Uint8Array>;
   /** The 32-byte keys that encrypt key records, by number in ascending order. Empty until the first such record. */
   readonly wrappingKeys: ReadonlyMap<number, Uint8Array>;
+  /** Under dual control: who must consent. It is public, but only the root key can change or remove it here. */
+  readonly custodians?: Uint8Array | undefined;
 }
 
 /**
@@ -49,6 +51,10 @@ export class Keyring implements Disposable {
 
   get epochs(): readonly number[] {
     return [...this.#content.epochKeys.keys()];
+  }
+
+  get custodians(): Uint8Array | undefined {
+    return this.#content.custodians;
   }
 
   /** Whether namespace keys are stored in records of their own: see `namespace-key-record.ts`. */
@@ -183,6 +189,11 @@ export function dropOlderWrappingKeys(keyring: Keyring): Keyring {
   return new Keyring(content);
 }
 
+/** A copy with other custodians, or with none. */
+export function withCustodians(keyring: Keyring, custodians: Uint8Array | undefined): Keyring {
+  return new Keyring({ ...copyOf(keyring), custodians });
+}
+
 /** An exact copy, with keys of its own. */
 export function copyOfKeyring(keyring: Keyring): Keyring {
   return new Keyring({ ...copyOf(keyring), generation: keyring.generation });
@@ -209,6 +220,7 @@ function copyOf(keyring: Keyring): KeyringContent & {
     epochKeys: copyOfMap(content.epochKeys),
     namespaceKeys: copyOfMap(content.namespaceKeys),
     wrappingKeys: copyOfMap(content.wrappingKeys),
+    custodians: content.custodians,
   };
 }
 

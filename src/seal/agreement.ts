@@ -24,9 +24,20 @@ export class Agreement implements Disposable {
     this.#collector = new ShareCollector(clock);
   }
 
-  /** Creates an agreement among the holders of this cluster's shares. */
-  static ofCluster(clusterId: string, records: SealRecords, clock: Clock): Agreement {
-    return new Agreement(() => shamirEnvelopes(records, clusterId), clock);
+  /**
+   * Creates an agreement among the holders of this cluster's shares.
+   * @param counts whether an encoded set of shares counts.
+   */
+  static ofCluster(
+    clusterId: string,
+    records: SealRecords,
+    clock: Clock,
+    counts: (set: Uint8Array) => boolean = () => true,
+  ): Agreement {
+    return new Agreement(
+      () => shamirEnvelopes(records, clusterId).filter(({ context }) => counts(context.parameters)),
+      clock,
+    );
   }
 
   /** The progress so far. @throws StrongroomError `seal.slot-unknown` */
@@ -74,7 +85,7 @@ export class Agreement implements Disposable {
   }
 }
 
-function shamirEnvelopes(records: SealRecords, clusterId: string): readonly Envelope[] {
+export function shamirEnvelopes(records: SealRecords, clusterId: string): readonly Envelope[] {
   const layout = readLayout(records, clusterId);
   return layout.slots
     .filter(({ kind }) => kind === 'shamir')

@@ -22,13 +22,14 @@ import {
 } from './records.ts';
 import {
   makeRoot,
+  openSlot,
   type Root,
   readEnvelope,
   sealCatchUp,
   sealForKey,
   spentCatchUps,
 } from './root.ts';
-import type { AlongWithRoot } from './seal.ts';
+import type { AlongWithRoot, RootRotation } from './seal.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { SlotSet } from './slot-set.ts';
@@ -66,7 +67,8 @@ export async function initializeSeal(
     for (const config of configs) {
       const own = config.kind === 'shamir' ? counts : NO_SHARES;
       const sealed = await sealSlot(deps, config, 1, root, own, created);
-      changes.set(slotRecord(config.name), sealed.envelope);
+      for (const [name, bytes] of await recordsOf(config.name, sealed, own))
+        changes.set(name, bytes);
       shares.push(...sealed.shares);
     }
   });
@@ -109,7 +111,7 @@ export async function addSlot(
     revision: layout.revision + 1,
     slots: [...layout.slots, changedSlot(deps, config)],
   };
-  await writeLayout(deps, after, new Map([[slotRecord(config.name), envelope]]), []);
+  await writeLayout(deps, after, await recordsOf(config.name, { envelope, shares }, counts), []);
   return shares;
 }
 
@@ -168,9 +170,21 @@ export async function prepareKek(
         slot.name === name ? changedSlot(deps, slot) : slot,
       );
       const after: SealLayout = { ...current, revision: current.revision + 1, slots };
-      await writeLayout(deps, after, new Map([[slotRecord(name), sealed]]), [name]);
+      const changes = await recordsOf(name, { envelope: sealed, shares }, counts);
+      await writeLayout(deps, after, changes, [], [...changes.keys()]);
     },
   };
+}
+
+/** A slot's new envelope, with the records that belong to its shares. */
+async function recordsOf(
+  slot: string,
+  { envelope, shares }: { readonly envelope: Uint8Array; readonly shares: readonly string[] },
+  { along }: ShareCounts,
+): Promise<Changes> {
+  const set = decodeEnvelope(envelope, slot).context.parameters;
+  const others = shares.length === 0 ? undefined : await along?.({ slot, shares, set });
+  return new Map([[slotRecord(slot), envelope], ...(others ?? [])]);
 }
 
 /** The layout's entry for a changed slot. For shares, it records since when they are valid. */
@@ -186,18 +200,23 @@ export async function rotateRoot(
   deps: SealDeps,
   layout: SealLayout,
   root: Root,
-  options: { readonly reseal: AlongWithRoot; readonly compromise: boolean },
+  options: RootRotation,
 ): Promise<{ readonly root: Root; readonly dropped: readonly string[] }> {
   const { clusterId, records, random, log, slots } = deps;
   const next = await makeRoot(random, slots.reachable(layout), root.generation + 1, 'skip');
   const changes: Changes = new Map();
+  const { renew, compromise = false } = options;
   const behind: string[] = [];
   for (const { name, kind } of layout.slots) {
+    if (name === renew?.slot) continue;
     const key = slots.key(name);
     try {
       if (key === undefined || kind === 'shamir') throw slotUnavailable(name);
       const envelope = readEnvelope(records, layout, name, kind);
-      const kek = (await key.successorOf?.(envelope)) ?? envelope.context;
+      const successor = await key.successorOf?.(envelope);
+      if (successor === undefined && options.onlyProven === true)
+        (await openSlot(records, layout, key)).root.secret[Symbol.dispose]();
+      const kek = successor ?? envelope.context;
       changes.set(slotRecord(name), await sealForKey(clusterId, key, kek, next, random));
     } catch (error) {
       const reason = errorMessage(error);
@@ -205,9 +224,10 @@ export async function rotateRoot(
       behind.push(name);
     }
   }
-  const dropped = options.compromise ? behind : [];
+  const dropped = compromise ? behind : [];
   const stored = layout.slots.filter((slot) => !dropped.includes(slot.name));
-  if (stored.length === 0) {
+  // New shares alone are not enough, because the other nodes could not follow to the new root.
+  if (stored.every(({ name }) => name === renew?.slot)) {
     next.secret[Symbol.dispose]();
     throw new StrongroomError(
       'seal.last-slot',
@@ -220,6 +240,12 @@ export async function rotateRoot(
       changes.set(name, bytes);
     }
   }
+  if (renew !== undefined) {
+    const { slot, counts } = renew;
+    const generation = generationOf(deps, slot) + 1;
+    const sealed = await sealForShares({ clusterId, slot, generation, counts, root: next, random });
+    for (const [name, bytes] of await recordsOf(slot, sealed, counts)) changes.set(name, bytes);
+  }
   const resealed = options.reseal(next.secret, next.id);
   for (const [name, bytes] of resealed) changes.set(name, bytes);
   const after: SealLayout = {
@@ -227,7 +253,7 @@ export async function rotateRoot(
     revision: layout.revision + 1,
     rootId: next.id,
     rootGeneration: next.generation,
-    slots: stored,
+    slots: stored.map((slot) => (slot.name === renew?.slot ? changedSlot(deps, slot) : slot)),
   };
   try {
     await writeLayout(

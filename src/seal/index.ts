@@ -1,10 +1,13 @@
-export { type Agreed, Agreement } from './agreement.ts';
+export { type Agreed, Agreement, shamirEnvelopes } from './agreement.ts';
+export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
+export { changedSlots } from './changed-slots.ts';
 export { type DescribedSlot, describeSeal } from './described-seal.ts';
 export { openKms } from './kms/index.ts';
 export { allowedOfMember, isLeadersOwn, proofOfRoot } from './member-writes.ts';
 export { createSeal } from './node-seal.ts';
 export { loginsInCopy } from './pin-record.ts';
 export {
+  boxesRecord,
   CEREMONIES_RECORD,
   decodeLayout,
   isProtected,
@@ -20,13 +23,21 @@ export type {
   AlongWithRoot,
   KeyringEpochs,
   PreparedShares,
+  RootRotation,
   Seal,
   SealOptions,
   SealState,
   SealWrapState,
 } from './seal.ts';
 export { restoredSealWrap, SEAL_WRAP_RECORD } from './seal-wrap-record.ts';
-export type { ShareCounts } from './shares.ts';
-export { checkShare, decodeShare, requireFitCounts, type ShareSet } from './shares.ts';
+export { checkedShare } from './share-collector.ts';
+export type { NewShares, ShareCounts } from './shares.ts';
+export {
+  checkShare,
+  decodeShare,
+  decodeShareSet,
+  requireFitCounts,
+  type ShareSet,
+} from './shares.ts';
 export type { DevSlotConfig, KmsSlotConfig, Pkcs11SlotConfig, SlotConfig } from './slot-config.ts';
 export { type SealFacts, type SlotFacts, sealFactsOf } from './slot-facts.ts';

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type SecretBytes, StrongroomError, utf8Bytes, utf8Text } from '../lib/index.ts';
+import { hasSameShares } from './changed-slots.ts';
 import { decodeEnvelope, derive } from './envelope.ts';
 import { decodePinState, type PinState, REJECTED_MAX } from './pin-record.ts';
 import {
@@ -47,6 +48,8 @@ interface MemberProof {
   readonly proof: Uint8Array | undefined;
   /** Whether this node accepts the proof; it may be sealed itself. */
   readonly isProof: (proof: Uint8Array) => boolean;
+  /** Whether the proof is the token that sealed by hand. It may lift that seal, and nothing else. */
+  readonly isLifter?: ((proof: Uint8Array) => boolean) | undefined;
 }
 
 /**
@@ -61,7 +64,7 @@ interface MemberProof {
 export function allowedOfMember(
   records: Readable,
   changes: Changes,
-  { member, proof, isProof }: MemberProof,
+  { member, proof, isProof, isLifter }: MemberProof,
 ): Changes {
   const order = proofHashIn(records.read(MANUAL_RECORD));
   const isProven =
@@ -70,8 +73,11 @@ export function allowedOfMember(
   const layout = bytes === undefined ? undefined : decodeLayout(bytes);
   const allowed = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of changes) {
+    const mayLift = name === MANUAL_RECORD && proof !== undefined && isLifter?.(proof) === true;
     const verdict =
-      layout === undefined ? 'refuse' : judge(records, layout, [name, value], member, isProven);
+      layout === undefined
+        ? 'refuse'
+        : judge(records, layout, [name, value], member, isProven || mayLift);
     if (verdict === 'refuse') throw refused(member, name);
     if (verdict === 'write') allowed.set(name, value);
   }
@@ -101,7 +107,7 @@ function judge(
   if (slot.kind !== 'shamir' || value === undefined) return 'refuse';
   const { context } = decodeEnvelope(value, slot.name);
   const isCurrent = context.kind === 'shamir' && context.rootId === layout.rootId;
-  return isProven && isCurrent ? 'write' : 'leave';
+  return isProven && isCurrent && hasSameShares(records, slot.name, value) ? 'write' : 'leave';
 }
 
 /**

@@ -6,7 +6,7 @@ import { BreakGlass } from './break-glass.ts';
 import { initializeSeal, NO_SHARES, requireSlot, type SealDeps } from './changes.ts';
 import { followedRoot } from './followed-root.ts';
 import { hashOfProof, proofOfRoot } from './member-writes.ts';
-import { OpenKeys, type RootRotation } from './open-keys.ts';
+import { OpenKeys } from './open-keys.ts';
 import {
   decodeLayout,
   isLoginOfHsm,
@@ -24,6 +24,7 @@ import type {
   KeyringEpochs,
   OpenedSealWrap,
   PreparedShares,
+  RootRotation,
   Seal,
   SealOptions,
   SealState,
@@ -224,6 +225,10 @@ class NodeSeal implements Seal {
     this.#configured.push(slot);
     this.#slots.add(slot);
     this.#unsealLoop.kick();
+  }
+
+  configOf(slot: string): SlotConfig | undefined {
+    return this.#configured.find(({ name }) => name === slot);
   }
 
   async addSlot(

@@ -11,17 +11,12 @@ import {
 import type { SealLayout } from './records.ts';
 import type { Root } from './root.ts';
 import type { RootKeyHolder } from './root-key-holder.ts';
-import type { AlongWithRoot, KeyringEpochs } from './seal.ts';
+import type { KeyringEpochs, RootRotation } from './seal.ts';
 import type { SealWrap } from './seal-wrap.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
 import { type AskVoters, requireVotersOpen } from './slots/voter-trial.ts';
-
-export interface RootRotation {
-  readonly reseal: AlongWithRoot;
-  readonly compromise?: boolean;
-}
 
 interface Hooks {
   layout(): SealLayout;
@@ -76,12 +71,10 @@ export class OpenKeys {
     slots.forget(name);
   }
 
-  async rotateRoot({
-    reseal,
-    compromise = false,
-  }: RootRotation): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }> {
+  async rotateRoot(
+    options: RootRotation,
+  ): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }> {
     const before = this.#requireRoot();
-    const options = { reseal, compromise };
     const { root, dropped } = await rotateRoot(this.#deps, this.#hooks.layout(), before, options);
     if (this.#hooks.adopt(root)) await this.#deps.slots.prove(this.#hooks.layout(), root);
     return { rootId: root.id, dropped };

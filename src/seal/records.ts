@@ -48,6 +48,8 @@ export const MANUAL_RECORD = 'seal/manual';
 /** The ceremonies that created the keys: written by the cluster, and read by auditors. */
 export const CEREMONIES_RECORD = 'seal/ceremonies';
 export const slotRecord = (slot: string): string => `seal/slots/${slot}`;
+/** The shares of a slot, each sealed to its holder's card. */
+export const boxesRecord = (slot: string): string => `seal/boxes/${slot}`;
 export const catchUpRecord = (generation: number): string => `seal/catch-up/${generation}`;
 export const PIN_RECORDS = 'seal/pin/';
 export const pinRecord = (slot: string): string => `${PIN_RECORDS}${slot}`;

@@ -99,6 +99,15 @@ export type AlongWithRoot = (
   rootId: string,
 ) => ReadonlyMap<string, Uint8Array | undefined>;
 
+export interface RootRotation {
+  readonly reseal: AlongWithRoot;
+  readonly compromise?: boolean;
+  /** Seals the new root only for keys that open the present one, in case a slot's configuration leads elsewhere. */
+  readonly onlyProven?: boolean;
+  /** A shamir slot that gets new shares for the new root. */
+  readonly renew?: { readonly slot: string; readonly counts: ShareCounts };
+}
+
 export type UnsealOutcome =
   | { readonly kind: 'unsealed'; readonly rootId: string }
   | { readonly kind: 'uninitialized' }
@@ -200,6 +209,8 @@ export interface Seal extends AsyncDisposable {
    * the cluster. An existing slot of this name stays unchanged.
    */
   learn(slot: SlotConfig): void;
+  /** How this node reaches a slot, which a later change of the configuration file does not alter. */
+  configOf(slot: string): SlotConfig | undefined;
   /** Adds a slot that opens the root key. @throws StrongroomError `seal.sealed`, `seal.slot-exists`, `hsm.*` */
   addSlot(
     config: SlotConfig,
@@ -223,10 +234,9 @@ export interface Seal extends AsyncDisposable {
    * again right now catch up later. With `compromise` they are dropped instead, because the old root must not lead to
    * the new one.
    */
-  rotateRoot(options: {
-    readonly reseal: AlongWithRoot;
-    readonly compromise?: boolean;
-  }): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }>;
+  rotateRoot(
+    options: RootRotation,
+  ): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }>;
   /** Creates a new key for one slot; for a shamir slot a new set of shares, which makes the old ones void. */
   rotateKek(
     slot: string,

@@ -19,6 +19,15 @@ export interface ShareCounts {
   readonly shares: number;
   /** How many shares are needed to unseal. */
   readonly threshold: number;
+  /** Returns the records that must be written atomically with the envelope of the new shares. */
+  readonly along?: (made: NewShares) => Promise<ReadonlyMap<string, Uint8Array>>;
+}
+
+export interface NewShares {
+  readonly slot: string;
+  readonly shares: readonly string[];
+  /** The result of `encodeShareSet`. */
+  readonly set: Uint8Array;
 }
 
 const SECRET_BYTES = 32;

@@ -39,6 +39,8 @@ export interface Transaction {
   readonly reads: readonly Read[];
   readonly rangeReads?: readonly RangeRead[];
   readonly writes: readonly Write[];
+  /** For the leader's check of dual control: what the encrypted writes do. It is not stored. */
+  readonly effects?: readonly string[];
   /** A client-chosen id of at least 16 bytes. A second transaction with the same id returns the first result. */
   readonly requestId?: Uint8Array;
   /** A few bytes that are stored with the request id and returned to a retry. */

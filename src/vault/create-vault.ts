@@ -9,6 +9,7 @@ import {
 } from '../lib/index.ts';
 import { runTask } from '../lib/jobs/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
+import { Consents, type Custodians } from './consents/consents.ts';
 import type { AuditRecord, AuditSink } from './contract/audit-sink.ts';
 import type { SignedTokenVerifier } from './contract/signed-token-verifier.ts';
 import type { Vault, VaultRequest } from './contract/vault.ts';
@@ -43,6 +44,7 @@ import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
 import { resolvePath } from './namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Operation } from './plugin/define-operation.ts';
+import { type GuardedAction, type Permit } from './plugin/guarded-action.ts';
 import { neededRule } from './plugin/needed-rule.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';
@@ -53,6 +55,7 @@ import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import { hashedJson } from './request/audit-records/audit-hash.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
 import { authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
+import { auditRepeatedRestore, permitForRestore } from './request/consented.ts';
 import { FreshnessRules } from './request/freshness-rules.ts';
 import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
 import { untilChanged } from './request/records-changed.ts';
@@ -80,6 +83,8 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly cluster: ClusterControls;
   readonly audit: AuditControls;
   readonly recovery: RecoveryControls;
+  /** The holders of key shares. Without them, there is no dual control. */
+  readonly custodians?: Custodians;
   /** Controls the node's backups. Without it, there are none. */
   readonly backups?: BackupControls;
   /** The audit sinks. The list is read for each record, because it can change while the vault runs. */
@@ -141,6 +146,17 @@ export interface RunningVault extends Vault {
     operation: string,
     request: Omit<VaultRequest, 'operation' | 'payload'>,
     payload?: Payload,
+  ): Promise<StreamEnd>;
+  /** For requests that no operation declares: restores, and those of nodes with the join key. */
+  readonly consents: Pick<Consents, 'require' | 'isDualControlOn'>;
+  /** @throws StrongroomError `seal.consent-needed` */
+  permitForRestore(
+    request: Omit<VaultRequest, 'operation' | 'payload'>,
+    action: GuardedAction,
+  ): Promise<Permit>;
+  auditRepeatedRestore(
+    request: Omit<VaultRequest, 'operation' | 'payload'>,
+    payload: Payload,
   ): Promise<StreamEnd>;
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
@@ -247,7 +263,16 @@ export function createVault<Features extends VaultFeatures>(
   );
   const deletion = new NamespaceDeletion(backend, storage, runner);
   const paths = new OperationPaths(() => operations.values());
+  const consents = new Consents({
+    custodians: options.custodians,
+    storage,
+    runner,
+    barrier: () => records.barrier(),
+    clock,
+    log,
+  });
   const features = options.features({
+    consents,
     backend,
     records,
     storage,
@@ -316,6 +341,7 @@ export function createVault<Features extends VaultFeatures>(
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
     deletion,
+    consents,
     namespacesBelowMax: options.namespacesBelowMax ?? Number.POSITIVE_INFINITY,
     seal: options.seal,
     cluster: options.cluster,
@@ -375,6 +401,7 @@ export function createVault<Features extends VaultFeatures>(
       mountOf,
       ...(options.traceAudit === undefined ? {} : { trace: options.traceAudit }),
     }),
+    consents,
     refusals: features.refusals,
     clock,
     random,
@@ -474,6 +501,9 @@ export function createVault<Features extends VaultFeatures>(
     ),
     authorise: (operation, request, payload = {}) =>
       runTask(() => authoriseStream(deps, operation, request, payload)),
+    consents,
+    permitForRestore: (request, action) => permitForRestore(deps, request, action),
+    auditRepeatedRestore: (request, payload) => auditRepeatedRestore(deps, request, payload),
     async bootstrap() {
       const created = await bootstrapVault({
         backend,

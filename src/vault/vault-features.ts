@@ -1,5 +1,6 @@
 import { type Clock, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
+import { type Consents } from './consents/consents.ts';
 import type { Vault } from './contract/vault.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
 import type { AuditNames } from './core-operations/audit-api/audit-names.ts';
@@ -25,6 +26,7 @@ export interface VaultCore {
   readonly runner: TransactionRunner;
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
+  readonly consents: Consents;
   readonly acls: AclSource;
   readonly identities: IdentitySource;
   /** The operations at each path. */

@@ -442,6 +442,11 @@ function sink(at: number, records: TellingRecord[], set: VaultFixture['set']): A
 
 const done = () => Promise.resolve({});
 
+/** This vault has no custodians, so nothing asks for their consent. */
+const unguarded = (): never => {
+  throw new Error('Dual control is off');
+};
+
 const sealPort: SealControls = {
   rekey: {
     status: done,
@@ -462,6 +467,15 @@ const sealPort: SealControls = {
       slots: [{ name: 'hsm', reason: 'no module at /marked/path' }],
       nodes: [{ node: 1, reason: 'no module at /marked/path' }],
     }),
+  actions: {
+    addSlot: unguarded,
+    removeSlot: unguarded,
+    rotateKek: unguarded,
+    rotateRoot: unguarded,
+    setDualControl: () => Promise.resolve(undefined),
+  },
+  getDualControl: done,
+  setDualControl: done,
   init: done,
   unseal: done,
   seal: done,
@@ -494,6 +508,7 @@ const clusterPort = {
   },
   status: () => Promise.resolve({ clusterId: 'c' }),
   createJoinToken: () => Promise.resolve({ joinToken: 'join-secret' }),
+  actions: { promote: unguarded, allowHosts: unguarded },
   listJoinTokens: done,
   withdrawJoinToken: done,
   allowHosts: done,

@@ -36,6 +36,21 @@ export function Problem({ error }: { readonly error: CallError | undefined }) {
         </button>
       </Notice>
     );
+  if (error.code === 'seal.consent-needed')
+    return (
+      <Notice kind="warning">
+        <p>
+          Nothing was changed yet. This requires the consent of {details['needed']} custodians, and
+          has {details['given']}. Each runs this on their own machine:
+        </p>
+        <p>
+          <code>strongroom operator consent {details['id']} --one-share</code>
+        </p>
+        <p>
+          Then do the same here again. Stay logged in, because the consent is only for this session.
+        </p>
+      </Notice>
+    );
   if (typeof refusal !== 'string') return <Notice kind="problem">{message}.</Notice>;
   return (
     <Notice kind="problem">

@@ -94,9 +94,9 @@ export const clusterChecks: readonly Check[] = [
         ];
       return slots
         .filter(({ health }) => health !== 'ok')
-        .map(({ name, health, reason }) => ({
+        .map(({ name, kind, health, reason }) => ({
           found: `Slot ${safeForTerminal(name)} is ${health}: ${safeForTerminal(reason)}`,
-          mend: BY_ITSELF,
+          mend: kind === 'shamir' ? mendOfShares(name, health) : BY_ITSELF,
         }));
     },
   },
@@ -411,4 +411,12 @@ function clockFindings(
 function aheadMs(host: OfNode<'cluster.host'>): { readonly least: number; readonly most: number } {
   const { takenAtMs, requestedAtMs, answeredAtMs } = host;
   return { least: takenAtMs - answeredAtMs, most: takenAtMs - requestedAtMs };
+}
+
+/** No node can repair a shamir slot, because only its holders have the key. */
+function mendOfShares(slot: string, health: string): string {
+  const renew = `create new shares: strongroom operator rotate kek ${shellWord(slot)} --key-shares N --key-threshold M`;
+  return health === 'stale'
+    ? `its shares still work, through an earlier root key. Only their holders can end that: ${renew}`
+    : renew;
 }

@@ -7,6 +7,7 @@ import { alertCheck } from './alert-check.ts';
 import { azureRolesCheck } from './azure-roles-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
+import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
 import { Facts } from './facts.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
@@ -17,6 +18,8 @@ import { upgradeCheck } from './upgrade-check.ts';
 const checks: readonly Check[] = [
   ...clusterChecks,
   ...regionChecks,
+  sharesCheck,
+  dualControlCheck,
   recordsCheck,
   alertCheck,
   azureRolesCheck,

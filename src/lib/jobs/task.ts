@@ -3,6 +3,7 @@
  * only after it has begun, so its beginning limits how old its decisions can be, however many transactions it has.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { withoutPermit } from './permit.ts';
 
 const generationOfTask = new AsyncLocalStorage<number>();
 let generation = 0;
@@ -13,7 +14,9 @@ let generation = 0;
  */
 export function runTask<T>(work: () => T, oldest = generation): T {
   // Most processes never leave the first generation, and then pay nothing for tracking tasks.
-  return generation === 0 ? work() : generationOfTask.run(oldest, work);
+  return generation === 0
+    ? withoutPermit(work)
+    : generationOfTask.run(oldest, withoutPermit<T>, work);
 }
 
 /** Separates the tasks that have begun so far from all later ones. @returns the generation of the later ones. */

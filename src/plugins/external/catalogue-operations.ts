@@ -85,6 +85,12 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
         },
       },
       request: registration,
+      consent: (_, { args }) => ({
+        effects: ['plug-in'],
+        consequence:
+          "Nodes will run this program. Without a sandbox, it can read their files, such as the HSM's PIN.",
+        facts: { args },
+      }),
       response: { revision },
       run: {
         kind: 'procedure',
@@ -98,6 +104,7 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
             const others = without(storage, plugin);
             if (others.length >= PLUGINS_MAX)
               throw invalidRequest(`Cannot register more than ${PLUGINS_MAX} plug-ins`);
+            storage.declare('plug-in');
             catalogue.put(storage, { plugins: [...others, plugin] });
           });
           return {};

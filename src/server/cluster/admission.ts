@@ -10,6 +10,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Revision } from '../../store/index.ts';
+import { type GuardedAction, type Permit, permits } from '../../vault/index.ts';
 import {
   type ClusterCa,
   checkHostNames,
@@ -27,6 +28,7 @@ import {
   parseJoinToken,
   readKeyedToken,
 } from '../certificates/index.ts';
+import { joinByKey, moreHosts } from '../dual-control/member-actions.ts';
 import { readAuthority, signerOf, trustedOf } from './authority.ts';
 import { caKey, canSign, signingKey } from './ca-key.ts';
 import { requireReadsAll } from './formats-in-use.ts';
@@ -87,6 +89,9 @@ interface Checked {
   readonly verdict: 'fresh' | 'again';
 }
 
+/** The permit for a node's own request; undefined without dual control. @throws StrongroomError `seal.consent-needed` */
+export type NodePermit = (operation: string, action: GuardedAction) => Promise<Permit> | undefined;
+
 export interface Admitted {
   readonly member: Member;
   readonly certificate: string;
@@ -107,6 +112,7 @@ export class Admission {
   readonly #random: Random;
   readonly #log: Logger;
   readonly #network: HostNetwork;
+  readonly #permitFor: NodePermit | undefined;
   readonly #joinKey: () => Promise<JoinKey | undefined>;
 
   constructor(options: {
@@ -121,7 +127,9 @@ export class Admission {
     readonly network?: HostNetwork;
     /** Reads the join key for each request, because its file may be replaced. */
     readonly joinKey?: () => Promise<JoinKey | undefined>;
+    readonly permitFor?: NodePermit;
   }) {
+    this.#permitFor = options.permitFor;
     this.#records = options.records;
     this.tokens = new JoinTokens(options.records, options.clock, options.random);
     this.#members = options.members;
@@ -212,6 +220,22 @@ export class Admission {
     throw new StrongroomError(
       'store.conflict',
       'Cannot admit the node: too many others were joining at the same time; retry',
+    );
+  }
+
+  /**
+   * Asks the custodians about a node that proves the join key. They have already consented to a join token.
+   * @throws StrongroomError `cluster.join-refused`, `seal.consent-needed`
+   */
+  async permitToJoin(request: JoinRequest): Promise<Permit | undefined> {
+    if (!isKeyed(request.joinToken)) return undefined;
+    const { keyFingerprint } = checkRequest(request.certificateRequest);
+    const check = await this.#checkFor(request, keyFingerprint);
+    if ((await check()).verdict === 'again') return undefined;
+    const { name, kind, region, hosts, apiAddress, peerAddress } = request;
+    return await this.#permitFor?.(
+      'cluster.join',
+      joinByKey({ name, kind, region, hosts, apiAddress, peerAddress, keyFingerprint }),
     );
   }
 
@@ -378,7 +402,13 @@ export class Admission {
         `Cannot allow the hosts in join.hosts of node ${node}: the leader has another join key, or none`,
       );
     }
-    await this.allowHosts(node, hosts);
+    const action = moreHosts(
+      this.#records,
+      { node, name: this.#members.get(node)?.name ?? '' },
+      hosts,
+    );
+    const permit = action && (await this.#permitFor?.('cluster.allowHosts', action));
+    await permits.run(permit, () => this.allowHosts(node, hosts));
   }
 
   /**

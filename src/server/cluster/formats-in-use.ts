@@ -17,6 +17,7 @@ import {
   AUTOMATIC_FORMAT_MAX,
   CONSISTENCY_FORMAT,
   DATA_FORMAT,
+  DUAL_CONTROL_FORMAT,
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
   LINKED_FORMAT,
@@ -87,6 +88,11 @@ export const CONSISTENCY: Feature = {
   record: 'format/consistency',
   name: 'consistency rule',
 };
+export const DUAL_CONTROL: Feature = {
+  format: DUAL_CONTROL_FORMAT,
+  record: 'format/dual-control',
+  name: 'dual-control setting',
+};
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
@@ -103,7 +109,7 @@ export const MARKED_FEATURES = [
   KEY_RECORDS,
   LINKS,
 ];
-const FEATURES = [...MARKED_FEATURES, SEAL_WRAPPED];
+const FEATURES = [DUAL_CONTROL, ...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** The newest format that the cluster may store. */
 export function allowedFormat(records: Records): number {

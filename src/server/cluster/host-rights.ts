@@ -20,8 +20,9 @@ export interface HostRequester {
   readonly isOwn: (chain: readonly X509Certificate[]) => boolean;
 }
 
+export const HOSTS_RECORDS = 'cluster/hosts/';
 /** The hosts that a member may have in its certificate although it does not answer there. */
-export const grantedHostsRecord = (node: number) => `cluster/hosts/${node}`;
+export const grantedHostsRecord = (node: number) => `${HOSTS_RECORDS}${node}`;
 
 export function grantedHosts(records: Pick<SystemRecords, 'get'>, node: number): readonly string[] {
   const record = records.get(grantedHostsRecord(node));

@@ -31,6 +31,7 @@ import { memberSchema } from './member.ts';
 const CALL_MS = 15_000;
 const ATTEMPTS_MAX = 60;
 const PAUSE_MS = 1_000;
+const CONSENT_PAUSE_MS = 5_000;
 
 /**
  * Presents the join token to the cluster, and returns an identity and a certificate. Repeats the request with the same
@@ -104,6 +105,15 @@ export async function joinCluster(
       const response = await join(address);
       return parseResponse(response, request.privateKeyPem, config);
     } catch (error) {
+      if (hasCode(error, 'seal.consent-needed')) {
+        const { id } = error.details;
+        options.log.warn(
+          { id },
+          `Waiting to join until enough custodians have run: strongroom operator consent ${String(id)} --one-share`,
+        );
+        await sleep(options.clock, CONSENT_PAUSE_MS, options.signal);
+        continue;
+      }
       const isFinal = error instanceof StrongroomError && error.traits.retry === 'never';
       if (isFinal && !hasCode(error, 'seal.uninitialized')) throw error;
       last = error;

@@ -5,6 +5,7 @@ import {
   type Barrier,
   createBarrier,
   dropEpoch,
+  hasCustodians,
   type Keyring,
   NAMESPACE_KEY_RECORDS,
   newKeyring,
@@ -13,6 +14,7 @@ import {
   type SealWrapKey,
   sealKeyring,
   type Uuid,
+  withCustodians,
 } from '../../barrier/index.ts';
 import {
   type Clock,
@@ -165,9 +167,31 @@ export class KeyringKeeper implements Disposable {
   }
 
   /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `exclusively`. */
-  resealed(root: Root): Uint8Array {
+  resealed(root: Root, custodians = this.custodians()): Uint8Array {
     using keyring = this.#read().keyring;
-    return this.#sealRenewed(root, keyring);
+    return this.#sealRenewed(root, keyring, custodians);
+  }
+
+  /** The custodians in the stored keyring; undefined without dual control. @throws StrongroomError `seal.sealed` */
+  custodians(): Uint8Array | undefined {
+    if (!hasCustodians(this.#records.get(KEYRING_RECORD)?.value)) return undefined;
+    if (this.#isOfNextRoot(this.#requireRoot())) throw cannotRead();
+    using keyring = this.#read().keyring;
+    return keyring.custodians;
+  }
+
+  /** Turns dual control on or off. Present custodians are never replaced here, because that would need no permit. */
+  async switchCustodians(custodians: Uint8Array | undefined): Promise<void> {
+    await this.#change((keyring) =>
+      withCustodians(keyring, custodians && (keyring.custodians ?? custodians)),
+    );
+  }
+
+  /** The present keyring with other custodians, to be written with their shares. Call it inside `exclusively`. */
+  sealedWith(custodians: Uint8Array): Uint8Array {
+    using keyring = this.#read().keyring;
+    using changed = withCustodians(keyring, custodians);
+    return this.#seal(this.#requireRoot(), changed);
   }
 
   /**
@@ -188,7 +212,8 @@ export class KeyringKeeper implements Disposable {
     }
     using keyring = this.#openSnapshotKeyring(foreign);
     using barrier = this.#barrierOver(keyring);
-    const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring)]]);
+    // The custodians stay, like the seal, so that no snapshot turns dual control off.
+    const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring, this.custodians())]]);
     for (const { name, place } of sealedRecords) {
       const record = this.#records.get(name);
       // A lost record stays lost, but does not prevent the restore.
@@ -384,7 +409,10 @@ export class KeyringKeeper implements Disposable {
   }
 
   /** Seals a keyring that was under another root, with a new wrapping key, so that root opens no later namespace. */
-  #sealRenewed(root: Root, keyring: Keyring): Uint8Array {
+  #sealRenewed(root: Root, source: Keyring, custodians: Uint8Array | undefined): Uint8Array {
+    using changed =
+      source.custodians === custodians ? undefined : withCustodians(source, custodians);
+    const keyring = changed ?? source;
     if (!keyring.hasKeyRecords) return this.#seal(root, keyring);
     using renewed = addWrappingKey(keyring, this.#keyRandom);
     return this.#seal(root, renewed);

@@ -1,6 +1,6 @@
 import type { Cancellation } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import { isProtected, type Seal } from '../../seal/index.ts';
+import { isProtected, type RootRotation, type Seal } from '../../seal/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
@@ -9,14 +9,22 @@ import type { KeyringKeeper } from './keyring-keeper.ts';
 export function rotateRoot(
   seal: Seal,
   keyring: KeyringKeeper,
-  { compromise }: { readonly compromise: boolean },
+  {
+    custodians,
+    ...options
+  }: Pick<RootRotation, 'compromise' | 'renew'> & {
+    /** The keyring's entry for the shares of `renew`, once they exist. */
+    readonly custodians?: () => Uint8Array | undefined;
+  },
 ): ReturnType<Seal['rotateRoot']> {
   return keyring.exclusively(async () => {
     // This comes first, so that the new root never encrypts a wrapping key that opens a deleted namespace's key.
     await keyring.namespaceKeys.rewrapAll();
     return await seal.rotateRoot({
-      compromise,
-      reseal: (key, id) => new Map([[KEYRING_RECORD, keyring.resealed({ key, id })]]),
+      ...options,
+      onlyProven: keyring.custodians() !== undefined,
+      reseal: (key, id) =>
+        new Map([[KEYRING_RECORD, keyring.resealed({ key, id }, custodians?.())]]),
     });
   });
 }

@@ -6,7 +6,7 @@ import {
   withTimeout,
 } from '../../lib/index.ts';
 import type { NodeId, RaftNode } from '../../raft/index.ts';
-import type { ClusterControls } from '../../vault/index.ts';
+import { type ClusterControls, permits } from '../../vault/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { allowedFormat, finishUpgrade } from '../cluster/formats-in-use.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
@@ -16,6 +16,7 @@ import { encodeMember, type Members, memberRecord } from '../cluster/members.ts'
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
+import { moreHosts, promotion } from '../dual-control/member-actions.ts';
 import { bestOf, isFit, whyUnfit } from '../leader-fitness/fitness.ts';
 import {
   HOLD_DOWN,
@@ -82,6 +83,10 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         holdDownMs: preference?.holdDownMs ?? 0,
       };
     },
+    actions: {
+      promote: (node) => promotion(requireMember(deps, node)),
+      allowHosts: ({ node, hosts }) => moreHosts(deps.records, requireMember(deps, node), hosts),
+    },
     async createJoinToken(_context, request) {
       return deps.admission.createJoinToken(request);
     },
@@ -103,9 +108,10 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
     },
     async join({ remoteAddress, signal }, request) {
       const input = { ...request, from: remoteAddress };
+      const permit = await deps.admission.permitToJoin(input);
       const lost = await deps.admission.lostMember(input);
       if (lost !== undefined) await removeMember(deps, lost, signal);
-      const { member, certificate } = await deps.admission.join(input);
+      const { member, certificate } = await permits.run(permit, () => deps.admission.join(input));
       deps.keeper()?.nudge();
       return {
         node: member.node,

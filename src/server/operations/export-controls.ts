@@ -11,12 +11,11 @@ import type { SystemRecords } from '../cluster/system-records.ts';
 
 /** Connects the operations `export.*` to the seal and to the other nodes. */
 export function createExportControls(
-  deps: FormatDeps &
-    Pick<ExportControls, 'newAgreement'> & {
-      readonly seal: Seal;
-      readonly records: SystemRecords;
-      readonly clock: Clock;
-    },
+  deps: FormatDeps & {
+    readonly seal: Seal;
+    readonly records: SystemRecords;
+    readonly clock: Clock;
+  },
 ): ExportControls {
   let root: SecretBytes | undefined;
   deps.seal.onUnsealed((opened) => {
@@ -26,7 +25,6 @@ export function createExportControls(
     root = undefined;
   });
   return {
-    newAgreement: deps.newAgreement,
     isRootProof: (answer) =>
       root !== undefined && checkRootProof(root, answer, deps.clock) === 'proved',
     prepareTransfers: (signal) => prepareFormat(deps, TRANSFERS, signal),

@@ -1,8 +1,9 @@
 import { type Clock, type Random, type SecretBytes, StrongroomError } from '../../lib/index.ts';
 import { type Agreement, checkRootProof, rootChallenge, type Seal } from '../../seal/index.ts';
-import type { RecoveryControls } from '../../vault/index.ts';
+import { permits, type RecoveryControls } from '../../vault/index.ts';
 import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
+import { type DualControl, notAllowed, ROOT_BY_SHARES } from '../dual-control/dual-control.ts';
 import type { Survivors } from '../lost-majority/survivors.ts';
 
 const SEAL_PREFIX = 'seal/';
@@ -19,6 +20,7 @@ export function createRecoveryControls(deps: {
     ttlMs: number,
   ) => Promise<{ readonly rootToken: string; readonly revision: number }>;
   readonly agreement: Agreement;
+  readonly dualControl: Pick<DualControl, 'isDualControlOn'>;
   readonly survivors: Survivors;
   readonly rootAttempt: RecoveryControls['rootAttempt'];
 }): RecoveryControls {
@@ -31,6 +33,7 @@ export function createRecoveryControls(deps: {
   seal.onSealed(() => {
     delete held.root;
   });
+  let agreedTtlMs = 0;
   const root = () => {
     if (held.root !== undefined) return held.root;
     throw new StrongroomError('seal.sealed', 'The leader is sealed: unseal the cluster first');
@@ -46,6 +49,11 @@ export function createRecoveryControls(deps: {
       };
     },
     async generateRoot({ log, remoteAddress }, request) {
+      if (deps.dualControl.isDualControlOn())
+        throw notAllowed(
+          'create a root token with the root key',
+          'under dual control, each custodian runs "strongroom operator generate-root --one-share"',
+        );
       const outcome = checkRootProof(root(), request, clock);
       if (outcome !== 'proved') {
         throw new StrongroomError(
@@ -61,10 +69,16 @@ export function createRecoveryControls(deps: {
     },
     async giveShare({ log, remoteAddress }, { share, ttlMs }) {
       root();
+      if (deps.agreement.state().given === 0) agreedTtlMs = ttlMs;
+      if (ttlMs !== agreedTtlMs && deps.dualControl.isDualControlOn())
+        throw notAllowed(
+          'count this share',
+          `the other custodians have agreed to --ttl ${agreedTtlMs / 1000}s`,
+        );
       const { needed, given, isReached } = await deps.agreement.submit(share);
       const counts = { sharesNeeded: needed, sharesGiven: given };
       if (!isReached) return counts;
-      const made = await deps.newRootToken(ttlMs);
+      const made = await permits.run(ROOT_BY_SHARES, () => deps.newRootToken(ttlMs));
       log.warn({ remoteAddress }, 'A new root token was generated with key shares');
       return { ...made, ...counts };
     },

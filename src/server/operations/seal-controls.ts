@@ -2,7 +2,6 @@ import { timingSafeEqual } from 'node:crypto';
 import {
   type Cancellation,
   CancelSource,
-  type Clock,
   fromHex,
   invalidRequest,
   KeyedMutex,
@@ -12,23 +11,23 @@ import {
   sleep,
   utf8Bytes,
 } from '../../lib/index.ts';
-import type { AlongWithRoot, Seal, ShareCounts } from '../../seal/index.ts';
-import { KEYRING_RECORD, ROOT_NAMESPACE, type SealControls } from '../../vault/index.ts';
+import type { Holder, Seal } from '../../seal/index.ts';
+import { type SealControls } from '../../vault/index.ts';
 import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { CaRotation, CaStatus } from '../cluster/ca-rotation.ts';
 import { formatStatus } from '../cluster/formats-in-use.ts';
 import type { Members } from '../cluster/members.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
-import type { NodeConfig } from '../config/index.ts';
+import { handOut } from '../dual-control/hand-out.ts';
+import { sealActions } from '../dual-control/seal-actions.ts';
 import { recordCeremony } from '../keys/ceremony-records.ts';
-import { epochSince, firstEpochNote, noteEpoch } from '../keys/epoch-times.ts';
-import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { epochSince, noteEpoch } from '../keys/epoch-times.ts';
 import { requirePeople } from '../keys/new-shares.ts';
-import { holdersOf } from '../keys/rekey/holders.ts';
 import { rotateRoot } from '../keys/rotate-root.ts';
 import { type AskPin, slotConfigOf } from '../keys/slots.ts';
 import type { NodeHealth } from '../monitoring/node-health.ts';
+import { type InitialiseDeps, initialise } from './initialise.ts';
 
 const LIFT_RECORD = 'cluster/lift';
 const WRITE_MS = 15_000;
@@ -39,15 +38,11 @@ const OTHERS_POLL_MS = 20;
 /** The nodes' reports by node id; undefined for a node that does not answer. */
 type Reports = ReadonlyMap<number, NodeReport | undefined>;
 
-export interface SealControlsDeps {
-  readonly seal: Seal;
-  readonly keyring: KeyringKeeper;
+export interface SealControlsDeps extends InitialiseDeps {
   readonly records: SystemRecords;
-  readonly config: () => NodeConfig;
   readonly askPin: AskPin;
   readonly node: number;
   readonly version: string;
-  readonly clock: Clock;
   readonly members: Pick<Members, 'get'>;
   readonly stateAge: () => StateAge;
   readonly health: Pick<NodeHealth, 'refusal' | 'warnings'>;
@@ -55,17 +50,15 @@ export interface SealControlsDeps {
   readonly reports: (signal: Cancellation) => Promise<Reports>;
   readonly caRotation: Pick<CaRotation, 'rotate' | 'status'>;
   readonly rekey: SealControls['rekey'];
-  /** Creates the first content of a new vault. */
-  readonly bootstrap: () => Promise<{ readonly rootToken: string }>;
-  /** Whether the vault's first content exists. Only an unsealed node knows. */
-  readonly isBootstrapped: () => boolean;
   /** Resolves when each worker of this sealed node has dropped the root key, or has ended. */
   readonly workersSealed: () => Promise<void>;
 }
 
 /** Implements the `seal.*` operations. */
 export function createSealControls(deps: SealControlsDeps): SealControls {
-  const { seal, keyring, records } = deps;
+  const { seal, keyring, records, dualControl } = deps;
+  const configOf = (name: string, kind: string) =>
+    slotConfigOf(configuredSlot(deps, name, kind), deps.config(), deps.askPin);
   const founding = new KeyedMutex();
   const reports = inRounds(() => deps.reports(new CancelSource()));
   const status = async () => statusOf(deps, await reports());
@@ -83,23 +76,17 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
   };
   return {
     rekey: deps.rekey,
+    actions: sealActions(deps, configOf),
+    getDualControl: async () => dualControl.status(),
+    async setDualControl({ signal }, request) {
+      await dualControl.set(request, signal);
+      return dualControl.status();
+    },
     // Health checks don't see the other nodes, so they don't wait for one that hangs.
     status: async (context) => (context.isTrusted() ? status() : statusOf(deps, new Map())),
     // One at a time, because a second caller could take the token, and then nobody would get the first caller's shares.
     init: (context, request) =>
-      founding.run('init', async () => {
-        const counts = { shares: request.shares, threshold: request.threshold };
-        const holders = await holdersOf(request);
-        const shares = await (isCutShort(deps)
-          ? replaceShares(seal, counts)
-          : found(deps, counts, request.tokenSerials));
-        // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
-        context.signal.throwIfAborted();
-        const { rootToken } = await deps.bootstrap();
-        if (request.sealAgain) await sealBy(rootToken);
-        const { clusterId } = seal.status();
-        return { ...(await holders.encryptFor(rootToken, shares)), clusterId };
-      }),
+      founding.run('init', () => initialise(deps, request, context.signal, sealBy)),
     async unseal(context, request) {
       if (request.reset) requireMayReset(deps, context.token, request.share);
       if (request.auto) {
@@ -122,13 +109,12 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       return { ...statusOf(deps, nodes), warnings };
     },
     async addSlot(_context, request) {
-      const wanted = configuredSlot(deps, request.name, request.kind);
-      const config = slotConfigOf(wanted, deps.config(), deps.askPin);
-      const { shares, threshold } = request;
+      const config = configOf(request.name, request.kind);
+      const { counts, response } = handOut(request, () => new Map());
       const serial = request.tokenSerial || undefined;
-      const added = await seal.addSlot(config, { shares, threshold }, { serial });
+      const added = await seal.addSlot(config, counts, { serial });
       const slot = seal.status().slots.find((candidate) => candidate.name === request.name);
-      return { shares: [...added.shares], ...(slot === undefined ? {} : { slot }) };
+      return { ...response(added.shares), ...(slot === undefined ? {} : { slot }) };
     },
     async removeSlot(context, request) {
       const nodes = await deps.reports(context.signal);
@@ -160,28 +146,27 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       const { rootId } = seal.status();
       return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [] };
     },
-    async rotateRoot(_context, { compromise }) {
-      const { rootId, dropped } = await rotateRoot(seal, keyring, { compromise });
+    async rotateRoot(_context, request) {
+      const { dropped, ...rotated } = await rotateRootFor(deps, request);
       const epoch = keyring.barrier()?.epoch ?? 0;
-      return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [...dropped] };
+      return { epoch, kekFingerprint: '', shares: [], ...rotated, dropped: [...dropped] };
     },
     async rotateKek(_context, request) {
-      await requirePeople(deps, request);
-      const { slot, kekFingerprint, tokenSerial, shares: count, threshold } = request;
-      const { fingerprint, shares } = await seal.rotateKek(
-        slot,
-        { shares: count, threshold },
-        {
+      if (!dualControl.isDualControlOn()) await requirePeople(deps, request);
+      const { counts, response } = handOut(request, (made) => dualControl.recordsFor(made));
+      const { slot, kekFingerprint, tokenSerial } = request;
+      const { fingerprint, shares } = await dualControl.changingShares(() =>
+        seal.rotateKek(slot, counts, {
           serial: tokenSerial || undefined,
           fingerprint: kekFingerprint === '' ? undefined : fingerprintIn(kekFingerprint),
           canary: request.kekCanary ? Buffer.from(request.kekCanary, 'hex') : undefined,
-        },
+        }),
       );
       return {
         epoch: keyring.barrier()?.epoch ?? 0,
         rootId: seal.status().rootId,
         kekFingerprint: fingerprint,
-        shares: [...shares],
+        ...response(shares),
         dropped: [],
       };
     },
@@ -192,6 +177,32 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       return rotationsOf(deps, await deps.caRotation.status(context.signal));
     },
   };
+}
+
+/** After a compromise, no old share may lead to the new root. So custodians get new ones in the same write. */
+async function rotateRootFor(
+  { seal, keyring, dualControl }: SealControlsDeps,
+  { compromise, holders }: { readonly compromise: boolean; readonly holders: readonly Holder[] },
+) {
+  const quorum = compromise ? dualControl.quorum() : undefined;
+  if (quorum === undefined) {
+    if (holders.length === 0) return await rotateRoot(seal, keyring, { compromise });
+    throw invalidRequest(
+      'Cannot use holders: a new root key comes with new shares only after a compromise under dual control',
+    );
+  }
+  const { slot, threshold } = quorum;
+  let pinned: Uint8Array | undefined;
+  const { counts, response } = handOut({ shares: holders.length, threshold, holders }, (made) => {
+    pinned = dualControl.pin(made);
+    return new Map();
+  });
+  const rotated = await rotateRoot(seal, keyring, {
+    compromise,
+    renew: { slot, counts },
+    custodians: () => pinned,
+  });
+  return { ...rotated, ...response([]) };
 }
 
 /** Waits for every node that answers, because the caller may turn to any of them next. @returns their last reports. */
@@ -252,40 +263,6 @@ function inRounds<T>(query: () => Promise<T>): () => Promise<T> {
 function fingerprintIn(text: string): Uint8Array {
   if (/^[0-9a-f]{64}$/.test(text)) return fromHex(text);
   throw invalidRequest('Cannot use this key: its fingerprint must be 64 hex digits');
-}
-
-/** Initializes the seal. @returns the shares of a shamir slot. @throws StrongroomError `seal.already-initialized` */
-async function found(
-  { seal, keyring, clock }: SealControlsDeps,
-  counts: ShareCounts,
-  serials: Readonly<Record<string, string>>,
-) {
-  const firstRecords: AlongWithRoot = (key, id) =>
-    new Map([
-      [KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)],
-      firstEpochNote(clock.wallMs()),
-    ]);
-  const { root, shares } = await seal.initialize(
-    counts,
-    firstRecords,
-    new Map(Object.entries(serials)),
-  );
-  root[Symbol.dispose]();
-  return shares;
-}
-
-/**
- * Whether the seal was created, but not the first token. The vault is empty then, so its setup can be repeated. A
- * sealed node does not know this, and then nobody gets a token.
- */
-function isCutShort({ seal, isBootstrapped }: SealControlsDeps): boolean {
-  return seal.state() === 'unsealed' && !isBootstrapped();
-}
-
-/** Replaces the shares. They are returned together with the first token, so nobody has the previous ones. */
-async function replaceShares(seal: Seal, counts: ShareCounts): Promise<readonly string[]> {
-  const slot = seal.status().slots.find(({ kind }) => kind === 'shamir');
-  return slot === undefined ? [] : (await seal.rotateKek(slot.name, counts)).shares;
 }
 
 function statusOf(deps: SealControlsDeps, reports: Reports) {

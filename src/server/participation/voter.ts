@@ -26,6 +26,7 @@ import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { guardedByDualControl } from '../dual-control/guard.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 import type { NoticeExchange } from '../lost-majority/notice-exchange.ts';
 import { watchForks } from '../lost-majority/recoveries.ts';
@@ -123,7 +124,9 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   const leadership = new Leadership(raft, store, clock, options);
   const fence = new RestoreFence({
     store,
-    propose: (transaction, signal) => raft.propose(encodeTransaction(transaction), { signal }),
+    propose: guardedByDualControl(store, (transaction, signal) =>
+      raft.propose(encodeTransaction(transaction), { signal }),
+    ),
     readyTerm: () => (leadership.isReady ? raft.leadingTerm : undefined),
   });
   const readIndex = async (signal: Cancellation) => (await raft.readIndex({ signal })) as number;

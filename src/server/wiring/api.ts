@@ -13,10 +13,11 @@ import { type RunningVault, withEnd } from '../../vault/index.ts';
 import type { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import { archived } from '../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../backups/snapshots/snapshot-file.ts';
-import { SnapshotKeeper } from '../backups/snapshots/snapshot-keeper.ts';
+import { type RestoreFacts, SnapshotKeeper } from '../backups/snapshots/snapshot-keeper.ts';
 import type { Feature } from '../cluster/formats-in-use.ts';
 import { type NodeConfig, readNamedFile } from '../config/index.ts';
 import { OutageGuard } from '../forwarding/outage-guard.ts';
+import { restorePermit } from '../dual-control/restore-permit.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { portGate } from '../process/port-gate.ts';
 import { apiSettings, fixedProcesses } from './api-settings.ts';
@@ -147,20 +148,30 @@ export function openApi(
           );
         }
         const { token, signal } = caller;
+        const permit = vault.consents.isDualControlOn
+          ? (file: RestoreFacts) =>
+              restorePermit(
+                { records: foundation.records, keyring: gate.keyring },
+                file,
+                (action) => vault.permitForRestore(caller, action),
+              )
+          : undefined;
         const restored = () =>
-          keeper.restore(chunks, { ...options, token, signal }).catch((error: unknown) => {
+          keeper.restore(chunks, { ...options, token, signal, permit }).catch((error: unknown) => {
             throw failureOfFile(error);
           });
         // While half of a state is here, no token can be looked up.
-        if (keeper.mayContinue(token, options)) {
+        const isRepeat = keeper.mayContinue(token, options);
+        if (isRepeat) {
           log.warn(
             { byControlKey: deps.isControlKey(token ?? '') },
             'Repeating an interrupted restore',
           );
-          return restored();
         }
         const { onWarning: _, ...request } = options;
-        const ended = await vault.authorise('cluster.restoreSnapshot', caller, request);
+        const ended = await (isRepeat
+          ? vault.auditRepeatedRestore(caller, request)
+          : vault.authorise('cluster.restoreSnapshot', caller, request));
         try {
           const revision = await restored();
           await ended();

@@ -1,5 +1,6 @@
 import { asAbortSignal, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
+import { type RunningVault } from '../../vault/index.ts';
 import { JoinKey } from '../certificates/index.ts';
 import { Admission } from '../cluster/admission.ts';
 import type { AuthorityFollower } from '../cluster/authority-follower.ts';
@@ -10,11 +11,16 @@ import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { Exchange } from './exchange.ts';
 import type { Foundation } from './foundation.ts';
 
+const WRITE_MS = 15_000;
 const QUERY_MS = 1_000;
 const AUTHORITY_LOOK_MS = 1_000;
 
 /** Admits new nodes, with certificates of the cluster's CA. */
-export function openAdmission(foundation: Foundation, keyring: KeyringKeeper): Admission {
+export function openAdmission(
+  foundation: Foundation,
+  keyring: KeyringKeeper,
+  vault: () => RunningVault | undefined,
+): Admission {
   const { records, members, identity, clock, random, log, config } = foundation;
   return new Admission({
     records,
@@ -25,6 +31,11 @@ export function openAdmission(foundation: Foundation, keyring: KeyringKeeper): A
     clock,
     random,
     log,
+    permitFor(operation, action) {
+      const consents = vault()?.consents;
+      if (consents?.isDualControlOn !== true) return undefined;
+      return consents.require(operation, action, undefined, AbortSignal.timeout(WRITE_MS));
+    },
     joinKey: () => readJoinKey(config),
   });
 }

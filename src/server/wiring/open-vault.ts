@@ -24,6 +24,7 @@ export interface ProcessDeps
   extends Pick<
     VaultOptions,
     | 'seal'
+    | 'custodians'
     | 'cluster'
     | 'audit'
     | 'recovery'

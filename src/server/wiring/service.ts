@@ -19,7 +19,7 @@ import {
   type Seal,
 } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import { type RunningVault, watchForNode } from '../../vault/index.ts';
+import { permits, type RunningVault, watchForNode } from '../../vault/index.ts';
 import { OwnCertificate } from '../api-certificate.ts';
 import { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import { NODE_SERVER_NAME, type NodeTls } from '../certificates/index.ts';
@@ -42,6 +42,7 @@ import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
 import type { NodeReport } from '../cluster/peer-request.ts';
 import { removed, retire } from '../cluster/removal.ts';
 import { ReplicatedSealRecords } from '../cluster/seal-records.ts';
+import { DualControl, ROOT_BY_SHARES } from '../dual-control/dual-control.ts';
 import { Hsms } from '../keys/hsms.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
@@ -138,9 +139,9 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const sealRecords = new ReplicatedSealRecords(records, {
     isLeader: () => participation.isLeader(),
     callLeader: async (request) => void (await late.exchange?.callLeader(request)),
+    isLifter: (proof) => isLifter(records, proof),
     isProof: (proof) =>
-      isLifter(records, proof) ||
-      (keyring.root !== undefined && equalBytes(proofOfRoot(keyring.root.key), proof)),
+      keyring.root !== undefined && equalBytes(proofOfRoot(keyring.root.key), proof),
     async catchUp(signal) {
       const index = await participation.readIndex(signal);
       await foundation.store.whenApplied(index as Revision, signal);
@@ -173,7 +174,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       follow: () => runGuarded(foundation, 'api-certificate', () => certificate.follow()),
     },
   });
-  const admission = openAdmission(foundation, keyring);
+  const admission = openAdmission(foundation, keyring, vaultOf);
   const isBootstrapped = () => vaultOf()?.isBootstrapped() === true;
   const health = closers.own(
     'health',
@@ -235,13 +236,27 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   participation.onLeading(noteLeading);
   // A single node already leads before the listener is added.
   noteLeading(participation.isLeader());
+  const dualControl = closers.own(
+    'dual control',
+    new DualControl({
+      clusterId: identity.clusterId,
+      records,
+      sealRecords,
+      keyring,
+      reports,
+      random,
+      log,
+    }),
+  );
   const attempts = {
+    dualControl,
     clock,
     random,
-    newAgreement: () => Agreement.ofCluster(identity.clusterId, sealRecords, clock),
+    newAgreement: () =>
+      Agreement.ofCluster(identity.clusterId, sealRecords, clock, (set) => dualControl.counts(set)),
     isOpenToAll: config.profile !== undefined,
   };
-  const exports = createExportControls({ ...attempts, seal, records, reports });
+  const exports = createExportControls({ clock, seal, records, reports });
   const opened = await openVault(foundation, gate, {
     exports,
     access,
@@ -250,7 +265,9 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     prepareImport: (signal) => allowFormat(IMPORTED, signal),
     preparePlugins: (signal) => allowFormat(PLUGINS, signal),
     prepareUse: (name, signal) => allowFormat(ENGINE_FEATURES[name], signal),
+    custodians: dualControl,
     seal: createSealControls({
+      dualControl,
       askPin: foundation.askPin,
       seal,
       clock,
@@ -262,7 +279,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       reports,
       caRotation,
       rekey: closers.own('rekey', new Rekey({ ...attempts, seal, records })),
-      bootstrap: () => bootstrap(foundation, admission, vault),
+      bootstrap: (beforeToken) => bootstrap(foundation, admission, vault, beforeToken),
       isBootstrapped,
       health,
       members: foundation.members,
@@ -289,6 +306,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     }),
     audit: createAuditControls({ sinks, targets, devices, key: auditKey, records }),
     recovery: createRecoveryControls({
+      dualControl,
       seal,
       records,
       clusterId: identity.clusterId,
@@ -302,7 +320,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
           ...attempts,
           isSealed: () => seal.status().sealed,
           onSealed: (callback) => seal.onSealed(callback),
-          newRootToken: (text) => vault.makeRootToken(0, text),
+          newRootToken: (text) => permits.run(ROOT_BY_SHARES, () => vault.makeRootToken(0, text)),
         }),
       ),
       survivors: openSurvivors(foundation, { key: controlKey, reports }),
@@ -503,6 +521,7 @@ async function bootstrap(
   foundation: Foundation,
   admission: Admission,
   vault: RunningVault,
+  beforeToken: () => Promise<void>,
 ): Promise<{ readonly rootToken: string }> {
   const { dataDir, join } = foundation.config;
   const caKey = await readCaKey(dataDir);
@@ -515,5 +534,6 @@ async function bootstrap(
       await admission.allowHosts(foundation.identity.node, join.hosts);
     await forgetCaKey(dataDir);
   }
+  await beforeToken();
   return vault.bootstrap();
 }

@@ -1,4 +1,6 @@
 import { type Clock } from '../../lib/index.ts';
+import { consentPlugin } from '../consents/consent-plugin.ts';
+import { type Consents } from '../consents/consents.ts';
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { issuedByMounts } from '../leases/issued-by-mounts.ts';
@@ -48,6 +50,7 @@ export interface OwnParts {
   readonly consistency: ConsistencyDeps;
   readonly damage: DamageDeps;
   readonly backend: VaultBackend;
+  readonly consents: Consents;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax: number;
   readonly seal: SealControls;
@@ -102,6 +105,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       operations: () => parts.approvals.operations(),
     }),
     recoveryPlugin(parts.recovery),
+    consentPlugin(parts.consents),
     wrappingPlugin(parts.wrapping, parts.approvals),
     approvalPlugin(parts.approvals),
     identityPlugin(),
@@ -133,6 +137,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     consistency: idle,
     backend: idle,
     deletion: idle,
+    consents: idle,
     namespacesBelowMax: idle,
     seal: idle,
     cluster: idle,

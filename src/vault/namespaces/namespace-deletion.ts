@@ -18,8 +18,18 @@ const DELETIONS_A_PASS = 100;
 const FINISH_MS = 30_000;
 const deletions = systemArea(ROOT_NAMESPACE, systemKind.deletion);
 
-/** Lets the leader destroy a namespace's key and records soon, without revoking anything. @param uuid in hex */
-export function scheduleErasure(storage: StorageTransaction, uuid: string, path: string): void {
+/**
+ * Lets the leader destroy a namespace's key and records soon, without revoking anything.
+ * @param uuid in hex
+ * @param exemption why no custodian is asked: they have consented to its move, or its key has never served.
+ */
+export function scheduleErasure(
+  storage: StorageTransaction,
+  uuid: string,
+  path: string,
+  exemption?: 'moved' | 'never-served',
+): void {
+  if (exemption === undefined) storage.declare(`namespace-key:${uuid}`);
   storage.put(deletions, [uuid], encodeRecord({ path }));
 }
 

@@ -24,7 +24,7 @@ import { isNameOfRoot, isReserved, namespaceSegments } from '../storage/paths.ts
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { changeOperations } from './change-operations.ts';
 import { forwardings, leaving } from './moved-namespaces.ts';
-import type { NamespaceDeletion } from './namespace-deletion.ts';
+import { type NamespaceDeletion, scheduleErasure } from './namespace-deletion.ts';
 import { notFound } from './namespace-registry.ts';
 import {
   checkedMetadata,
@@ -39,7 +39,6 @@ import {
 
 const UUID_BYTES = 16;
 const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);
-const deletions = systemArea(ROOT_NAMESPACE, systemKind.deletion);
 
 const listRequest = {
   ...longPageFields,
@@ -130,6 +129,15 @@ export function namespaceOperations(
       capability: 'delete',
       request,
       response: changeResponse,
+      async consent({ storage, namespace }, { path }) {
+        const full = fullPath(namespace, path);
+        const { uuid } = await requireEmpty(storage, full);
+        return {
+          effects: [`namespace-key:${uuid}`],
+          consequence: "The namespace's key is destroyed, and with it everything in the namespace.",
+          facts: { path: full.join('/'), uuid },
+        };
+      },
       run: {
         kind: 'procedure',
         handle: (context, { path }) =>
@@ -342,6 +350,6 @@ async function mark(
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));
-  storage.put(deletions, [found.uuid], encodeRecord({ path: full.join('/') }));
+  scheduleErasure(storage, found.uuid, full.join('/'));
   return found.uuid;
 }

@@ -8,6 +8,8 @@ import type { StorageView } from '../storage/storage.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
 import { warnings } from './common-fields.ts';
+import type { ReadContext } from './contexts.ts';
+import type { GuardedAction } from './guarded-action.ts';
 import type { MessageOf, ResponseFields } from './message.ts';
 import type { MessageSpec, OperationFace } from './operation.ts';
 import type { BoundRun, OperationRun, UndeclaredFields } from './operation-run.ts';
@@ -113,6 +115,8 @@ export interface OperationOptions<
    * machines share such a name, so by default one with an outdated secret must not lock out the others.
    */
   sharedName?(request: MessageOf<Request>): string;
+  /** Under dual control: what the custodians must consent to; undefined if this request needs nobody. */
+  consent?(context: ReadContext, request: MessageOf<Request>): Guarded;
   /** The operation is only allowed in the root namespace. */
   readonly rootNamespaceOnly?: boolean;
   /** For writes: an error code which means that the work was already done. The request then succeeds with `answer`. */
@@ -209,6 +213,7 @@ export interface Operation extends OperationFace {
   sharedName(request: Payload): string | undefined;
   /** When failed logins lock a name out. */
   readonly locksOut: LocksOut;
+  readonly consent: ((context: ReadContext, request: Payload) => Guarded) | undefined;
   readonly rootNamespaceOnly: boolean;
   readonly doneWhen: { readonly code: ErrorCode; readonly answer: Payload } | undefined;
   readonly runsWhenLocked: boolean;
@@ -223,6 +228,8 @@ export interface Operation extends OperationFace {
   readonly local: LocalUse<Payload> | undefined;
   readonly run: BoundRun;
 }
+
+type Guarded = GuardedAction | undefined | Promise<GuardedAction | undefined>;
 
 export type LocksOut = 'by-default' | 'if-tuned' | 'never';
 
@@ -306,6 +313,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     sharedName: (request) => options.sharedName?.(typed(request)),
     locksOut:
       'guessedName' in options ? 'by-default' : 'sharedName' in options ? 'if-tuned' : 'never',
+    consent: options.consent && ((context, request) => options.consent?.(context, typed(request))),
     rootNamespaceOnly: options.rootNamespaceOnly ?? false,
     doneWhen: options.doneWhen,
     runsWhenLocked: options.runsWhenLocked ?? false,

@@ -1,5 +1,6 @@
 import type { Clock, Payload, Random } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
+import { type Consents } from '../consents/consents.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Refusals } from '../core-operations/refusals.ts';
@@ -22,6 +23,7 @@ export interface RequestDeps {
   readonly authenticator: Authenticator;
   readonly freshness: FreshnessRules;
   readonly auditor: Auditor;
+  readonly consents: Consents;
   readonly refusals: Refusals;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,5 +1,7 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
 import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
+import { permits } from '../plugin/guarded-action.ts';
+import { mayNeedConsent, permitFor } from './consented.ts';
 import type { TurnBudget } from './limits/turn-budget.ts';
 import { type MovedRequests, mayMove } from './moved-requests.ts';
 import { callContext } from './open-operations.ts';
@@ -31,10 +33,17 @@ export async function runAudited(
   try {
     const turn = turns.enter();
     if (turn !== undefined) await turn;
+    // The retry of a request that has succeeded gets its first response, although the consent is used up.
+    const permit =
+      mayNeedConsent(deps, allowed) && !writes.wasMade(allowed)
+        ? await permitFor(deps, allowed)
+        : undefined;
     if (run.kind === 'node') {
       const context: TrafficContext = { ...callContext(deps, allowed), traffic };
-      response = withRevision(await run.handle(context, payload), backend.store.revision);
-    } else response = await writes.run(allowed);
+      const result = await permits.run(permit, () => run.handle(context, payload));
+      response = withRevision(result, backend.store.revision);
+    } else if (permit === undefined) response = await writes.run(allowed);
+    else response = await permits.run(permit, () => writes.run(allowed));
     if (allowed.part !== undefined) response = allowed.part.limit(response);
   } catch (error) {
     const proven =

@@ -42,6 +42,10 @@ export class MountStorage implements StorageTransaction {
   deleteBelow: StorageTransaction['deleteBelow'] = (area, folder) =>
     this.#storage.deleteBelow(this.#own(area), folder);
 
+  declare(effect: string): void {
+    this.#storage.declare(effect);
+  }
+
   deleteAll(): void {
     this.#storage.deleteAll(this.#mount);
   }

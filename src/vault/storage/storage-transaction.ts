@@ -61,6 +61,7 @@ class SealedTransaction implements OpenTransaction {
   readonly #onDamagedName: OnDamagedName;
   /** The namespace whose keys were remembered last. */
   #keysOf: Uuid | undefined;
+  #effects: readonly string[] | undefined;
 
   constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions) {
     this.#view = view;
@@ -207,7 +208,16 @@ class SealedTransaction implements OpenTransaction {
     this.#pending.addRange(start, end);
   }
 
+  declare(effect: string): void {
+    this.#effects = [...(this.#effects ?? []), effect];
+  }
+
   toTransaction(requestId?: Uint8Array, receipt?: Uint8Array): Transaction {
+    const stored = this.#toStored(requestId, receipt);
+    return this.#effects === undefined ? stored : { ...stored, effects: this.#effects };
+  }
+
+  #toStored(requestId?: Uint8Array, receipt?: Uint8Array): Transaction {
     const reads = this.#reads.values();
     const rangeReads = this.#rangeReads === undefined ? [] : [...this.#rangeReads.values()];
     const writes = this.#pending.toWrites();

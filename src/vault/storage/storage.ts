@@ -94,6 +94,8 @@ export interface StorageTransaction extends StorageView {
     options?: { readonly expiresAtMs?: number },
   ): void;
   delete(area: RecordArea, path: readonly string[]): void;
+  /** Names an effect that needs the custodians' consent. Under dual control, the commit fails without a permit. */
+  declare(effect: string): void;
   /** Deletes everything below `folder`, at all depths. */
   deleteBelow(area: RecordArea, folder: readonly string[]): void;
   /** Deletes all records of a mount, of every kind; without a mount, of the whole namespace. */

@@ -1,5 +1,6 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { fromHex, hex, StrongroomError } from '../../lib/index.ts';
+import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
@@ -27,6 +28,7 @@ export function addToken(
   location: TokenLocation,
   record: TokenRecord,
 ): void {
+  if (record.policies.includes(ROOT_POLICY_NAME)) storage.declare(rootTokenEffect(record));
   putToken(storage, location.namespace, location.hash, record);
   storage.put(
     systemArea(location.namespace, systemKind.accessor),
@@ -43,6 +45,24 @@ export function addToken(
     [parent.hash, childName(location)],
     new Uint8Array(0),
   );
+}
+
+/** What limits a new root token. A role that is changed after the consent cannot widen these. */
+export function limitsOfRoot(record: TokenRecord) {
+  const { creationTtlMs, explicitMaxTtlMs, periodMs, usesLeft, renewable, boundCidrs } = record;
+  return {
+    creationTtlMs,
+    explicitMaxTtlMs,
+    periodMs,
+    usesLeft,
+    renewable,
+    boundCidrs,
+    orphan: record.parent === undefined,
+  };
+}
+
+export function rootTokenEffect(record: TokenRecord): string {
+  return `root-token:${JSON.stringify(limitsOfRoot(record))}`;
 }
 
 /** Deletes a token's record, its accessor and its entries in lists. */

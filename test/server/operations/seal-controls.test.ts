@@ -235,6 +235,8 @@ describe('the seal of a cluster', () => {
       threshold: 2,
       pgpKeys: [],
       rootTokenPgpKey: new Uint8Array(),
+      holders: [],
+      dualControl: false,
       sealAgain: false,
       tokenSerials: {},
     };
@@ -245,6 +247,7 @@ describe('the seal of a cluster', () => {
       let made = false;
       return createSealControls({
         seal: own,
+        dualControl: { isDualControlOn: () => false },
         keyring: { firstKeyring: () => new Uint8Array(1) },
         clock: systemClock,
         async bootstrap() {

@@ -13,6 +13,7 @@ const listed = (names: string) => names.trim().split(/\s+/).sort();
 /** Each of them requires something else: a share, a join token, a wrapping token, a client's secret. */
 const ANONYMOUS = `
   cluster.join cluster.locate
+  consent.agree consent.get seal.getDualControl
   export.agree export.getConsent
   issuer.discovery issuer.keys
   mfa.validate
@@ -39,6 +40,7 @@ const LOGINS = `
 const FOR_EVERY_TOKEN = `
   approval.apply approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use
   cluster.discover export.begin export.withdrawConsent
+  consent.withdraw
   drift.report inventory.list inventory.listEnding kv.diff kv.previewPromotion namespace.findMount
   namespace.listReachable namespace.reachableMounts plugin.help pluginauth.help search.browse search.find search.findFields`;
 

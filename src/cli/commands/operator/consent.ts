@@ -1,21 +1,26 @@
+import { hasCode } from '../../../lib/index.ts';
 import type { ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { readSecretText } from '../../input/secret-text.ts';
-import { renderKeyValues } from '../../output/table.ts';
+import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
 import { proofOfRoot } from './generate-root.ts';
+import { shareOfIdentity } from './holders.ts';
 
 type Consent = ResponseOf<'export.getConsent'>;
 
 export const consentCommand: CommandTable = {
   'operator consent': {
-    about: 'show a request to export keys, and consent to it as a custodian',
-    args: { '<id>': 'the id that the export has printed' },
+    about: 'show a request to change or export keys, and consent to it as a custodian',
+    args: { '<id>': 'the id that the refused command has printed' },
     flags: {
       '--one-share [@file]': 'consent with your key share',
-      '-c, --config <file>': 'consent with the HSM of this node configuration',
+      '--identity <file>': 'consent with the share that is sealed to your identity',
+      '--passphrase-from <@file>': "the identity's passphrase; prompted for by default",
+      '-c, --config <file>':
+        'without dual control: consent to an export with the HSM of this node configuration',
       '--withdraw': 'end the consent, or the request for it',
       '--yes': "don't ask for confirmation",
     },
@@ -26,31 +31,67 @@ export const consentCommand: CommandTable = {
 
 async function consent(cli: Cli, id: string): Promise<void> {
   const { io, options } = cli;
+  // This operation ends any consent, and earlier releases know it, too.
   if (options.flag('withdraw'))
     return cli.printDone(
       'The consent has ended.',
       await cli.call('export.withdrawConsent', { id }),
     );
-  const asked = await cli.call('export.getConsent', { id });
-  if (!options.has('one-share') && !options.has('config'))
-    return cli.print({ document: asked, table: () => describe(asked) });
-  io.err(describe(asked));
+  const general = await cli.call('consent.get', { id }).catch((error: unknown) => {
+    // An earlier release has consents only for exports. Scripts rely on that one's error for an unknown id.
+    if (hasCode(error, 'request.unknown-operation', 'seal.no-consent')) return undefined;
+    throw error;
+  });
+  const action = general?.operation === 'export' ? undefined : general;
+  const asked = action ?? (await cli.call('export.getConsent', { id }));
+  const text = 'operation' in asked ? describeAction(asked) : describeExport(asked);
+  const hasShare = options.has('one-share') || options.has('identity');
+  if (!hasShare && !options.has('config')) return cli.print({ document: asked, table: () => text });
+  if (!hasShare && action !== undefined)
+    throw usageError('Cannot consent to this with the HSM: use --one-share or --identity');
+  io.err(text);
   const answer = options.flag('yes') ? 'yes' : await io.ask('Do you consent? (yes/no) ');
   if (answer?.trim().toLowerCase() !== 'yes')
     throw usageError('No consent was given: answer "yes", or add --yes');
-  const evidence = options.has('one-share')
-    ? { share: await readSecretText(io, options.text('one-share'), 'share') }
-    : await proofOfRoot(cli);
-  const now = await cli.call('export.agree', { id, ...evidence });
+  const share = () =>
+    options.has('identity')
+      ? shareOfIdentity(cli, general ?? { shareSet: '', facts: {} })
+      : readSecretText(io, options.text('one-share'), 'share');
+  const now =
+    action === undefined
+      ? await cli.call('export.agree', {
+          id,
+          ...(hasShare ? { share: await share() } : await proofOfRoot(cli)),
+        })
+      : await cli.call('consent.agree', { id, share: await share() });
   cli.printDone(
     now.isGranted
-      ? 'The custodians have consented. The requester can now run the export again.'
-      : `${now.sharesGiven} of ${now.sharesNeeded} shares entered. The next custodian runs the same command within 15 minutes.`,
+      ? `The custodians have consented. The requester can now run the ${action === undefined ? 'export' : 'command'} again.`
+      : `${now.sharesGiven} of ${now.sharesNeeded} shares entered. The next custodian runs the same command${general === undefined ? ' within 15 minutes' : ''}.`,
     now,
   );
 }
 
-function describe(asked: Consent): string {
+function describeAction(asked: ResponseOf<'consent.get'>): string {
+  const request = renderKeyValues({
+    cluster: asked.clusterId,
+    requester:
+      asked.accessor === '' ? asked.requester : `${asked.requester} (accessor ${asked.accessor})`,
+    operation: asked.operation,
+    expires: timeText(asked.expiresAtMs),
+    shares: `${asked.sharesGiven} of ${asked.sharesNeeded} of set ${asked.shareSet}`,
+    consented: asked.isGranted,
+  });
+  // The facts have a table of their own, so that the requester cannot imitate the rows above.
+  const facts = Object.entries(asked.facts).sort(([a], [b]) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
+  const cards =
+    'holders 1' in asked.facts ? 'Compare both keys of each card with your own copy of it.\n' : '';
+  return `${request}\n${safeForTerminal(asked.consequence)}\n\n${renderKeyValues(Object.fromEntries(facts))}${cards}`;
+}
+
+function describeExport(asked: Consent): string {
   const { namespace, mount, folder, to, newAddress } = asked;
   const path = [namespace, mount, folder].filter((part) => part !== '').join('/');
   const table = renderKeyValues({

@@ -58,8 +58,33 @@ async function generateRoot(cli: Cli): Promise<void> {
   const out = cli.options.text('out');
   if (out !== undefined) newDestination(out);
   if (cli.options.has('one-share')) return await submitShare(cli, out);
+  if (!cli.options.has('config') && (await isDualControlOn(cli)))
+    return await submitShares(cli, out);
   const request = { ...(await proofOfRoot(cli)), ...lifeOf(cli) };
   await printOnce(cli, await cli.call('recovery.generateRoot', request), out);
+}
+
+/** False for an earlier release. Any other failure recurs with the next request, which reports it. */
+function isDualControlOn(cli: Cli): Promise<boolean> {
+  return cli.call('seal.getDualControl', {}).then(
+    ({ enabled }) => enabled,
+    () => false,
+  );
+}
+
+/** Under dual control, the leader checks the shares itself, because the HSM alone could also prove the root key. */
+async function submitShares(cli: Cli, out: string | undefined): Promise<void> {
+  for await (const share of sharesOf(cli)) {
+    const {
+      sharesGiven: _,
+      sharesNeeded: _needed,
+      ...created
+    } = await cli.call('recovery.giveShare', { share, ...lifeOf(cli) });
+    if (created.rootToken !== '') return await printOnce(cli, created, out);
+  }
+  throw usageError(
+    'Too few shares were entered. They count for 15 minutes, so other custodians can add theirs with --one-share',
+  );
 }
 
 /** Opens the root key on this machine, with the HSM of `--config` or with shares, and answers a challenge with it. */

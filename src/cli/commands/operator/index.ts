@@ -7,6 +7,7 @@ import { backupCommand } from './backup.ts';
 import { consentCommand } from './consent.ts';
 import { consistencyCommands } from './consistency.ts';
 import { damagedCommands } from './damaged.ts';
+import { dualControlCommands } from './dual-control.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
 import { recoverCommand } from './recover.ts';
@@ -28,6 +29,7 @@ export const operatorCommands: CommandTable = {
   ...rotateCommands,
   ...slotCommands,
   ...generateRootCommand,
+  ...dualControlCommands,
   ...consentCommand,
   ...recoverCommand,
   ...regionsCommands,

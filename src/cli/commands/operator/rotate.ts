@@ -1,7 +1,8 @@
 import { hasCode, type Payload, type StrongroomError } from '../../../lib/index.ts';
-import type { RequestOf, ResponseOf } from '../../../lib/wire/index.ts';
+import type { messages, RequestOf, ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { newDestination } from '../../output/write-file.ts';
@@ -9,12 +10,14 @@ import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
 import { slotTable } from '../status.ts';
 import { sharesOf } from './generate-root.ts';
+import { explainBoxes, holderFlag, holdersOf, sharingOf, storedBoxes } from './holders.ts';
 import { printRotations } from './rotations.ts';
 import { printOnce } from './seal.ts';
 
 const sharesFlags = {
   '--key-shares <count>': flag.count('number of key shares of a shamir slot'),
   '--key-threshold <count>': flag.count('number of shares needed to unseal'),
+  ...holderFlag,
   '--out <file>': 'write the shares to a new file (mode 0600) instead',
 };
 
@@ -39,11 +42,16 @@ export const rotateCommands: CommandTable = {
     about: 'create a new root key, wrapped for every slot',
     flags: {
       '--compromise': "the old root key may have leaked: drop slots that can't switch at once",
+      ...holderFlag,
     },
     operation: 'seal.rotateRoot',
-    request: ({ options }) => ({ compromise: options.flag('compromise') }),
+    request: async (cli) => ({
+      compromise: cli.options.flag('compromise'),
+      ...(await holdersOf(cli)),
+    }),
     print: (cli, response) => {
       printRotated(cli, response);
+      explainBoxes(cli, response.boxes);
       for (const name of response.dropped) {
         cli.io.err(
           `Slot "${name}" was dropped and can no longer unseal: add it again with "operator slot add"\n`,
@@ -115,6 +123,19 @@ export const slotCommands: CommandTable = {
       );
     },
   },
+  'operator slot boxes': {
+    about: 'print a slot\'s shares, each sealed to its holder, for "ceremony open"',
+    args: { '<name>': '' },
+    noPolicy: 'custodians need no token',
+    async run(cli, name: string) {
+      const boxes = (await storedBoxes(cli)).filter(({ slot }) => slot === name);
+      if (boxes.length === 0)
+        throw usageError(
+          `The cluster stores no boxes for slot "${name}": only shares that were created for holders have them`,
+        );
+      cli.print({ document: boxes, table: () => `${JSON.stringify(boxes, undefined, 2)}\n` });
+    },
+  },
   'operator slot remove': {
     about: 'remove a seal slot',
     args: { '<name>': '' },
@@ -130,16 +151,18 @@ export const slotCommands: CommandTable = {
   },
 };
 
-interface Sharing {
-  readonly shares: number;
-  readonly threshold: number;
-}
+type Sharing = Awaited<ReturnType<typeof sharingOf>>;
 
 /**
  * Creates the keys of a seal slot, and shows its new key shares once.
  * @param print prints a slot that has no shares.
  */
-async function makeSlotKeys<Answer extends { readonly shares: readonly string[] }>(
+async function makeSlotKeys<
+  Answer extends {
+    readonly shares: readonly string[];
+    readonly boxes?: readonly messages.SealBox[];
+  },
+>(
   cli: Cli,
   make: (sharing: Sharing) => Promise<Answer>,
   print: (response: Answer) => void,
@@ -147,19 +170,20 @@ async function makeSlotKeys<Answer extends { readonly shares: readonly string[] 
   const { options } = cli;
   const out = options.text('out');
   if (out !== undefined) newDestination(out);
-  const response = await make({
-    shares: options.number('key-shares') ?? 0,
-    threshold: options.number('key-threshold') ?? 0,
-  });
-  if (response.shares.length > 0) await printOnce(cli, response, out);
+  const response = await make(await sharingOf(cli));
+  const isSaved = out !== undefined && options.has('holder');
+  if (response.shares.length > 0 || isSaved) await printOnce(cli, response, out);
   else print(response);
+  explainBoxes(cli, response.boxes);
 }
 
 async function rotateKek(cli: Cli, request: Sharing & { readonly slot: string }) {
   try {
     return await cli.makeKeys('seal.rotateKek', request);
   } catch (error) {
-    if (hasCode(error, 'seal.shares-needed')) return await collectShares(cli, request, error);
+    // A rekey would show the shares in clear.
+    if (hasCode(error, 'seal.shares-needed') && request.holders === undefined)
+      return await collectShares(cli, request, error);
     throw error;
   }
 }
@@ -207,7 +231,8 @@ async function collectShares(
 
 /** Prints the result of a key rotation, without the fields that only other kinds of rotation fill. */
 function printRotated(cli: Cli, response: Payload): void {
-  const filled = Object.entries(response).filter(([, value]) =>
+  const { boxes: _, ...shown } = response;
+  const filled = Object.entries(shown).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : value !== '' && value !== undefined,
   );
   cli.printResponse(response, Object.fromEntries(filled));

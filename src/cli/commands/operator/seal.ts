@@ -12,6 +12,7 @@ import { vaultForm } from '../../vault-compat/form.ts';
 import { pgpKey, pgpKeys } from '../../vault-compat/pgp-keys.ts';
 import { vaultInit, vaultUnseal } from '../../vault-compat/seal.ts';
 import { printSealStatus } from '../status.ts';
+import { explainBoxes, holderFlag, sharingOf } from './holders.ts';
 
 export const sealCommands: CommandTable = {
   'operator init': {
@@ -19,6 +20,8 @@ export const sealCommands: CommandTable = {
     flags: {
       '-n, --key-shares <count>': flag.count('number of key shares of a shamir slot'),
       '-t, --key-threshold <count>': flag.count('number of shares needed to unseal'),
+      ...holderFlag,
+      '--dual-control': "require the holders' consent to changes of keys and members",
       '--out <file>': 'write them to a new file (mode 0600) as JSON instead',
       '--status': 'only check whether it is initialised (exit status 0) or not (2)',
     },
@@ -85,11 +88,14 @@ async function init(cli: Cli): Promise<number> {
   if (options.flag('status')) return initStatus(cli);
   const out = options.text('out');
   if (out !== undefined) newDestination(out);
+  // An earlier release would ignore the field, and refuses this operation.
+  if (options.flag('dual-control')) await cli.call('seal.getDualControl', {});
   const response = await cli.makeKeys('seal.init', {
-    shares: options.number('key-shares') ?? 0,
-    threshold: options.number('key-threshold') ?? 0,
+    ...(await sharingOf(cli)),
+    ...(options.flag('dual-control') ? { dualControl: true } : {}),
   });
   await printOnce(cli, response, out);
+  explainBoxes(cli, response.boxes);
   return exitStatus.ok;
 }
 

@@ -191,7 +191,7 @@ class Arrival {
       storage.deleteAll({ namespace: fromHex(into.namespace), mount: fromHex(mount.uuid) });
     for (const { record } of namespaces) {
       if (reused.includes(record.uuid)) storage.deleteAll({ namespace: fromHex(record.uuid) });
-      else scheduleErasure(storage, record.uuid, this.path);
+      else scheduleErasure(storage, record.uuid, this.path, 'never-served');
     }
     this.put(storage, 'staged');
     this.put(storage, 'progress');

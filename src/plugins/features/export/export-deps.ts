@@ -2,17 +2,8 @@ import type { Cancellation } from '../../../lib/index.ts';
 import type { Exported, VaultCore } from '../../../vault/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 
-/** Collects key shares until there are enough. */
-export interface ShareAgreement extends Disposable {
-  state(): { readonly needed: number; readonly given: number };
-  submit(
-    share: string,
-  ): Promise<{ readonly needed: number; readonly given: number; readonly isReached: boolean }>;
-}
-
 /** The functions of the leader's node that exports call. */
 export interface ExportControls {
-  newAgreement(): ShareAgreement;
   /** Whether this is a timely answer to the challenge of `recovery.begin`, by a holder of the root key. */
   isRootProof(answer: { readonly challenge: Uint8Array; readonly proof: Uint8Array }): boolean;
   /** Rejects a transfer unless all nodes support it. @throws StrongroomError `cluster.change-refused` */

@@ -1,6 +1,6 @@
 import type { Plugin } from '../../../vault/index.ts';
 import { arrivalOperations } from './arrivals.ts';
-import { Consents } from './consents.ts';
+import { consentOperations } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { moveOperations } from './move-operations.ts';
 import { readOperations } from './read-operations.ts';
@@ -10,10 +10,10 @@ import { Senders } from './senders.ts';
  * `export.*`: the ways out of the vault. An archive or another vault gets what the caller reads through ordinary
  * operations, and with the custodians' consent also keys. Another cluster gets stored records, sealed for it.
  *
- * `forget` drops shares and running transfers. Call it when the node is sealed or stops.
+ * `forget` drops running transfers. Call it when the node is sealed or stops.
  */
 export function exportPlugin(deps: ExportDeps): Plugin & { forget(): void } {
-  const [consents, senders] = [new Consents(deps), new Senders(deps)];
+  const senders = new Senders(deps);
   return {
     kind: 'system',
     type: 'export',
@@ -25,13 +25,12 @@ export function exportPlugin(deps: ExportDeps): Plugin & { forget(): void } {
     },
     operations: [
       ...readOperations(deps),
-      ...consents.operations(),
+      ...consentOperations(deps),
       ...senders.operations(),
       ...moveOperations(deps),
       ...arrivalOperations(deps),
     ],
     forget() {
-      consents.forget();
       senders.forget();
     },
   };

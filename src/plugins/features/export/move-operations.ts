@@ -30,7 +30,7 @@ import {
 } from '../../../vault/namespaces/index.ts';
 import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
 import type { NamespaceRecord } from '../../../vault/records/index.ts';
-import type { Consent } from './consents.ts';
+import type { ExportConsent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
 import type { ExportScope } from './export-scope.ts';
 import { namespacesOf, requireCutOver } from './outgoing-pages.ts';
@@ -50,7 +50,7 @@ export async function beginMove(
   deps: ExportDeps,
   c: ProcedureContext,
   { namespace, mount }: ExportScope,
-  { recipient, newAddress: address }: Consent,
+  { recipient, newAddress: address }: ExportConsent,
 ) {
   if (mount !== undefined || namespace.path === c.namespace.path)
     throw invalidRequest(
@@ -160,7 +160,7 @@ async function finish(
     throw refused('erase', 'the receipt is not the one of this move');
   // Its leases and synced copies belong to the other cluster now, so nothing is revoked or removed outside.
   await changeAll(storage, ref, (one, at) => {
-    scheduleErasure(storage, one.uuid, at);
+    scheduleErasure(storage, one.uuid, at, 'moved');
     deps.due.ends(storage, fromHex(one.uuid));
     return { ...one, deleting: true };
   });

@@ -93,6 +93,7 @@ export function readOperations(deps: ExportDeps): readonly Operation[] {
           const mount = requireMount(c, at);
           // A consent to a transfer lets keys leave only sealed for the other cluster.
           requireConsent(
+            deps,
             c,
             consent,
             (given) => given.to !== 'cluster' && containsMount(given, c.namespace, mount),

@@ -7,7 +7,7 @@ import {
   pluginError,
   revision,
 } from '../../../vault/index.ts';
-import { type Consent, consentField, requireConsent } from './consents.ts';
+import { consentField, type ExportConsent, requireConsent } from './consents.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { type Asking, identifyScope, pathField, scopeOf } from './export-scope.ts';
 import { beginMove } from './move-operations.ts';
@@ -106,22 +106,23 @@ export class Senders {
     ];
   }
 
-  async #consent(c: ProcedureContext, id: string): Promise<Consent> {
-    const { caller, nowMs } = c;
-    const isTransfer = ({ to }: Consent) => to === 'cluster';
+  async #consent(c: ProcedureContext, id: string): Promise<ExportConsent> {
+    const { caller } = c;
+    const isTransfer = ({ to }: ExportConsent) => to === 'cluster';
     return (
-      await c.transact((storage) => requireConsent({ storage, caller, nowMs }, id, isTransfer))
+      await c.transact((storage) => requireConsent(this.#deps, { storage, caller }, id, isTransfer))
     ).result;
   }
 
   async #begin(c: ProcedureContext, path: string, id: string) {
     const consent = await this.#consent(c, id);
-    const { caller, namespace, wrapMs, secrets, nowMs } = c;
+    const { caller, namespace, wrapMs, secrets } = c;
     const { result: scope } = await c.transact((storage) => {
       const found = scopeOf(this.#deps.core, { storage, caller, namespace, wrapMs, secrets }, path);
       const asked = identifyScope(found);
       requireConsent(
-        { storage, caller, nowMs },
+        this.#deps,
+        { storage, caller },
         id,
         (given) =>
           given.namespace === asked.namespace &&
@@ -162,7 +163,7 @@ export class Senders {
     );
   }
 
-  #page(consent: Consent, transfer: Transfer, number: number): Promise<SentPage> {
+  #page(consent: ExportConsent, transfer: Transfer, number: number): Promise<SentPage> {
     const { latest, pages, secret } = transfer;
     if (latest?.number === number) return latest.sent;
     if (number !== (latest?.number ?? -1) + 1) throw interrupted();

@@ -7,6 +7,8 @@ import type { StoreRange } from './token-fence.ts';
 export const RESTORING_RECORD = 'cluster/restoring';
 /** The record that each restore writes at its end. Its revision shows a node that was away that there was one. */
 export const RESTORED_RECORD = `${RESTORING_RECORD}/finished`;
+/** Under dual control: which file the restore in progress may use. */
+export const CONSENTED_RECORD = `${RESTORING_RECORD}/consented`;
 
 /**
  * The records with which nodes join, recover, unseal and check each other. They neither follow from the vault's content

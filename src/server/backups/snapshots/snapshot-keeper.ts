@@ -1,9 +1,9 @@
-import { hash } from 'node:crypto';
+import { createHash, type Hash, hash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { RestoreOptions } from '../../../api/index.ts';
-import { systemKey } from '../../../barrier/index.ts';
+import { hasCustodians, systemKey } from '../../../barrier/index.ts';
 import {
   asAbortSignal,
   type Cancellation,
@@ -15,7 +15,13 @@ import { runTask } from '../../../lib/jobs/index.ts';
 import { type Logger, quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import { decodeLayout, LAYOUT_RECORD, SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import { openStore, type Store } from '../../../store/index.ts';
-import { bringsForeignRights, type Survival } from '../../../vault/index.ts';
+import {
+  bringsForeignRights,
+  KEYRING_RECORD,
+  type Permit,
+  permits,
+  type Survival,
+} from '../../../vault/index.ts';
 import {
   ALLOWED_FORMAT_RECORD,
   type Feature,
@@ -46,6 +52,8 @@ const TAKE_OVER_SOURCES = [
 ];
 /** How often a restore takes over the keys, if one of these records changes before it has begun. */
 const BEGIN_ATTEMPTS_MAX = 3;
+const STAYS_OFF =
+  'The snapshot was taken under dual control, which is off in this cluster: turn it on with "strongroom operator dual-control enable"';
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log';
 
@@ -86,7 +94,17 @@ export interface ForeignState {
   readonly isOfPresentRoot: boolean;
 }
 
+/** What custodians consent to. */
+export interface RestoreFacts extends Pick<RestoreOptions, 'foreign' | 'reviveTokens'> {
+  /** Of the snapshot, without an archive around it. */
+  readonly sha256: string;
+  readonly ofCluster: string;
+  readonly takenAt: string;
+}
+
 type RestoreRequest = RestoreOptions & {
+  /** Set under dual control. @throws StrongroomError `seal.consent-needed`, `seal.dual-control` */
+  readonly permit?: ((facts: RestoreFacts) => Promise<Permit>) | undefined;
   readonly token: string | undefined;
   readonly signal: Cancellation;
 };
@@ -145,13 +163,24 @@ export class SnapshotKeeper {
     const folder = join(this.#options.folder, 'restore');
     try {
       await rm(folder, { recursive: true, force: true });
-      const chunks = Readable.from(bounded(unarchived(bytes), this.#options.requireSpace), {
+      const digest = options.permit && createHash('sha256');
+      const chunks = Readable.from(bounded(unarchived(bytes), this.#options.requireSpace, digest), {
         signal: asAbortSignal(signal),
       });
       const { staged: store, clusterId, takenAtMs } = await this.#stage(chunks, folder, options);
       await using staged = store;
       const isRepeat = interruptedRestore(this.#options.store) !== undefined;
-      const replacement = await this.#begin(staged, clusterId, options);
+      const { foreign, reviveTokens } = options;
+      const file = {
+        sha256: digest?.digest('hex') ?? '',
+        ofCluster: clusterId,
+        takenAt: new Date(takenAtMs).toUTCString(),
+      };
+      const replacement = await this.#begin(staged, { ...file, foreign, reviveTokens }, options);
+      if (hasDualControl(staged) && !hasDualControl(this.#options.store)) {
+        log.warn({}, STAYS_OFF);
+        options.onWarning?.(STAYS_OFF);
+      }
       log.warn({ revision: staged.revision }, 'Restoring a snapshot');
       // These are read behind the fence, so that they miss no change.
       const undone =
@@ -177,9 +206,10 @@ export class SnapshotKeeper {
   /** Checks that the snapshot can be used here, and writes the marker. */
   async #begin(
     staged: Store,
-    clusterId: string,
+    facts: RestoreFacts,
     request: RestoreRequest,
   ): Promise<StateReplacement> {
+    const clusterId = facts.ofCluster;
     const { store, survival, admit, takeOver, prepareFormat } = this.#options;
     const { token = '', shares, signal } = request;
     const commit = admit();
@@ -208,8 +238,10 @@ export class SnapshotKeeper {
       const spendable = revivesTokens ? [] : await findSpendable();
       const plan = { staged, commit, marker, revivesTokens, spendable, last, sources };
       const replacement = new StateReplacement(this.#options, plan);
+      // The custodians are asked last, so that they never consent to a restore that cannot work.
+      const permit = await request.permit?.(facts);
       try {
-        await replacement.begin();
+        await permits.run(permit, () => replacement.begin());
         return replacement;
       } catch (error) {
         if (!hasCode(error, 'store.conflict') || attempt === BEGIN_ATTEMPTS_MAX) throw error;
@@ -308,6 +340,11 @@ export class SnapshotKeeper {
   }
 }
 
+function hasDualControl(store: Store): boolean {
+  using view = store.view();
+  return hasCustodians(view.get(systemKey(KEYRING_RECORD))?.value);
+}
+
 /** The id of the root that this state's keyring is sealed under. */
 function rootIdOf(store: Store): string | undefined {
   using view = store.view();
@@ -323,6 +360,7 @@ function markerOf(token: string, kind: 'any' | 'plain'): Uint8Array {
 async function* bounded(
   chunks: AsyncIterable<Uint8Array>,
   requireSpace: SnapshotKeeperOptions['requireSpace'],
+  digest: Hash | undefined,
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   for await (const chunk of chunks) {
@@ -332,6 +370,7 @@ async function* bounded(
     if (bytes > SNAPSHOT_BYTES_MAX) {
       throw new StrongroomError('request.too-large', 'Cannot restore a snapshot of over 1 TiB');
     }
+    digest?.update(chunk);
     yield chunk;
   }
 }

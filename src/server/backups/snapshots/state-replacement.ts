@@ -13,7 +13,13 @@ import type { SpendableRange, Survival } from '../../../vault/index.ts';
 import { hasRecord, type SystemCommit, systemRange } from '../../cluster/system-records.ts';
 import type { Resealer } from './resealer.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
-import { isWithin, RESTORED_RECORD, RESTORING_RECORD, retainedRanges } from './retained-records.ts';
+import {
+  CONSENTED_RECORD,
+  isWithin,
+  RESTORED_RECORD,
+  RESTORING_RECORD,
+  retainedRanges,
+} from './retained-records.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
@@ -113,6 +119,7 @@ export class StateReplacement {
         value,
       })),
       { kind: 'delete', key: systemKey(SPARED_RECORD) },
+      { kind: 'delete', key: systemKey(CONSENTED_RECORD) },
       { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
       { kind: 'delete', key: systemKey(RESTORING_RECORD) },
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },

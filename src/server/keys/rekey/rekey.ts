@@ -7,8 +7,12 @@ import {
   utf8Text,
 } from '../../../lib/index.ts';
 import { type PreparedShares, requireFitCounts, type Seal } from '../../../seal/index.ts';
-import type { SealControls } from '../../../vault/index.ts';
+import { permits, type SealControls } from '../../../vault/index.ts';
 import type { SystemRecords } from '../../cluster/system-records.ts';
+import {
+  type DualControl,
+  notAllowed as notWithDualControl,
+} from '../../dual-control/dual-control.ts';
 import {
   Attempt,
   type AttemptDeps,
@@ -29,6 +33,8 @@ const WRITE_MS = 15_000;
 
 interface Settings {
   readonly slot: string;
+  /** The custodians' set of shares when the attempt began; undefined without dual control. */
+  readonly custodians: string | undefined;
   readonly shares: number;
   readonly threshold: number;
   /** The PGP key for each share. If there are none, the shares are returned in clear. */
@@ -51,6 +57,7 @@ interface Proof {
 
 interface RekeyDeps extends AttemptDeps {
   readonly seal: Pick<Seal, 'status' | 'prepareShares' | 'onSealed'>;
+  readonly dualControl?: Pick<DualControl, 'quorum' | 'recordsFor' | 'changingShares'>;
   readonly records: Pick<SystemRecords, 'get' | 'update'>;
 }
 
@@ -77,7 +84,13 @@ export class Rekey implements RekeyControls, Disposable {
         throw notAllowed('start a rekey', 'one of the current shares');
       requireOpen(this.#deps.seal.status().sealed);
       if (this.#attempt !== undefined) throw refused('a rekey is already in progress');
-      const settings = { ...(await settingsOf(request)), slot: this.#slot(request.slot) };
+      const quorum = this.#deps.dualControl?.quorum();
+      const settings = {
+        ...(await settingsOf(request)),
+        slot: this.#slot(request.slot || (quorum?.slot ?? '')),
+        custodians: quorum?.shareSet,
+      };
+      if (quorum !== undefined) requireShared(settings, quorum.slot);
       const attempt = new Attempt(this.#deps, settings, () => this.#end());
       try {
         // Throws if the cluster has no shares.
@@ -111,7 +124,10 @@ export class Rekey implements RekeyControls, Disposable {
       const { isReached } = await attempt.submitShare(share, nonce);
       if (!isReached) return this.#progress();
       const { settings } = attempt;
-      const prepared = await this.#deps.seal.prepareShares(settings.slot, settings);
+      const prepared = await this.#deps.seal.prepareShares(settings.slot, {
+        ...settings,
+        along: async (made) => this.#deps.dualControl?.recordsFor(made) ?? new Map(),
+      });
       const sealed = await sealedFor(settings.readers, prepared.shares);
       const newShares =
         sealed.length > 0 ? sealed.map((sealedShare) => sealedShare.share) : prepared.shares;
@@ -212,10 +228,19 @@ export class Rekey implements RekeyControls, Disposable {
   /** Puts the new shares into use. From here on the previous ones are invalid. */
   async #adopt(attempt: Attempt<Settings>, proof: Proof, signal: Cancellation): Promise<void> {
     const { nonce, settings } = attempt;
+    const { dualControl } = this.#deps;
     try {
+      if (dualControl?.quorum()?.shareSet !== settings.custodians)
+        throw refused('dual control or its custodians have changed since it began; start again');
       if (settings.backup)
         await this.#write(utf8Bytes(JSON.stringify({ nonce, sealed: proof.sealed })), signal);
-      await proof.prepared.adopt();
+      const adopt = () => proof.prepared.adopt();
+      // The custodians have consented by entering their shares.
+      if (settings.custodians === undefined) await adopt();
+      else
+        await permits.run({ effects: [`slot:${settings.slot}`] }, () =>
+          dualControl?.changingShares(adopt),
+        );
     } finally {
       this.#end();
     }
@@ -244,9 +269,28 @@ export class Rekey implements RekeyControls, Disposable {
   }
 }
 
+/** Under dual control, whoever enters the last share must neither read the new ones nor be able to withhold them. */
+function requireShared(
+  { slot, shares, threshold, readers, requireVerification }: Settings,
+  ofCustodians: string,
+): void {
+  // The status of an attempt does not show its slot.
+  if (slot !== ofCustodians)
+    throw notWithDualControl(
+      'start this rekey',
+      `under dual control, use "strongroom operator rotate kek ${slot}"`,
+    );
+  const people = new Set(readers.map(({ fingerprint }) => fingerprint)).size;
+  if (threshold > 1 && people === shares && requireVerification) return;
+  throw notWithDualControl(
+    'start this rekey',
+    'dual control needs a threshold of 2 or more, another PGP key for each share, and verification',
+  );
+}
+
 async function settingsOf(
   request: Parameters<RekeyControls['start']>[1],
-): Promise<Omit<Settings, 'slot'>> {
+): Promise<Omit<Settings, 'slot' | 'custodians'>> {
   const { shares, threshold, pgpKeys, backup, requireVerification } = request;
   requireFitCounts(shares, threshold);
   if (pgpKeys.length > 0 && pgpKeys.length !== shares)

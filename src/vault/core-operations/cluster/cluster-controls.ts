@@ -1,4 +1,5 @@
 import type { CallContext } from '../../plugin/contexts.ts';
+import { type GuardedAction } from '../../plugin/guarded-action.ts';
 import type { MessageOf, ReplyOf, ResponseFields } from '../../plugin/message.ts';
 import type { OtherNodes } from '../other-nodes.ts';
 import type * as messages from './cluster-messages.ts';
@@ -34,6 +35,11 @@ export interface ClusterControls {
   promote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   demote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   remove(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
+  /** Describes requests for the custodians; undefined if they give a member no new right. */
+  readonly actions: {
+    promote(node: number): GuardedAction | undefined;
+    allowHosts(request: MessageOf<typeof messages.allowHostsRequest>): GuardedAction | undefined;
+  };
   finishUpgrade(context: CallContext): ReplyOf<typeof messages.finishUpgradeResponse>;
   preferRegion(
     context: CallContext,

@@ -109,6 +109,12 @@ function joinOperations(cluster: ClusterControls): readonly Operation[] {
       needsSudo: always,
       rootNamespaceOnly: true,
       request: messages.createJoinTokenRequest,
+      consent: (_, { kind }) => ({
+        effects: ['member:join-token'],
+        consequence:
+          'The requester can add one machine to the cluster. It gets all encrypted data, and clients and custodians will trust it.',
+        facts: { kind: kind || 'voter' },
+      }),
       response: messages.createJoinTokenResponse,
       run: {
         kind: 'node',
@@ -192,6 +198,7 @@ function hostOperation(cluster: ClusterControls): Operation {
     needsSudo: always,
     rootNamespaceOnly: true,
     request: messages.allowHostsRequest,
+    consent: (_, request) => cluster.actions.allowHosts(request),
     response: messages.changeResponse,
     run: {
       kind: 'node',
@@ -246,6 +253,7 @@ function memberOperations(cluster: ClusterControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: change === 'stepDown' ? 'never' : 'by-id',
       request: messages.memberRequest,
+      consent: (_, { node }) => (change === 'promote' ? cluster.actions.promote(node) : undefined),
       response: messages.changeResponse,
       run: {
         kind: 'node',

@@ -1,11 +1,31 @@
+import { type Cancellation } from '../../../lib/index.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
+import { type GuardedAction } from '../../plugin/guarded-action.ts';
 import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
 import type { RekeyControls } from './rekey-controls.ts';
 import type * as messages from './seal-messages.ts';
 
+/** Describes requests for the custodians. Each refuses what dual control never allows, before anybody is asked. */
+interface SealActions {
+  addSlot(request: MessageOf<typeof messages.sealAddSlotRequest>): GuardedAction;
+  removeSlot(request: MessageOf<typeof messages.sealRemoveSlotRequest>): GuardedAction;
+  rotateKek(request: MessageOf<typeof messages.sealRotateKekRequest>): GuardedAction;
+  rotateRoot(request: MessageOf<typeof messages.sealRotateRootRequest>): GuardedAction | undefined;
+  setDualControl(
+    request: MessageOf<typeof messages.sealSetDualControlRequest>,
+    signal: Cancellation,
+  ): Promise<GuardedAction | undefined>;
+}
+
 /** The functions behind the operations `seal.*`. */
 export interface SealControls {
   readonly rekey: RekeyControls;
+  readonly actions: SealActions;
+  getDualControl(): ReplyOf<typeof messages.sealDualControlResponse>;
+  setDualControl(
+    context: CallContext,
+    request: MessageOf<typeof messages.sealSetDualControlRequest>,
+  ): ReplyOf<typeof messages.sealDualControlResponse>;
   status(context: CallContext): ReplyOf<typeof messages.sealStatusResponse>;
   init(
     context: CallContext,

@@ -117,7 +117,7 @@ export const sealInitRequest = {
   },
   rootTokenPgpKey: { type: 'bytes', about: 'The same for the root token' },
   holders,
-  dualControl: { type: 'bool', about: 'Turn dual control on; needs holders or PGP keys' },
+  dualControl: { type: 'bool', about: 'Turn dual control on; needs holders' },
   sealAgain: {
     type: 'bool',
     about:
@@ -284,3 +284,20 @@ export const sealKeyStatusResponse = {
   installedAtMs: { type: 'uint64', httpName: 'install_time', about: 'Since when; 0: unknown' },
   records: { type: 'uint64', httpName: 'encryptions', about: 'Its last counted records' },
 } as const satisfies MessageSpec;
+
+export const sealSetDualControlRequest = {
+  enabled: { type: 'bool', about: 'Whether dual control is on' },
+  slot: { type: 'string', max: 128, about: "The custodians' shamir slot, if there are several" },
+} as const satisfies MessageSpec;
+
+export const sealDualControlResponse = message('SealDualControlResponse', {
+  revision,
+  enabled: { type: 'bool', about: 'Whether dual control is on' },
+  slot: { type: 'string', about: "The custodians' slot; empty while the leader is sealed" },
+  shareSet: { type: 'string', about: 'Their set of shares' },
+  threshold: { type: 'uint32', about: 'How many of them must consent' },
+  singleShareSlots: {
+    type: { list: 'string' },
+    about: 'While it is off: slots that one share opens',
+  },
+});

@@ -2,6 +2,7 @@ import { alias } from '../../plugin/alias.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { dualControlOperations } from './dual-control-operations.ts';
 import { rekeyOperations } from './rekey-operations.ts';
 import { rotationDuty, type ScheduleDeps, scheduleOperations } from './rotation-schedule.ts';
 import type { SealControls } from './seal-controls.ts';
@@ -24,6 +25,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleDeps): Plugin {
       ...openOperations(seal),
       ...slotOperations(seal),
       ...rotateOperations(seal),
+      ...dualControlOperations(seal),
       ...scheduleOperations(),
       ...rekeyOperations(() => seal.rekey),
     ],
@@ -111,6 +113,7 @@ function slotOperations(seal: SealControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: 'never',
       request: messages.sealAddSlotRequest,
+      consent: (_, request) => seal.actions.addSlot(request),
       response: messages.sealAddSlotResponse,
       run: {
         kind: 'node',
@@ -127,6 +130,7 @@ function slotOperations(seal: SealControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: 'never',
       request: messages.sealRemoveSlotRequest,
+      consent: (_, request) => seal.actions.removeSlot(request),
       response: messages.sealChangeResponse,
       run: {
         kind: 'node',
@@ -214,6 +218,7 @@ function rotations(seal: SealControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: 'never',
       request: messages.sealRotateRootRequest,
+      consent: (_, request) => seal.actions.rotateRoot(request),
       response: messages.sealRotateResponse,
       run: {
         kind: 'node',
@@ -230,6 +235,7 @@ function rotations(seal: SealControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: 'never',
       request: messages.sealRotateKekRequest,
+      consent: (_, request) => seal.actions.rotateKek(request),
       response: messages.sealRotateResponse,
       run: {
         kind: 'node',

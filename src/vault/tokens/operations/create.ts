@@ -3,8 +3,10 @@ import { lifeTimesOfTokens } from '../../mounts/life-times.ts';
 import { relativePath } from '../../namespaces/namespace-registry.ts';
 import { absentPolicies } from '../../plugin/absent-policies.ts';
 import { authResponse } from '../../plugin/auth-response.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
+import type { ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { type MessageOf } from '../../plugin/message.ts';
+import { ROOT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import { permissionDenied } from '../authenticator.ts';
@@ -15,7 +17,7 @@ import { createPath, decideToken, outlivesCreator, tokenText } from '../new-toke
 import { identityOfNewToken } from '../new-token-identity.ts';
 import * as messages from '../token-messages.ts';
 import { tokenRoles } from '../token-role.ts';
-import { addToken, readToken } from '../token-store.ts';
+import { addToken, limitsOfRoot, readToken, rootTokenEffect } from '../token-store.ts';
 
 /** The warning for a token with a chosen id. */
 const GUESSED = 'Anyone who guesses this token can use it: for development only';
@@ -37,22 +39,25 @@ export function createOperation(deps: TokenDeps): Operation {
     requestsSudo: (request) => outlivesCreator(request) || request.id !== '',
     request: messages.createRequest,
     response: authResponse,
+    consent(context, request) {
+      if (!context.caller.acl.isRoot) return undefined;
+      const { record } = decide(context, request).decided;
+      if (!record.policies.includes(ROOT_POLICY_NAME)) return undefined;
+      const life =
+        record.creationTtlMs === 0
+          ? 'never expires'
+          : `is valid for ${record.creationTtlMs / 1000} s${record.renewable ? ', and can be renewed' : ''}`;
+      return {
+        effects: [rootTokenEffect(record)],
+        consequence: `The requester gets a new root token, which reads and changes every secret. It ${life}.`,
+        facts: { limits: limitsOfRoot(record) },
+      };
+    },
     run: {
       kind: 'write',
       handle(context, request) {
         const { caller, namespace, nowMs, random } = context;
-        const hasSudo = mayWithSudo(context, createPath(request));
-        const role = request.role === '' ? undefined : tokenRoles.require(context, request.role);
-        const decided = decideToken({
-          request,
-          role,
-          caller,
-          namespace,
-          hasSudo,
-          lifeTimes: lifeTimesOfTokens(context.storage, namespace),
-          nowMs,
-          random,
-        });
+        const { hasSudo, role, decided } = decide(context, request);
         const { warnings } = decided;
         const { record, identity } = identityOfNewToken(
           context,
@@ -93,6 +98,23 @@ export function createOperation(deps: TokenDeps): Operation {
   });
 }
 
+function decide(context: ReadContext, request: MessageOf<typeof messages.createRequest>) {
+  const { caller, namespace, nowMs, random } = context;
+  const hasSudo = mayWithSudo(context, createPath(request));
+  const role = request.role === '' ? undefined : tokenRoles.require(context, request.role);
+  const decided = decideToken({
+    request,
+    role,
+    caller,
+    namespace,
+    hasSudo,
+    lifeTimes: lifeTimesOfTokens(context.storage, namespace),
+    nowMs,
+    random,
+  });
+  return { hasSudo, role, decided };
+}
+
 function idInUse(): StrongroomError {
   return invalidRequest('Cannot create the token: its id is in use');
 }
@@ -102,7 +124,7 @@ function requireAlive(storage: StorageView | StorageTransaction, caller: Caller)
   if (record === undefined || record.revoked !== undefined) throw permissionDenied('bad-token');
 }
 
-function mayWithSudo(context: WriteContext, path: string): boolean {
+function mayWithSudo(context: ReadContext, path: string): boolean {
   const { caller, namespace, wrapMs } = context;
   if (caller.acl.isRoot) return true;
   const below = relativePath(caller.namespace, namespace);

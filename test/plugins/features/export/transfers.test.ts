@@ -24,7 +24,6 @@ const start = () =>
     {
       allowAddresses: new Networks(['127.0.0.1']),
       exportControls: {
-        newAgreement: () => expect.unreachable(),
         isRootProof: () => true,
         prepareTransfers: () => Promise.resolve(),
         dataFormat: () => 4,

@@ -1,0 +1,56 @@
+import { hasCode, shellWord } from '../../lib/index.ts';
+import type { Check } from './check.ts';
+import type { Facts } from './facts.ts';
+
+/** Finds slots that one person opens. */
+export const sharesCheck: Check = {
+  id: 'shares',
+  fromDay: 0,
+  isOfCluster: true,
+  subject: 'the thresholds of key shares',
+  about: 'No single key share opens the root key',
+  problem: 'A single key share opens the root key',
+  why: 'Its holder can read every snapshot alone, without the HSM',
+  applies: async (facts) =>
+    (await facts.query('seal.status', {})).hasShares && (await isSupported(facts)),
+  async look(facts) {
+    const { singleShareSlots } = await facts.query('seal.getDualControl', {});
+    return singleShareSlots.map((slot) => ({
+      found: `Slot ${slot} has a threshold of 1`,
+      mend: `remove it, or: strongroom operator rotate kek ${shellWord(slot)} --key-shares 5 --key-threshold 3`,
+    }));
+  },
+};
+
+/** Only advice, because existing clusters may stay as they are. */
+export const dualControlCheck: Check = {
+  id: 'dual-control',
+  fromDay: 0,
+  isOfCluster: true,
+  isAdvice: true,
+  subject: 'dual control',
+  about: 'Custodians must consent to changes of keys and members',
+  problem: 'Dual control is off',
+  why: 'One administrator can add a way to the root key, or destroy keys',
+  async applies(facts) {
+    const { slots } = await facts.query('seal.status', {});
+    return slots.some(({ kind }) => kind !== 'dev') && (await isSupported(facts));
+  },
+  async look(facts) {
+    if ((await facts.query('seal.getDualControl', {})).enabled) return [];
+    return [
+      {
+        found: 'A token is enough to change the seal',
+        mend: 'give key shares to custodians, then: strongroom operator dual-control enable',
+      },
+    ];
+  },
+};
+
+/** Earlier releases have no dual control. */
+async function isSupported(facts: Facts): Promise<boolean> {
+  return await facts.query('seal.getDualControl', {}).then(
+    () => true,
+    (error: unknown) => !hasCode(error, 'request.unknown-operation'),
+  );
+}

@@ -1,0 +1,117 @@
+import { StrongroomError } from '../../lib/index.ts';
+import { revision } from '../plugin/common-fields.ts';
+import { defineOperation } from '../plugin/define-operation.ts';
+import { message } from '../plugin/message.ts';
+import type { Plugin } from '../plugin/plugin.ts';
+import type { Consent, Consents } from './consents.ts';
+
+const PATH = 'sys/consent/{id}';
+const idField = { type: 'string', max: 64, about: 'The id of the consent' } as const;
+const response = message('ConsentState', {
+  revision,
+  id: idField,
+  clusterId: { type: 'string', about: 'The cluster' },
+  operation: {
+    type: 'string',
+    about: 'The operation that waits; "export" for one that export.getConsent describes',
+  },
+  consequence: { type: 'string', about: 'What the custodians allow, in words' },
+  facts: { type: 'map', sensitive: true, about: 'Everything that the consent is limited to' },
+  requester: { type: 'string', sensitive: true, about: 'The display name of the token' },
+  accessor: { type: 'string', sensitive: true, about: 'The accessor of the token' },
+  expiresAtMs: { type: 'uint64', about: 'When the request and the consent expire' },
+  isGranted: { type: 'bool', about: 'Whether the custodians have consented' },
+  shareSet: { type: 'string', about: 'The set of shares that counts' },
+  sharesNeeded: { type: 'uint32', about: 'Number of required shares' },
+  sharesGiven: { type: 'uint32', about: 'Number of shares entered' },
+  given: { type: { list: 'uint32' }, about: 'The numbers of those shares' },
+});
+
+/** `consent.*`: custodians need no token, because the id can't be guessed and their share is the proof. */
+export function consentPlugin(consents: Consents): Plugin {
+  const shown = (consent: Consent | undefined) => {
+    if (consent === undefined)
+      throw new StrongroomError(
+        'seal.no-consent',
+        'Cannot find the request for consent: it does not exist, has expired, or was used or withdrawn',
+      );
+    const { id, requester, accessor, expiresAtMs, isGranted, given = [] } = consent;
+    const { operation = 'export', consequence = '', facts = {}, shareSet = '' } = consent;
+    const progress = {
+      shareSet,
+      given,
+      sharesNeeded: consent.threshold ?? 0,
+      sharesGiven: given.length,
+    };
+    const action = { clusterId: consents.clusterId, operation, consequence, facts };
+    return { id, ...action, requester, accessor, expiresAtMs, isGranted, ...progress };
+  };
+  return {
+    kind: 'system',
+    type: 'consent',
+    about: "The custodians' consent to an action that dual control guards.",
+    operations: [
+      defineOperation({
+        name: 'consent.list',
+        summary: 'Lists the open requests for consent in this namespace',
+        pathTemplate: 'sys/consent',
+        capability: 'read',
+        needsSudo: () => true,
+        request: {},
+        response: {
+          revision,
+          requests: { type: { list: { message: response } }, about: 'The requests' },
+        },
+        run: {
+          kind: 'read',
+          handle: async ({ storage, namespace }) => ({
+            requests: (await consents.list(storage, namespace)).map(shown),
+          }),
+        },
+      }),
+      defineOperation({
+        name: 'consent.get',
+        summary: 'Shows what the custodians are asked to consent to',
+        pathTemplate: PATH,
+        capability: 'read',
+        access: 'anonymous',
+        request: { id: idField },
+        response,
+        run: { kind: 'node', at: 'leader', handle: (_, { id }) => shown(consents.get(id)) },
+      }),
+      defineOperation({
+        name: 'consent.agree',
+        summary: "Submits a custodian's key share as their consent",
+        pathTemplate: PATH,
+        capability: 'update',
+        access: 'anonymous',
+        repeat: 'never',
+        request: {
+          id: idField,
+          share: { type: 'string', max: 256, sensitive: true, about: 'A key share' },
+        },
+        response,
+        run: {
+          kind: 'node',
+          at: 'leader',
+          handle: async (c, { id, share }) => shown(await consents.agree(id, share, c)),
+        },
+      }),
+      defineOperation({
+        name: 'consent.withdraw',
+        summary: 'Ends a consent, or the request for one; any token that knows its id may',
+        pathTemplate: `${PATH}/withdraw`,
+        capability: 'none',
+        request: { id: idField },
+        response: { revision },
+        run: {
+          kind: 'write',
+          handle({ storage }, { id }) {
+            consents.withdraw(storage, id);
+            return {};
+          },
+        },
+      }),
+    ],
+  };
+}
