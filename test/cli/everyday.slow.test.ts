@@ -215,6 +215,22 @@ it('who-can says who needs approval', { timeout }, async () => {
   expect((await s.run('who-can read secret/bank')).out).not.toContain('approval');
 });
 
+it('hints for approvals name only what works', { timeout }, async () => {
+  const control = 'control_group = { factor "leads" { identity { group_names = ["leads"] } } }';
+  const rule = (path: string) =>
+    `path "${path}" {\ncapabilities = ["read", "update", "sudo"]\n${control}\n}\n`;
+  const as = {
+    STRONGROOM_TOKEN: await s.login('keeper', rule('sys/seal/*') + rule('sys/storage/*')),
+  };
+  for (const line of ['operator slot add two --kind shamir', 'approval ask sys/seal/slots/two why'])
+    expect((await s.run(line, as)).err).toContain('--reason');
+  for (const line of ['operator snapshot save -', 'approval ask sys/storage/raft/snapshot why']) {
+    const { err } = await s.run(line, as);
+    expect(err).toContain('use a token that needs');
+    expect(err).not.toContain('--reason');
+  }
+});
+
 it('auth lockout is refused for logins that have none', { timeout }, async () => {
   await s.http('POST sys/auth/jwt', { type: 'jwt' });
   for (const line of ['jwt', 'jwt --failures 0', 'jwt --failures 3', 'token']) {

@@ -43,6 +43,7 @@ import {
   type AuditRecord,
   type AuditSink,
   type ClusterControls,
+  type Custodians,
   createVault,
   type FullVault,
   type Plugin,
@@ -156,6 +157,7 @@ export async function startVault(
     readonly kv?: KvOptions;
     /** Networks of this machine that its features may contact. */
     readonly allowAddresses?: Networks;
+    readonly custodians?: Custodians;
     readonly exportControls?: Parameters<typeof features>[2];
     /** Additional plugins besides KV. */
     readonly plugins?: readonly Plugin[];
@@ -287,6 +289,7 @@ export async function startVault(
       },
     },
     cluster: clusterPort,
+    ...(options.custodians === undefined ? {} : { custodians: options.custodians }),
     audit: {
       ...auditPort(),
       ...(options.searchAudit === undefined ? {} : { search: options.searchAudit }),

@@ -162,6 +162,16 @@ it('a member may replace the envelope of shares only with one for the present ro
   expect(isWritten(own)).toBe(false);
 });
 
+it('the token that sealed replaces no envelope, and no member brings other shares', async () => {
+  const { records, seal } = await cluster();
+  const name = slotRecord('people');
+  const change = new Map([[name, records.read(name)]]);
+  const member = { member: 2, proof: new Uint8Array(32), isLifter: () => true };
+  expect(allowedOfMember(records, change, { ...member, isProof: () => false }).size).toBe(0);
+  await seal.rotateKek('people', { shares: 3, threshold: 2 });
+  expect(allowedOfMember(records, change, { ...member, isProof: () => true }).size).toBe(0);
+});
+
 it('only the leader changes the layout or the keyring, or seals by hand', () => {
   const isOwn = (name: string, value?: Uint8Array) => isLeadersOwn(new Map([[name, value]]));
   const some = new Uint8Array(1);

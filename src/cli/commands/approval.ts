@@ -6,6 +6,7 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { printItems } from '../output/print-items.ts';
 import { renderKeyValues, renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { NOT_SUBMITTED } from '../requests/approval-requests.ts';
 import { listRequests } from '../requests/list-requests.ts';
 import { printEnvelope, sendPathRequest } from '../requests/path-request.ts';
 import { promotionOutcome } from './kv-promote.ts';
@@ -25,7 +26,11 @@ export const approvalCommands: CommandTable = {
       '<reason>': 'why you need access',
     },
     async run(cli, path: string, reason: string) {
-      const response = await sendPathRequest(cli, { method: 'GET', path, reason });
+      const response = await sendPathRequest(cli, { method: 'GET', path, reason }).catch(
+        (error: unknown) => {
+          throw withWayOut(error);
+        },
+      );
       const wrapped = response?.wrap_info;
       if (wrapped == null) {
         cli.warn({
@@ -98,6 +103,20 @@ const printRequests = printItems<Pick<ResponseOf<'approval.list'>, 'requests'>, 
   },
   'None.\n',
 );
+
+/** Says what works instead, for a path that cannot be read or is a stream. */
+function withWayOut(cause: unknown): unknown {
+  if (!(cause instanceof StrongroomError)) return cause;
+  const { code, message } = cause;
+  if (code === 'request.invalid')
+    return new StrongroomError(
+      code,
+      `${message.trim()}. This command only requests reads: for a write, add --reason to its own command`,
+      { cause },
+    );
+  if (code !== 'auth.approval-needed') return cause;
+  return new StrongroomError(code, message, { details: { next: NOT_SUBMITTED }, cause });
+}
 
 async function apply(cli: Cli, ...accessors: string[]): Promise<number> {
   let status: number = exitStatus.ok;

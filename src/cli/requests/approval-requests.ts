@@ -13,7 +13,8 @@ type Submitted = { readonly token: string; readonly accessor: string; readonly t
 const READS = /\.(?:get|list|read|scan)/;
 const FOR_READS =
   'a read needs approval; request it with "strongroom approval ask PATH REASON", with the path as in policies';
-const NOT_SUBMITTED = 'this command cannot request approval; use a token that needs none for it';
+export const NOT_SUBMITTED =
+  'this command cannot request approval; use a token that needs none for it';
 
 /** The writes that one command has submitted for approval, because it has a `--reason`. */
 export class ApprovalRequests {

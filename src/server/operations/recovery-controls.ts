@@ -7,6 +7,7 @@ import { type DualControl, notAllowed, ROOT_BY_SHARES } from '../dual-control/du
 import type { Survivors } from '../lost-majority/survivors.ts';
 
 const SEAL_PREFIX = 'seal/';
+const AFTER_CATCH_UPS = 'seal/catch-up/~';
 const RECORDS_MAX = 256;
 
 /** Implements the `recovery.*` operations. */
@@ -41,7 +42,10 @@ export function createRecoveryControls(deps: {
   return {
     rootAttempt: deps.rootAttempt,
     async begin() {
-      const found = await records.list(SEAL_PREFIX, RECORDS_MAX);
+      // Each rotation of the root key can add a catch-up record, and those must not crowd out the slots.
+      const first = await records.list(SEAL_PREFIX, RECORDS_MAX);
+      const rest = await records.list(SEAL_PREFIX, RECORDS_MAX, AFTER_CATCH_UPS);
+      const found = [...first.filter(({ name }) => name < AFTER_CATCH_UPS), ...rest];
       return {
         clusterId,
         records: found.map(({ name, value }) => ({ name, value })),

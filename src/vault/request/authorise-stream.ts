@@ -72,7 +72,13 @@ export async function authoriseStream(
     const refused = { operation, namespace, policyPath, caller, request, nowMs };
     const failure = deps.refusals.ofCaller(error, refused);
     await audit(caller).refused(failure);
-    throw failure;
+    if (!hasCode(failure, 'auth.approval-needed')) throw failure;
+    const details = { ...failure.details, next: 'use a token that needs no approval for it' };
+    throw new StrongroomError(
+      failure.code,
+      `Cannot run ${name}: a policy requires approval, and a stream cannot be submitted for one`,
+      { details },
+    );
   }
   const shown = audit(caller);
   await shown.request();

@@ -120,7 +120,12 @@ describe('the seal of a cluster', () => {
       clock: { wallMs: () => foundedAtMs },
       bootstrap: () => Promise.resolve({ rootToken: 'root' }),
     } as unknown as SealControlsDeps);
-    await cluster.init(context, { pgpKeys: [], rootTokenPgpKey: '', tokenSerials: {} } as never);
+    await cluster.init(context, {
+      holders: [],
+      pgpKeys: [],
+      rootTokenPgpKey: '',
+      tokenSerials: {},
+    } as never);
     expect(await cluster.keyStatus()).toMatchObject({ epoch: 1, installedAtMs: foundedAtMs });
     await records.write(
       new Map([

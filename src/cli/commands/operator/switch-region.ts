@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { StrongroomError } from '../../../lib/index.ts';
+import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
@@ -25,7 +25,12 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
   const { switchRegion } = await import('../../../client/index.ts');
   const { io } = cli;
   const report = (name: string, does: string) => io.err(`${safeForTerminal(name)} ${does}\n`);
-  await switchRegion(await cli.client(), region, report, io.signal);
+  await switchRegion(await cli.client(), region, report, io.signal).catch(
+    async (error: unknown) => {
+      if (hasCode(error, 'seal.consent-needed')) await askForAll(cli, here);
+      throw error;
+    },
+  );
   if (here.length < SAFE_VOTERS) {
     cli.io.err(
       `Warning: ${safeForTerminal(region)} has ${here.length} ${here.length === 1 ? 'voter' : 'voters'}: writes stop when one is lost. Run ${SAFE_VOTERS} nodes there\n`,
@@ -46,6 +51,20 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
         ]),
       ),
   });
+}
+
+/** Asks for the consent to every promotion now, so that the custodians are needed only once. */
+async function askForAll(cli: Cli, members: readonly messages.ClusterMember[]): Promise<void> {
+  for (const { node, name } of members.filter(({ kind }) => kind === 'replica')) {
+    await cli.call('cluster.promote', { node }).catch((error: unknown) => {
+      if (!hasCode(error, 'seal.consent-needed')) throw error;
+      cli.io.err(
+        safeForTerminal(
+          `${name} needs: strongroom operator consent ${String(error.details['id'])} --one-share\n`,
+        ),
+      );
+    });
+  }
 }
 
 /** Returns the members of the new region. @throws StrongroomError `cluster.change-refused` unless all can take over. */

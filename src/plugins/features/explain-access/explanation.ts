@@ -31,6 +31,8 @@ export function remedyOf({ operation, path, question, objection }: StoredRefusal
     case 'partial':
       return 'The rule shows only a part on purpose. Use a plain read or list, or remove the limit from the rule';
     case 'approval':
+      if (/^cluster\.(?:save|restore)Snapshot$/.test(operation))
+        return 'A snapshot cannot be submitted for approval: use a token that needs none for it';
       return operation.endsWith('.get')
         ? `Ask others to approve it: strongroom approval ask ${shellWord(path)} "what it is needed for"`
         : 'Ask others to approve it: repeat the command with --reason, or the request over HTTP with the header X-Strongroom-Reason';

@@ -159,7 +159,9 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     seal,
     slot,
     save: async () => (await Readable.from(keeper.save()).toArray()) as Uint8Array[],
-    restore: (file: readonly Uint8Array[]) =>
-      runTask(() => keeper.restore(Readable.from(file), asked)),
+    restore: (
+      file: readonly Uint8Array[],
+      more: Partial<Parameters<typeof keeper.restore>[1]> = {},
+    ) => runTask(() => keeper.restore(Readable.from(file), { ...asked, ...more })),
   };
 }

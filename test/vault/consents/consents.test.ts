@@ -1,0 +1,81 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { factsAsText } from '../../../src/vault/consents/facts.ts';
+import { startVault, type VaultFixture } from '../../harness/vault.ts';
+import { askedBy } from '../../server/dual-control/guarded-cluster.ts';
+
+const quorum = { shareSet: 'set', threshold: 2 };
+let v: VaultFixture;
+let isOn: boolean;
+
+beforeEach(async () => {
+  isOn = true;
+  v = await startVault({
+    custodians: {
+      clusterId: 'c',
+      isDualControlOn: () => isOn,
+      quorum: () => (isOn ? quorum : undefined),
+      basis: () => 'basis',
+      checkShare: (share) => ({ ...quorum, index: Number(share) }),
+    },
+  });
+});
+afterEach(() => v[Symbol.asyncDispose]());
+
+async function grant(id: string): Promise<void> {
+  for (const share of ['1', '3']) await v.call('consent.agree', { id, share });
+}
+
+test('a consent expires a day after its request, and its shares do not count for the next one', async () => {
+  const id = await askedBy(v.call('token.create', {}));
+  await grant(id);
+  v.clock.advance(24 * 3_600_000);
+  await expect(v.call('consent.get', { id })).rejects.toMatchObject({ code: 'seal.no-consent' });
+  await askedBy(v.call('token.create', {}));
+  expect(await v.call('consent.get', { id })).toMatchObject({ given: [], isGranted: false });
+});
+
+test('the retry of a request that has used its consent gets the first response', async () => {
+  const create = () => v.call('token.create', {}, { requestId: new Uint8Array(16).fill(1) });
+  const id = await askedBy(create());
+  await grant(id);
+  const { token } = await create();
+  await v.call('consent.withdraw', { id });
+  expect(await create()).toMatchObject({ token });
+});
+
+test('each field of a request is bound, and custodians see no secret one', async () => {
+  const requests = [
+    {},
+    { id: 'chosen-secret' },
+    { id: 'chosen-other' },
+    { renewable: false },
+    { meta: { a: 'b' } },
+    { numUses: 1 },
+  ];
+  const ids = await Promise.all(
+    requests.map((request) => askedBy(v.call('token.create', request))),
+  );
+  expect(new Set(ids).size).toBe(requests.length);
+  expect(JSON.stringify(await v.call('consent.list', {}))).not.toContain('chosen');
+  expect(factsAsText({ meta: { a: '1', b: '2' } })).toEqual(
+    factsAsText({ meta: { b: '2', a: '1' } }),
+  );
+});
+
+test('the audit log says which shares have consented to which request', async () => {
+  const id = await askedBy(v.call('token.create', {}));
+  await grant(id);
+  const record = JSON.stringify(v.audit.at(-1));
+  for (const part of [id, '[1,3]', 'token.create']) expect(record).toContain(part);
+});
+
+test('a consent to an export from before dual control is void', async () => {
+  isOn = false;
+  const { id } = await v.call('export.askConsent', { to: 'archive' });
+  await grant(id);
+  expect(await v.call('export.getConsent', { id })).toMatchObject({ isGranted: true });
+  isOn = true;
+  await expect(v.call('export.getConsent', { id })).rejects.toMatchObject({
+    code: 'export.no-consent',
+  });
+});
