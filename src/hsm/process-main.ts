@@ -77,6 +77,7 @@ process.on('message', (requests) => {
 // The parent handles signals that are sent to the whole process group, such as Ctrl-C.
 process.on('SIGINT', () => {});
 process.on('SIGTERM', () => {});
+process.on('SIGHUP', () => {});
 // At this signal, Node would open its debugger, which gives everybody on this machine access to the PIN and the root
 // key.
 process.on('SIGUSR1', () => {});

@@ -25,3 +25,6 @@ export { plugins } from './plugins.ts';
 export { needsSudoAt, policyRuleFor, testedRequest } from './policies/policy-rule-for.ts';
 export { policyWarnings } from './policies/policy-warnings.ts';
 export { surviveLostConnections } from './process/lost-connections.ts';
+
+/** Loaded on demand, because no node needs it. */
+export const loadHsmCheck = () => import('./hsm-check/check-hsm.ts');

@@ -4,6 +4,7 @@ import { vaultForm } from '../../vault-compat/form.ts';
 import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
+import { checkHsmCommand } from './check-hsm.ts';
 import { consentCommand } from './consent.ts';
 import { consistencyCommands } from './consistency.ts';
 import { damagedCommands } from './damaged.ts';
@@ -33,6 +34,7 @@ export const operatorCommands: CommandTable = {
   ...consentCommand,
   ...recoverCommand,
   ...regionsCommands,
+  ...checkHsmCommand,
   ...switchRegionCommand,
   ...raftCommands,
   ...autopilotCommands,
