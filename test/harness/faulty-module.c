@@ -4,6 +4,7 @@
  *   FAULTY_TARGET  the real module
  *   FAULTY_RULES   a file, read at each call: lines "C_Name code times", code in hex; HANGS never returns
  *   FAULTY_DEVICE  one that is unlike SoftHSM by design: see devices.h
+ *   FAULTY_PRINTS  a line to print at the start; the PIN is then printed too, as by a tracing module
  */
 #include <dlfcn.h>
 #include <stdio.h>
@@ -79,16 +80,22 @@ word C_GetFunctionList(struct list **out) {
   if (get == NULL || get(&found) != 0) return GENERAL_ERROR;
   real = faulty = *found;
   faulty.functions[0] = device_Initialize;
+  faulty.functions[6] = device_GetTokenInfo;
   faulty.functions[8] = device_GetMechanismInfo;
+  faulty.functions[11] = device_SetPIN;
   faulty.functions[12] = device_OpenSession;
-  faulty.functions[18] = faulty_Login;
+  faulty.functions[18] = device_Login;
+  faulty.functions[22] = device_DestroyObject;
+  faulty.functions[24] = device_GetAttributeValue;
   faulty.functions[27] = device_FindObjects;
   faulty.functions[29] = device_EncryptInit;
-  faulty.functions[33] = faulty_DecryptInit;
+  faulty.functions[30] = device_Encrypt;
+  faulty.functions[33] = device_DecryptInit;
+  faulty.functions[42] = device_SignInit;
   faulty.functions[58] = device_GenerateKey;
   faulty.functions[59] = (function)device_GenerateKeyPair;
   faulty.functions[60] = device_WrapKey;
-  faulty.functions[64] = faulty_GenerateRandom;
+  faulty.functions[64] = device_GenerateRandom;
   *out = &faulty;
   return 0;
 }

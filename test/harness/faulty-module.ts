@@ -21,6 +21,7 @@ export type FaultyCall =
   | 'C_Initialize'
   | 'C_OpenSession'
   | 'C_Login'
+  | 'C_GenerateKey'
   | 'C_EncryptInit'
   | 'C_DecryptInit'
   | 'C_GenerateRandom';
@@ -28,7 +29,16 @@ export type FaultyCall =
 const FOR_EVER = 1_000_000;
 
 /** Devices that differ from SoftHSM by design (`devices.h`). */
-export type PlayedDevice = 'cloud' | 'tpm' | 'cached';
+export type PlayedDevice =
+  | 'cloud'
+  | 'tpm'
+  | 'cached'
+  | 'nshield'
+  | 'nethsm'
+  | 'nitrokey'
+  | 'yubihsm'
+  | 'luna'
+  | 'lunacloud';
 
 /** The same token, but with a module that fails on request, or behaves like another device. */
 export class FaultyModule {

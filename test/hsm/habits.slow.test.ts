@@ -1,0 +1,105 @@
+import { createPublicKey } from 'node:crypto';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { carryKek, pinFromFile, superviseToken, type TokenAddress } from '../../src/hsm/index.ts';
+import { SecretBytes, utf8Bytes } from '../../src/lib/index.ts';
+import { sealFactsOf } from '../../src/seal/index.ts';
+import { markGone, refuseGone } from '../../src/seal/slots/gone-mark.ts';
+import {
+  compilerInstalled,
+  FaultyModule,
+  HANGS,
+  type PlayedDevice,
+} from '../harness/faulty-module.ts';
+import { nodeSeal } from '../harness/seal.ts';
+import { MemorySealRecords } from '../harness/seal-records.ts';
+import { SO_PIN, SoftHsm, softHsmInstalled, tokenOptions } from '../harness/softhsm.ts';
+
+describe.skipIf(!softHsmInstalled || !compilerInstalled)('the habits of devices', () => {
+  let hsm: SoftHsm;
+  beforeEach(() => {
+    hsm = new SoftHsm();
+  });
+  afterEach(() => hsm[Symbol.dispose]());
+
+  const played = async (device?: PlayedDevice) =>
+    new FaultyModule(await hsm.makeToken('alpha'), hsm.directory, device);
+  const open = (address: TokenAddress) =>
+    superviseToken(address, pinFromFile(hsm.pinFile()), tokenOptions());
+
+  it.each([
+    ['nitrokey', ['wrap it under another key']],
+    ['lunacloud', []],
+  ] as const)('the probe of %s names what it could not try', async (device, untried) => {
+    await using token = open({ ...(await played(device)).address, rsaBits: 2048 });
+    const kek = await token.generateKek('kek', 'rsa-oaep-sha1');
+    const key = createPublicKey({
+      key: Buffer.from(kek.publicKey ?? []),
+      format: 'der',
+      type: 'spki',
+    });
+    expect(key.asymmetricKeyDetails?.modulusLength).toBe(2048);
+    const findings = await token.probeKek(kek);
+    expect(findings.filter(({ isUntried }) => isUntried).map(({ check }) => check)).toEqual(
+      untried,
+    );
+  });
+
+  it('no client retries a generation that timed out', async () => {
+    const module = await played();
+    module.fail('C_GenerateKey', HANGS);
+    await using token = open({ ...module.address, deadlines: { generateMs: 200 } });
+    await expect(token.generateKek('kek')).rejects.toMatchObject({
+      code: 'hsm.generation-interrupted',
+      traits: { retry: 'never' },
+    });
+  });
+
+  it('a login that waits at a PED says how to avoid that', async () => {
+    const module = await played('luna');
+    module.fail('C_Login', HANGS);
+    await using token = open({ ...module.address, deadlines: { loginMs: 200 } });
+    await expect(token.randomBytes(1)).rejects.toThrow('activate the partition');
+  });
+
+  it('a missing capability or function is a refusal, and not an outage', async () => {
+    const module = await played('yubihsm');
+    await using token = open(module.address);
+    module.fail('C_GenerateRandom', 0x200);
+    await expect(token.randomBytes(1)).rejects.toMatchObject({ code: 'hsm.policy-violation' });
+    await expect(token.changePin(SecretBytes.take(utf8Bytes('161803')))).rejects.toThrow(
+      "vendor's tools",
+    );
+  });
+
+  it('the mark of a lost node is found whatever its mechanism is', async () => {
+    await using token = open({ ...(await hsm.makeToken('alpha')), rsaBits: 2048 });
+    await markGone(token, 'c1', 1);
+    await token.generateKek('strongroom/c1/gone-2', 'rsa-oaep-sha1');
+    for (const node of [1, 2])
+      await expect(refuseGone(token, 'c1', node)).rejects.toMatchObject({
+        code: 'cluster.removed',
+      });
+    await refuseGone(token, 'c1', 3);
+  });
+
+  it('a key that two HSMs with their own IVs share unseals with either', async () => {
+    await hsm.makeToken('copy');
+    const { address } = await played('luna');
+    const copy = { ...address, label: 'copy' };
+    const pin = pinFromFile(hsm.pinFile());
+    const records = new MemorySealRecords();
+    await using seal = nodeSeal(records, [{ kind: 'pkcs11', name: 'hsm', token: address, pin }]);
+    await seal.initialize({ shares: 0, threshold: 0 });
+    const label = `strongroom/${sealFactsOf(records)?.clusterId}/hsm/g2`;
+    const officerPin = SecretBytes.take(utf8Bytes(SO_PIN));
+    const kek = await carryKek(
+      label,
+      { address, pin, officerPin },
+      { address: copy, pin },
+      tokenOptions(),
+    );
+    await seal.rotateKek('hsm', undefined, kek);
+    await using other = nodeSeal(records, [{ kind: 'pkcs11', name: 'hsm', token: copy, pin }]);
+    expect(await other.unseal()).toMatchObject({ kind: 'unsealed' });
+  });
+});
