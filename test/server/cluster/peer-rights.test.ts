@@ -42,7 +42,7 @@ test.each(kinds)('the disk of a %s is enough for what it needs while it is seale
 
 test.each(kinds)('a %s that is unsealed does the work of its role', (kind) => {
   const refused = all.filter((access) => !hasRight({ kind }, access, true));
-  expect(refused).toEqual(kind === 'replica' ? ['raft', 'digests'] : []);
+  expect(refused).toEqual(kind === 'replica' ? ['raft', 'digests', 'try-envelope'] : []);
 });
 
 test('a node that is not a member may do nothing, whatever it presents', () => {
