@@ -9,7 +9,7 @@ import {
   type TokenOptions,
   tokenKey,
 } from '../../hsm/index.ts';
-import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, hex, StrongroomError, sha256 } from '../../lib/index.ts';
 import {
   type HsmKeyPair,
   type HsmKeys,
@@ -19,6 +19,9 @@ import {
 } from '../../vault/index.ts';
 import type { HsmConfig } from '../config/index.ts';
 import { type AskPin, addressOf, pinSourceOf } from './slots.ts';
+
+/** The labels of the seal's keys, also of earlier generations and other clusters. */
+const KEK_LABEL = /^strongroom\/[0-9a-f]{32}\//;
 
 interface Hsm {
   readonly address: TokenAddress;
@@ -34,15 +37,19 @@ interface Hsm {
  */
 export class Hsms implements HsmKeys, AsyncDisposable {
   readonly #hsms: ReadonlyMap<string, Hsm>;
+  readonly #isKek: ((fingerprint: string) => boolean) | undefined;
 
   constructor(
     configured: readonly HsmConfig[],
     deps: Omit<TokenOptions, 'guard'> & {
       readonly askPin: AskPin;
       readonly guardOf: (hsm: string) => PinGuard;
+      /** Whether a slot of the seal has this key. */
+      readonly isKek?: (fingerprint: string) => boolean;
     },
   ) {
-    const { askPin, guardOf, ...shared } = deps;
+    const { askPin, guardOf, isKek, ...shared } = deps;
+    this.#isKek = isKek;
     this.#hsms = new Map(
       configured.map((candidate) => {
         const address = addressOf(candidate);
@@ -76,7 +83,18 @@ export class Hsms implements HsmKeys, AsyncDisposable {
 
   use(hsm: string, pair: HsmKeyPair, signal?: Cancellation) {
     const found = this.#hsms.get(hsm);
-    return found === undefined ? noHsms.use(hsm, pair) : tokenKey(found.token, pair, signal);
+    if (found === undefined) return noHsms.use(hsm, pair);
+    const key = tokenKey(found.token, pair, signal);
+    // An engine that decrypts with an RSA key of the seal would open the root key's envelope for a token.
+    const decrypt: typeof key.decrypt = async (...parts) => {
+      if (!KEK_LABEL.test(pair.label) && this.#isKek?.(hex(sha256(pair.publicKey))) !== true)
+        return await key.decrypt(...parts);
+      throw new StrongroomError(
+        'hsm.key-not-allowed',
+        `Cannot decrypt with key "${pair.label}": it protects a root key; use another one`,
+      );
+    };
+    return { ...key, decrypt };
   }
 
   /** Random bytes of the first HSM that answers. @throws StrongroomError `hsm.*` if none does. */

@@ -39,17 +39,20 @@ export async function initialise(
   if (request.dualControl) requireCustodians(deps.config(), request);
   const { counts, response } = handOut(request, () => new Map());
   const readers = await holdersOf(request);
-  const setDualControl = (enabled: boolean) => dualControl.set({ enabled, slot: '' }, signal);
   const isRepeat = isCutShort(deps);
+  // A vault that has lost the record of its first token looks the same, and anybody may send this request.
   if (isRepeat && dualControl.isDualControlOn())
-    await permits.run(FOUNDING, () => setDualControl(false));
+    throw notAllowed(
+      'initialise the cluster again',
+      "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
+    );
   const shares = await (isRepeat
     ? replaceShares(seal, counts)
     : found(deps, counts, request.tokenSerials));
   // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
   signal.throwIfAborted();
   const { rootToken } = await permits.run(request.dualControl ? FOUNDING : undefined, () =>
-    deps.bootstrap(() => setDualControl(request.dualControl)),
+    deps.bootstrap(() => dualControl.set({ enabled: request.dualControl, slot: '' }, signal)),
   );
   if (request.sealAgain) await sealBy(rootToken);
   const encrypted = await readers.encryptFor(rootToken, shares);

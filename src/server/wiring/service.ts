@@ -474,6 +474,7 @@ function openHsms(foundation: Foundation, seal: Seal): Hsms {
     log: log.child({ part: 'hsms' }),
     metrics,
     askPin,
+    isKek: (fingerprint) => seal.status().slots.some((slot) => slot.kekFingerprint === fingerprint),
     guardOf: (hsm) => seal.pinGuardOfHsm(hsm),
   });
   seal.onSealed(() => hsms.rest());

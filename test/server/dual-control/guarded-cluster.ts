@@ -54,7 +54,7 @@ export async function foundGuarded() {
       api: { listen: addresses[at] },
       peer: { listen: ports[2 + at] },
       bootstrap: at === 0,
-      join: { keyFile, addresses },
+      join: { keyFile, addresses: addresses.slice(0, 1) },
       seal: { slots },
       ...settings,
     };

@@ -1,3 +1,4 @@
+import { createPublicKey, hash, publicEncrypt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Hsms } from '../../../src/server/keys/hsms.ts';
 import { compilerInstalled, FaultyModule } from '../../harness/faulty-module.ts';
@@ -18,5 +19,39 @@ test.skipIf(!softHsmInstalled || !compilerInstalled)(
     const made = await hsms.generate('hsm', 'late', 'ecdsa-p256', 'sign');
     played.hideKeys();
     expect(await hsms.find('hsm', { label: 'late' })).toEqual(made);
+  },
+);
+
+test.skipIf(!softHsmInstalled)(
+  'no engine decrypts with a key of the seal, whatever it calls the key',
+  async () => {
+    using hsm = new SoftHsm();
+    const { module, environment } = await hsm.makeToken('keys');
+    const { guard, ...options } = tokenOptions();
+    const keks: string[] = [];
+    await using hsms = new Hsms(
+      [{ name: 'hsm', module, token: 'keys', pinFile: hsm.pinFile(), environment }],
+      {
+        ...options,
+        askPin: async () => undefined,
+        guardOf: () => guard,
+        isKek: (one) => keks.includes(one),
+      },
+    );
+    const pair = await hsms.generate(
+      'hsm',
+      `strongroom/${'a'.repeat(32)}/hsm/g1`,
+      'rsa-2048',
+      'decrypt',
+    );
+    const key = createPublicKey({ key: Buffer.from(pair.publicKey), format: 'der', type: 'spki' });
+    const decryptAs = (label: string) =>
+      hsms
+        .use('hsm', { ...pair, label })
+        .decrypt(publicEncrypt(key, Buffer.alloc(32)), { hash: 'sha1' });
+    await expect(decryptAs(pair.label)).rejects.toMatchObject({ code: 'hsm.key-not-allowed' });
+    expect(await decryptAs('other')).toHaveLength(32);
+    keks.push(hash('sha256', pair.publicKey));
+    await expect(decryptAs('other')).rejects.toMatchObject({ code: 'hsm.key-not-allowed' });
   },
 );

@@ -248,11 +248,11 @@ describe('the seal of a cluster', () => {
     const refused = { code: 'seal.already-initialized' };
 
     /** A vault that creates its first token once, after `failures`. */
-    const founding = (own: Seal, failures: number, onMaking = () => {}) => {
+    const founding = (own: Seal, failures: number, onMaking = () => {}, isGuarded = false) => {
       let made = false;
       return createSealControls({
         seal: own,
-        dualControl: { isDualControlOn: () => false },
+        dualControl: { isDualControlOn: () => isGuarded },
         keyring: { firstKeyring: () => new Uint8Array(1) },
         clock: systemClock,
         async bootstrap() {
@@ -295,6 +295,12 @@ describe('the seal of a cluster', () => {
       const restarted = withShares(2);
       for (const share of shares?.slice(0, 2) ?? []) await restarted.submitShare(share);
       expect(restarted.state()).toBe('unsealed');
+    });
+
+    it('gives nobody new shares once dual control is on', async () => {
+      const port = founding(withShares(1), 1, undefined, true);
+      await expect(port.init(context, counts)).rejects.toThrow('The disk is full');
+      await expect(port.init(context, counts)).rejects.toMatchObject({ code: 'seal.dual-control' });
     });
 
     it('creates no token for a requester who is gone', async () => {
