@@ -49,6 +49,8 @@ export class MemoryBackend implements VaultBackend {
     return this.#barrier;
   }
 
+  readonly stateAge = () => ({ ageMs: 0, inOutage: false });
+
   allowsManyNamespaces(): boolean {
     return true;
   }

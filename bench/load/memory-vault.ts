@@ -24,6 +24,7 @@ interface MemoryVault extends AsyncDisposable {
 function withoutClass(backend: MemoryBackend): VaultBackend {
   return {
     store: backend.store,
+    stateAge: () => backend.stateAge(),
     allowsManyNamespaces: () => true,
     namespaceKeys: backend.namespaceKeys,
     barrier: () => backend.barrier(),

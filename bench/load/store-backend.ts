@@ -33,6 +33,8 @@ export class StoreBackend implements VaultBackend {
     return this.#barrier;
   }
 
+  readonly stateAge = () => ({ ageMs: 0, inOutage: false });
+
   allowsManyNamespaces(): boolean {
     return true;
   }

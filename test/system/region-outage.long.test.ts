@@ -213,6 +213,18 @@ test('it serves what is allowed, and responses, health and audit show the age', 
   }
 });
 
+test('quiet watches stay open, and report the age', async () => {
+  const watch = async (node: NodeProcess) => {
+    await using client = await cluster.client({ addresses: [node.ready.apiAddress] });
+    const onInterrupted = (error: Error) => expect.unreachable(error.message);
+    const ages: unknown[] = [];
+    for await (const batch of client.watch({ mount: 'secret', path: '' }, { onInterrupted }))
+      if (ages.push(batch.stateAgeMs) === 3) break;
+    expect(ages[2]).toBeGreaterThan(5_000);
+  };
+  await Promise.all(west.map(watch));
+});
+
 test('replicas that are killed serve again, and their state is no younger for it', async () => {
   await Promise.all(west.map((node) => node.stop('SIGKILL')));
   await Promise.all(west.map((node) => node.start()));

@@ -3,7 +3,7 @@ import { SharedRound } from '../../replication/index.ts';
 import type { Revision, Store } from '../../store/index.ts';
 import type { ReadLink } from './read-link.ts';
 
-/** A worker that is further behind passes the request on. */
+/** A worker that is further behind doesn't know its age, so it needs a proof or passes the request on. */
 const FOLLOW_MS = 1_000;
 
 /**
@@ -26,8 +26,11 @@ export class MainState {
       const atMs = clock.monotonicMs();
       const { revision, ...state } = await link.state();
       if (store.revision < revision)
-        await store.whenApplied(revision as Revision, AbortSignal.timeout(FOLLOW_MS));
-      this.#state = state;
+        await store
+          .whenApplied(revision as Revision, AbortSignal.timeout(FOLLOW_MS))
+          .catch(() => undefined);
+      this.#state =
+        store.revision < revision ? { ...state, ageMs: Number.POSITIVE_INFINITY } : state;
       this.#atMs = atMs;
     });
   }

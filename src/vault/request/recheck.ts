@@ -32,7 +32,9 @@ export async function runWithRecheck<T>(
     admitted = PROVEN;
     noteAge(request, admitted);
   } catch (error) {
-    if (!isUnproven(error)) throw error;
+    // During an election the client should retry, and not take a doubtful refusal as final.
+    const isBrief = namesNoLevel(request) && !backend.stateAge().inOutage;
+    if (!isUnproven(error) || isBrief) throw error;
     admitted = { ...(await freshness.admit(operation, request, payload)), mayRecheck: false };
   }
   return await run(admitted);
@@ -52,12 +54,15 @@ export function requireFinal(
   if (admitted?.ageMs === undefined || hasCode(error, 'kv.not-found')) return;
   if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') return;
   if (admitted.mayRecheck) throw new Recheck();
-  const isDefault = consistency === undefined || consistency.isDefault === true;
-  if (!isDefault || error.details['because'] !== 'bad-token') return;
+  if (!namesNoLevel({ consistency }) || error.details['because'] !== 'bad-token') return;
   if (authenticator.explain(token, clock.wallMs()).fault !== 'unknown') return;
   throw new StrongroomError(
     'replication.unreachable',
     'Cannot check the token: this node does not know it, and cannot reach the leader. Retry on another node, or log in here',
     { details: { because: 'outage' } },
   );
+}
+
+function namesNoLevel({ consistency }: Pick<VaultRequest, 'consistency'>): boolean {
+  return consistency === undefined || consistency.isDefault === true;
 }

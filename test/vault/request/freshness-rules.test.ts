@@ -125,6 +125,13 @@ test('a refusal is rechecked and audited once, and a missing secret is not reche
   expect(proofs).toBe(1);
 });
 
+test('during an election, reads continue, and no refusal is final', async () => {
+  const token = await v.tokenWith('path "secret/data/app" { capabilities = ["read"] }');
+  v.set.cutOff = true;
+  expect(await v.codeOf('kv.get', secret, { token })).toBe('ok');
+  expect(await v.codeOf('kv.get', { ...secret, path: 'new' }, { token })).toBe('replication.stale');
+});
+
 test('a failed item of a batch is rechecked, because its key version may be new', async () => {
   await v.call('namespace.mount', { path: 'transit', type: 'transit' });
   const key = { mount: 'transit', name: 'k' };
