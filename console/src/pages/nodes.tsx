@@ -124,7 +124,7 @@ function Nodes() {
           },
           { title: 'Role', show: (member) => <span class="whole">{roleOf(member)}</span> },
           { title: 'State', show: (member) => <Health member={member} /> },
-          { title: 'Lag', show: behind },
+          { title: 'Lag', show: (member) => <span class="whole">{behind(member)}</span> },
           {
             title: 'Lag trend',
             show: (member) => <Sparkline values={lags(member.node)} format={lag} top={LATE_MS} />,

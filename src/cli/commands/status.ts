@@ -50,7 +50,7 @@ export const statusCommand: CommandTable = {
 async function status(cli: Cli): Promise<number> {
   const response = await cli.call('seal.status', {});
   const isServing = response.initialized && !response.sealed && !response.refusal;
-  const backups = isServing ? await backupsOf(cli) : undefined;
+  const backups = isServing && !response.outage ? await backupsOf(cli) : undefined;
   printSealStatus(cli, backups === undefined ? response : { ...response, backups });
   return isServing ? exitStatus.ok : exitStatus.server;
 }
@@ -116,7 +116,7 @@ function sealTables(response: SealStatus): string[] {
       ...(response.reason === '' ? {} : { reason: response.reason }),
       ...(response.refusal ? { not_serving: response.refusal } : {}),
       ...(response.warnings.length > 0 ? { warnings: response.warnings.join('; ') } : {}),
-      ...(response.outage
+      ...(response.outage && response.warnings.length === 0
         ? { outage: `cut off or catching up; the age of its state is ${age}` }
         : {}),
       ...(response.manuallySealed ? { sealed_by_hand: true } : {}),

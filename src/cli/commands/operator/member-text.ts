@@ -15,7 +15,7 @@ export function lagText(member: Member): string {
   if (role === 'unreachable') return 'unknown';
   // A node without a recent proof may lack entries that the responding node has not seen either.
   if (outage || (role === 'replica' && !healthy && lagMs === 0)) {
-    const age = typeof stateAgeMs === 'number' ? durationText(stateAgeMs) : 'unknown';
+    const age = typeof stateAgeMs === 'number' ? secondsText(stateAgeMs) : 'unknown';
     return lagEntries === 0 ? age : `${lagEntries} (${age})`;
   }
   return lagEntries === 0 && lagMs === 0 ? '0' : `${lagEntries} (${durationText(lagMs)})`;
@@ -23,9 +23,13 @@ export function lagText(member: Member): string {
 
 export function contactText({ role, lastContactMs }: Member): string {
   if (role !== 'unreachable') return 'now';
-  return typeof lastContactMs === 'number' ? `${durationText(lastContactMs)} ago` : 'unknown';
+  return typeof lastContactMs === 'number' ? `${secondsText(lastContactMs)} ago` : 'unknown';
 }
 
 export function sourceText({ source }: Member, members: readonly Member[]): string {
   return members.find(({ node }) => node === source)?.name ?? '-';
+}
+
+function secondsText(ms: number): string {
+  return durationText(Math.ceil(ms / 1_000) * 1_000);
 }
