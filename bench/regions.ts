@@ -11,7 +11,13 @@ import { eventually } from '../src/cli/local-cluster/index.ts';
 import { errorMessage } from '../src/lib/index.ts';
 import { median } from './measure.ts';
 import { renderTable } from './report.ts';
-import { LOG_KEEP_BYTES, type NodeName, ROUND_TRIP_MS, ThreeRegions } from './three-regions.ts';
+import {
+  LOG_KEEP_BYTES,
+  type NodeName,
+  ROUND_TRIP_MS,
+  SOCKETS_MAX,
+  ThreeRegions,
+} from './three-regions.ts';
 
 const READ_TRIPS_MAX = 1.2;
 const READS_PER_SECOND = 200;
@@ -120,11 +126,11 @@ function inTrips(ms: number): string {
 }
 
 async function reads(): Promise<void> {
-  // The delay has only just appeared, and nodes learn it from their rounds.
-  const names = ['west-1', 'west-2', 'asia-1'] as const;
-  await Promise.all(names.map((name) => atRate(40, () => regions.send(name, 'secret/data/app'))));
-  for (const name of names) {
+  for (const name of ['west-1', 'west-2', 'asia-1'] as const) {
     const read = () => regions.send(name, 'secret/data/app');
+    // Opens connections a few at a time, because many handshakes at once would stall the proxies in this process.
+    for (let length = 2; length <= SOCKETS_MAX; length += 2)
+      await Promise.all(Array.from({ length }, read));
     const judge = (what: string, ms: number) =>
       report(what, inTrips(ms), `at most ${READ_TRIPS_MAX}`, ms <= READ_TRIPS_MAX * ROUND_TRIP_MS);
     judge(

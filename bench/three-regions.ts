@@ -7,6 +7,7 @@ import {
 } from '../src/client/vault-http/index.ts';
 
 export const ROUND_TRIP_MS = 160;
+export const SOCKETS_MAX = 48;
 export const LOG_KEEP_BYTES = 4 * 1024 * 1024;
 
 const NAMES = ['east-1', 'east-2', 'asia-1', 'west-1', 'west-2'] as const;
@@ -68,7 +69,7 @@ export class ThreeRegions implements AsyncDisposable {
         ca: this.#ca,
         token: this.cluster.rootToken,
         retriesMax: 0,
-        socketsMax: 256,
+        socketsMax: SOCKETS_MAX,
       });
     this.#clients.set(name, client);
     const method = request.body === undefined ? 'GET' : 'POST';
