@@ -360,6 +360,7 @@ const vaultFloors = [
   'records',
   'plugin',
   'contract',
+  'consents',
   'identity',
   'password-policies',
   'policy-store',

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import * as pgp from 'openpgp';
 import { expect, test, vi } from 'vitest';
 import { type Payload, StrongroomError } from '../../../src/lib/index.ts';
 import { allOperations } from '../../../src/server/plugins.ts';
@@ -52,7 +53,7 @@ const triesWith = (holders: readonly object[]): readonly Try[] => [
   ['cluster.remove', { node: 1 }, 'cluster.change-refused'],
   [
     'catalog.register',
-    { type: 'secret', name: 'mine', command: 'mine', sha256: '0'.repeat(64) },
+    { kind: 'secret', name: 'mine', command: 'mine', sha256: '0'.repeat(64) },
     ASKS,
   ],
 ];
@@ -242,5 +243,45 @@ test.runIf(softHsmInstalled)(
     await root.call('seal.seal', {});
     await anybody.call('seal.unseal', { share: one });
     expect(await anybody.call('seal.unseal', { share: two })).toMatchObject({ sealed: false });
+  },
+);
+
+test.runIf(softHsmInstalled)(
+  "Vault's rekey and generate-root count as consent, and a rekey makes the new holders the custodians",
+  async () => {
+    const { root, anybody, shares } = await foundGuarded();
+    const keys = await Promise.all(
+      ['a', 'b'].map((name) => pgp.generateKey({ userIDs: [{ name }], format: 'object' })),
+    );
+    const pgpKeys = keys.map(({ publicKey }) => publicKey.write());
+    const { nonce } = await root.call('seal.startRekey', {
+      shares: 2,
+      threshold: 2,
+      pgpKeys,
+      requireVerification: true,
+    });
+    const [one = '', two = ''] = await shares();
+    await anybody.call('seal.rekey', { nonce, share: one });
+    const { newShares, verificationNonce } = await anybody.call('seal.rekey', {
+      nonce,
+      share: two,
+    });
+    const opened: string[] = [];
+    for (const [at, { privateKey }] of keys.entries()) {
+      const message = await pgp.readMessage({
+        binaryMessage: Buffer.from(newShares[at] ?? '', 'base64'),
+      });
+      const { data } = await pgp.decrypt({ message, decryptionKeys: privateKey });
+      opened.push(Buffer.from(String(data), 'hex').toString());
+    }
+    for (const share of opened)
+      await anybody.call('seal.proveRekey', { nonce: verificationNonce, share });
+
+    const attempt = await root.call('recovery.startRoot', {});
+    const agree = (share = '') =>
+      anybody.call('recovery.agreeToRoot', { nonce: attempt.nonce, share });
+    await expect(agree(one)).rejects.toMatchObject({ code: 'seal.share-foreign' });
+    await agree(opened[0]);
+    expect(await agree(opened[1])).toMatchObject({ complete: true });
   },
 );
