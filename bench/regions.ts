@@ -187,7 +187,7 @@ async function local(): Promise<void> {
 async function outage(): Promise<void> {
   await root.call('consistency.set', {
     outageMs: 24 * 3_600_000,
-    outageRoles: ['batch', 'service'],
+    outageRoles: { items: ['batch', 'service'] },
   });
   const encrypted = await write('transit/encrypt/data', { plaintext: PLAINTEXT });
   const body = { ciphertext: encrypted.data?.['ciphertext'] };

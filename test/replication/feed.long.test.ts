@@ -638,7 +638,7 @@ describe('a replica on a slow link', () => {
     await using leader = await startLeader(1);
     fillAndCompact(leader);
     const whole = await leader.store.openSnapshot();
-    const chunks = await Array.fromAsync(whole.chunks());
+    const chunks = await Readable.from(whole.chunks()).toArray();
     vi.spyOn(leader.store, 'openSnapshot').mockResolvedValueOnce({
       ...whole,
       chunks: () => Readable.from(chunks.toSpliced(1, 1)),

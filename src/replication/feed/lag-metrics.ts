@@ -41,7 +41,8 @@ function createGauges(metrics: Metrics): Set<Measure> {
     entries.clear();
     seconds.clear();
     const all = [...measures].flatMap((measure) => measure());
-    for (const [region, lags] of Map.groupBy(all, (lag) => lag.region)) {
+    for (const region of new Set(all.map((lag) => lag.region))) {
+      const lags = all.filter((lag) => lag.region === region);
       entries.set(Math.max(0, ...lags.map((lag) => lag.entries)), { region });
       seconds.set(Math.max(...lags.map((lag) => lag.ms)) / 1000, { region });
     }
