@@ -1,25 +1,7 @@
 import { expect } from 'vitest';
 import { StrongroomError } from '../../src/lib/index.ts';
-import {
-  type ConsistencyRule,
-  consistencySetting,
-} from '../../src/vault/records/consistency-record.ts';
-import { storageAccess } from '../../src/vault/storage/storage-access.ts';
 import type { Told } from './tls-vault.ts';
 import type { VaultFixture } from './vault.ts';
-
-/** Stores the cluster's consistency rule, or removes it. */
-export async function setRule(
-  { store, backend }: VaultFixture,
-  cluster?: ConsistencyRule,
-): Promise<void> {
-  const barrier = backend.barrier();
-  if (barrier === undefined) throw new Error('The vault is sealed');
-  using storage = storageAccess(store, { barrier: () => barrier }).transaction();
-  if (cluster === undefined) consistencySetting.delete(storage);
-  else consistencySetting.put(storage, { cluster, mounts: {} });
-  await backend.commit(storage.toTransaction(), new AbortController().signal);
-}
 
 /** Runs `work` while the vault doesn't lead and gets no response from a leader. From 3 s on, that is an outage. */
 export async function withoutLeader<T>(
@@ -51,7 +33,7 @@ export async function outageTokenLife(
   login: () => Promise<Pick<Told, 'json'>>,
   ...changes: readonly (() => Promise<unknown>)[]
 ): Promise<readonly boolean[]> {
-  await setRule(vault, { outageMs: 3_600_000, outageRoles: [role] });
+  await vault.call('consistency.set', { outageMs: 3_600_000, outageRoles: { items: [role] } });
   try {
     const { json } = await withoutLeader(vault, login);
     expect(json).toMatchObject({ auth: { token_type: 'batch', renewable: false } });
@@ -62,6 +44,6 @@ export async function outageTokenLife(
     }
     return valid;
   } finally {
-    await setRule(vault);
+    await vault.call('consistency.delete', {});
   }
 }

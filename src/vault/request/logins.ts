@@ -70,10 +70,12 @@ export class Logins {
 
   /** Records a login that the leader will never see. Its caller only learns that the leader is unreachable. */
   async #forwardIfCutOff(resolved: ResolvedRequest, why: string): Promise<Payload | undefined> {
-    const { backend, refusals } = this.#deps;
-    if (backend.stateAge().isCutOff !== true) return undefined;
+    const { backend, refusals, freshness } = this.#deps;
+    const { operation, request, payload } = resolved;
+    if (backend.stateAge().isCutOff !== true || !freshness.allowsHere(operation, request, payload))
+      return undefined;
     try {
-      return (await backend.forward(resolved.request)).payload;
+      return (await backend.forward(request)).payload;
     } catch (error) {
       if (backend.forwardsAfter?.(error) === true) throw error;
       const at = this.#refusedLoginOf(resolved);

@@ -44,13 +44,6 @@ const login = (jwt: string, name = 'shop') =>
   http.ask(`POST /v1/${at}/login`, { role: name, jwt }, nobody);
 const statusOf = async (jwt: string, name?: string) => (await login(jwt, name)).status;
 
-it('a token from an outage is valid until its role changes', async () => {
-  const write = (ttl: string) => role('far', { token_ttl: ttl });
-  await write('1h');
-  const enter = () => login(pod(), 'far');
-  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
-});
-
 it('settings are tested with the API server before they are saved', async () => {
   const test = async (body: object) => {
     const asked = { kubernetes_host: cluster.host, kubernetes_ca_cert: cluster.ca, ...body };
@@ -154,6 +147,13 @@ describe('a login of a pod', () => {
     for (const field of Object.keys(any))
       expect((await role('none', { ...any, [field]: '' })).status).toBe(400);
   });
+});
+
+it('a token from an outage is valid until its role changes', async () => {
+  const write = (ttl: string) => role('far', { token_ttl: ttl });
+  await write('1h');
+  const enter = () => login(pod(), 'far');
+  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
 });
 
 describe('a role without an audience', () => {

@@ -3,7 +3,7 @@ import { SignJWT } from 'jose';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { approle, jwt } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
-import { setRule, withoutLeader } from '../../harness/outage.ts';
+import { withoutLeader } from '../../harness/outage.ts';
 
 const DAY_MS = 86_400_000;
 const nobody = { 'x-vault-token': '' };
@@ -18,8 +18,13 @@ const post = async (path: string, body: object = {}) => {
   expect(status, `${path}: ${JSON.stringify(json)}`).toBeLessThan(300);
   return json?.data;
 };
-const allow = (...outageRoles: string[]) =>
-  setRule(http.vault, { stalenessMs: 5_000, outageMs: DAY_MS, outageRoles });
+const allow = (...items: string[]) =>
+  http.vault.call('consistency.set', {
+    mount: at,
+    stalenessMs: 5_000,
+    outageMs: DAY_MS,
+    outageRoles: { items },
+  });
 const report = () => http.vault.vault.loginReports.flush(100);
 const entity = (id: string) => http.ask(`GET /v1/identity/entity/id/${id}`);
 /** Whether a token is valid at the node that issued it, and at another. */
@@ -252,7 +257,7 @@ describe('a first-time caller at a replica', () => {
   it.each([100, 60_000])(
     'is refused without a rule, but blocks no known caller (age %i ms)',
     async (ageMs) => {
-      await setRule(http.vault);
+      await http.vault.call('consistency.delete', { mount: at });
       await atLeader();
       const eventual = (sub: string) =>
         atLeader({ sub }, { 'x-strongroom-consistency': 'eventual' });
