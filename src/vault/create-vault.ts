@@ -44,7 +44,7 @@ import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
 import { resolvePath } from './namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Operation } from './plugin/define-operation.ts';
-import { type GuardedAction, type Permit } from './plugin/guarded-action.ts';
+import type { GuardedAction, Permit } from './plugin/guarded-action.ts';
 import { neededRule } from './plugin/needed-rule.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';

@@ -1,6 +1,6 @@
 import { type Clock, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
-import { type Consents } from './consents/consents.ts';
+import type { Consents } from './consents/consents.ts';
 import type { Vault } from './contract/vault.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
 import type { AuditNames } from './core-operations/audit-api/audit-names.ts';

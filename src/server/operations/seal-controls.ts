@@ -12,7 +12,7 @@ import {
   utf8Bytes,
 } from '../../lib/index.ts';
 import type { Holder, Seal } from '../../seal/index.ts';
-import { type SealControls } from '../../vault/index.ts';
+import type { SealControls } from '../../vault/index.ts';
 import { isCaKeyLost } from '../cluster/ca-key.ts';
 import type { CaRotation, CaStatus } from '../cluster/ca-rotation.ts';
 import { formatStatus } from '../cluster/formats-in-use.ts';

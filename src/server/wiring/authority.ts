@@ -1,6 +1,6 @@
 import { asAbortSignal, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import { type RunningVault } from '../../vault/index.ts';
+import type { RunningVault } from '../../vault/index.ts';
 import { JoinKey } from '../certificates/index.ts';
 import { Admission } from '../cluster/admission.ts';
 import type { AuthorityFollower } from '../cluster/authority-follower.ts';

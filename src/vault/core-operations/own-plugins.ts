@@ -1,6 +1,6 @@
 import { type Clock } from '../../lib/index.ts';
 import { consentPlugin } from '../consents/consent-plugin.ts';
-import { type Consents } from '../consents/consents.ts';
+import type { Consents } from '../consents/consents.ts';
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { issuedByMounts } from '../leases/issued-by-mounts.ts';

@@ -1,6 +1,6 @@
 import type { Clock, Payload, Random } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
-import { type Consents } from '../consents/consents.ts';
+import type { Consents } from '../consents/consents.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Refusals } from '../core-operations/refusals.ts';

@@ -58,8 +58,14 @@ const triesWith = (holders: readonly object[]): readonly Try[] => [
   ],
 ];
 
-/** These have steps of their own below. */
-const LATER = ['cluster.restoreSnapshot', 'seal.seal', 'seal.unseal', 'seal.rotateCa'];
+/** These have steps of their own below, except the log, which has no end. */
+const LATER = [
+  'cluster.readLog',
+  'cluster.restoreSnapshot',
+  'seal.seal',
+  'seal.unseal',
+  'seal.rotateCa',
+];
 
 test.runIf(softHsmInstalled)(
   'a root token alone neither opens a snapshot elsewhere nor voids the shares, whatever it calls',
@@ -239,7 +245,9 @@ test.runIf(softHsmInstalled)(
     await askedBy(create(1_000));
     await consented(() => restore(whileOff));
     await askedBy(create(1_000));
-    expect((await run('write -f auth/token/create')).err).toMatch(/operator consent [0-9a-f]{32}/);
+    expect((await run('write auth/token/create ttl=1h')).err).toMatch(
+      /operator consent [0-9a-f]{32}/,
+    );
     await root.call('seal.seal', {});
     await anybody.call('seal.unseal', { share: one });
     expect(await anybody.call('seal.unseal', { share: two })).toMatchObject({ sealed: false });

@@ -1,5 +1,5 @@
 import type { CallContext } from '../../plugin/contexts.ts';
-import { type GuardedAction } from '../../plugin/guarded-action.ts';
+import type { GuardedAction } from '../../plugin/guarded-action.ts';
 import type { MessageOf, ReplyOf, ResponseFields } from '../../plugin/message.ts';
 import type { OtherNodes } from '../other-nodes.ts';
 import type * as messages from './cluster-messages.ts';

@@ -1,6 +1,6 @@
-import { type Cancellation } from '../../../lib/index.ts';
+import type { Cancellation } from '../../../lib/index.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
-import { type GuardedAction } from '../../plugin/guarded-action.ts';
+import type { GuardedAction } from '../../plugin/guarded-action.ts';
 import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
 import type { RekeyControls } from './rekey-controls.ts';
 import type * as messages from './seal-messages.ts';

@@ -5,7 +5,7 @@ import { absentPolicies } from '../../plugin/absent-policies.ts';
 import { authResponse } from '../../plugin/auth-response.ts';
 import type { ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { type MessageOf } from '../../plugin/message.ts';
+import type { MessageOf } from '../../plugin/message.ts';
 import { ROOT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
