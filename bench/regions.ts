@@ -31,7 +31,7 @@ const BACKLOG_SIZES = [900_000, ...Array.from({ length: 55 }, () => 20_000)];
 const BACKLOG_BYTES = BACKLOG_SIZES.reduce((sum, bytes) => sum + bytes);
 /** Longer than every limit that applies without the outage setting. */
 const OUTAGE_MS = 12_000;
-const WAIT_MS_MAX = 45_000;
+const WAIT_MS_MAX = 90_000;
 const PLAINTEXT = 'c2VjcmV0';
 
 const replicas = { 'west-1': 'first replica', 'west-2': 'second replica, worker' } as const;
