@@ -517,7 +517,7 @@ const clusterPort = {
   allowHosts: done,
   join: done,
   address: () => Promise.resolve('https://n1:8200'),
-  discover: () => ({ revision: 1, nodes: [] }),
+  discover: async () => ({ revision: 1, nodes: [] }),
   locate: () => ({ clusterId: 'c' }),
   promote: done,
   demote: done,

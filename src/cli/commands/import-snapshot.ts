@@ -44,6 +44,7 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
     addresses: httpAddresses(target),
     ca: target.caPem,
     token: target.token,
+    consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
     timeoutMs: target.deadlineMs,
     retriesMax: RETRIES,
   });

@@ -89,6 +89,7 @@ async function importFromVault(cli: Cli): Promise<number> {
       addresses: httpAddresses(target),
       ca: target.caPem,
       token: target.token,
+      consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
       timeoutMs: target.deadlineMs,
     },
   ];

@@ -115,6 +115,8 @@ async function exporting(
     addresses: httpAddresses(own),
     ca: own.caPem,
     token: own.token,
+    // An export must not miss recent changes, whatever the operator allows for programs.
+    consistency: own.consistency ?? { kind: 'linearizable' },
     timeoutMs: own.deadlineMs,
     retriesMax: RETRIES,
   });

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { StrongroomError, savedLines } from '../../lib/index.ts';
+import { consistencyIn, StrongroomError, savedLines } from '../../lib/index.ts';
 import type { SessionOptions } from './vault-session.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -7,7 +7,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** Where the vault is, from the variables that our commands and those of Vault read. @throws StrongroomError */
 export function connectionIn(
   environment: Environment,
-): Pick<SessionOptions, 'addresses' | 'ca' | 'namespace' | 'consumer'> {
+): Pick<SessionOptions, 'addresses' | 'ca' | 'namespace' | 'consumer' | 'consistency'> {
   const of = (...names: readonly string[]) =>
     names.map((name) => environment[name]?.trim() ?? '').find((value) => value !== '');
   const address = of('STRONGROOM_ADDR', 'VAULT_ADDR') ?? '';
@@ -16,6 +16,7 @@ export function connectionIn(
     addresses: addressesIn(address),
     ca: of('VAULT_CACERT_BYTES') ?? (file === undefined ? undefined : pemIn(file)),
     namespace: of('STRONGROOM_NAMESPACE', 'VAULT_NAMESPACE'),
+    consistency: consistencyIn(environment),
     consumer: of('STRONGROOM_CONSUMER'),
   };
 }

@@ -49,6 +49,7 @@ export function openSecrets(options: SecretsOptions = {}): FunctionSecrets {
     addresses: addresses?.flatMap(addressesIn) ?? usual.addresses,
     ca: options.ca ?? usual.ca,
     namespace: options.namespace ?? usual.namespace,
+    consistency: usual.consistency,
     consumer: options.consumer ?? usual.consumer,
   });
   const responses = new CachedResponses(session, { refreshMs, offlineMs, paths });

@@ -22,7 +22,7 @@ export interface SessionOptions extends Omit<VaultHttpOptions, 'token' | 'retrie
   /** Returns the login request. Called before each login. */
   readonly login?: FunctionLogin | undefined;
   readonly token?: string | undefined;
-  /** How old the vault's state may be. Default: a node asks the leader first. */
+  /** How old the vault's state may be. Default: `consistency`, or else the operator's setting. */
   readonly stalenessMs?: number | undefined;
 }
 

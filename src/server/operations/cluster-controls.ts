@@ -130,13 +130,15 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       const [first] = deps.members.all();
       return `${apiPlaintext === true ? 'http' : 'https'}://${first?.apiAddress ?? apiAddress}`;
     },
-    discover() {
-      const leader = deps.leader();
+    async discover({ signal }) {
+      const own = deps.report();
+      const isConnectedReplica = deps.raft === undefined && own.details.inOutage !== true;
+      const leader = isConnectedReplica ? await reportedLeader(deps, signal) : own.leader;
       const nodes = deps.members.all().map(({ node, name, apiAddress, region, kind }) => {
         const isSelf = node === deps.self.node;
         return { name, apiAddress, region, kind, isLeader: node === leader, isSelf };
       });
-      return { revision: deps.report().applied, nodes };
+      return { revision: own.applied, nodes };
     },
     locate() {
       const { clusterId, node } = deps.self;
@@ -237,6 +239,19 @@ function encodePreference(
       `Cannot prefer region "${region}": it has no voter. Voters are in ${[...regions].join(', ')}; "strongroom operator members promote" adds one`,
     );
   return utf8Bytes(JSON.stringify({ region, holdDownMs }));
+}
+
+/** The leader according to the voters' last reports, because a replica takes no part in elections. 0: none. */
+async function reportedLeader(deps: ClusterControlsDeps, signal: Cancellation): Promise<number> {
+  const newest = () =>
+    deps.members
+      .all()
+      .flatMap(({ node }) => deps.contacts.of(node)?.report ?? [])
+      .filter(({ leader }) => leader !== 0)
+      .sort((a, b) => b.term - a.term)[0];
+  // A replica that has just started has no reports yet.
+  if (newest() === undefined) await deps.reports(signal);
+  return newest()?.leader ?? 0;
 }
 
 function requireMember(deps: ClusterControlsDeps, node: number): Member {

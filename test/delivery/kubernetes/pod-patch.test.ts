@@ -40,6 +40,13 @@ it('pods that request nothing or already have an agent are left alone', () => {
   expect(podPatch(pod(done), settings)).toBeUndefined();
 });
 
+it("a pod's annotation chooses the consistency of its agent", () => {
+  const chosen = (level: string) => patched(pod({ ...wanting, [`${P}consistency`]: level }));
+  expect(configOf(chosen('bounded:5000')).vault.consistency).toBe('bounded:5000');
+  expect(configOf(patched(pod(wanting))).vault).not.toHaveProperty('consistency');
+  expect(() => chosen('soon')).toThrow('Invalid consistency');
+});
+
 it('a pod gets one agent, which starts before the other containers and keeps running', () => {
   const { spec, annotations } = patched(pod(wanting, { initContainers: [{ name: 'migrate' }] }));
   expect(spec['initContainers'].map(({ name }: { name: string }) => name)).toEqual([

@@ -121,6 +121,15 @@ describe('a supervised program', () => {
     expect(done.said.text).toBe('done\n');
   });
 
+  it('does not wait for further changes after an urgent one', async () => {
+    const { program, says } = shell('echo ready; exec sleep 600', { gatherMs: 3_600_000 });
+    await program.start();
+    await says('ready');
+    void program.restart();
+    expect(await program.restart(undefined, { isUrgent: true })).toBe(true);
+    await program.stop();
+  });
+
   it('is not started again if it is stopped during a restart', async () => {
     const { program, said, says } = shell('echo ready; exec sleep 600', { gatherMs: 10_000 });
     await program.start();

@@ -92,7 +92,7 @@ export class SharedReads {
     const { everyMs, clock, random, log, signal, gate, common, diskCache } = this.#options;
     const previous = diskCache?.take(need);
     let isLeft = previous !== undefined;
-    const send = (since: number) =>
+    const send = (since = 0) =>
       gate.run(async () => {
         const left = isLeft ? await this.#takeOver(previous) : undefined;
         isLeft = false;

@@ -30,7 +30,7 @@ export interface ClusterControls {
   ): ReplyOf<typeof messages.joinResponse>;
   /** The URL, without a path, at which clients reach the cluster. It is the same on each node, whichever one leads. */
   address(): Promise<string>;
-  discover(): DiscoveredNodes;
+  discover(context: CallContext): Promise<DiscoveredNodes>;
   locate(): ResponseFields<typeof messages.locateResponse>;
   promote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;
   demote(context: CallContext, request: Member): ReplyOf<typeof messages.changeResponse>;

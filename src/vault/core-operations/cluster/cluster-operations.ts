@@ -34,7 +34,7 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
     about: 'Nodes, their membership and state, snapshots and backups.',
     operations: [
       ...clusterOperations(cluster),
-      discoveryOperation(() => cluster.discover()),
+      discoveryOperation((context) => cluster.discover(context)),
       ...autopilotOperations(),
       ...vaultNames(clusterOperations(cluster)),
       ...nodeOperations(() => cluster.nodeItself),

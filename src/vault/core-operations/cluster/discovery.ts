@@ -1,4 +1,5 @@
 import { revision } from '../../plugin/common-fields.ts';
+import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { message, type ResponseFields } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
@@ -18,8 +19,10 @@ const response = {
 
 export type DiscoveredNodes = ResponseFields<typeof response> & { readonly revision: number };
 
-/** It contacts no other node, because clients need it most while some are unreachable. */
-export function discoveryOperation(discover: () => DiscoveredNodes): Operation {
+/** It needs no leader, because clients rely on it most while nodes are unreachable. */
+export function discoveryOperation(
+  discover: (context: CallContext) => Promise<DiscoveredNodes>,
+): Operation {
   return defineOperation({
     name: 'cluster.discover',
     summary: 'Lists the addresses and regions of all nodes and the leader, for any valid token',
@@ -30,6 +33,6 @@ export function discoveryOperation(discover: () => DiscoveredNodes): Operation {
     takesUse: true,
     request: {},
     response,
-    run: { kind: 'node', at: 'here', answersWhenCutOff: true, handle: async () => discover() },
+    run: { kind: 'node', at: 'here', answersWhenCutOff: true, handle: discover },
   });
 }
