@@ -93,7 +93,7 @@ export type { Delivering } from './plugin/delivering.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';
 export { asDuty, type EndedContext } from './plugin/duty-context.ts';
 export type { Exported, ReadProtected } from './plugin/exported.ts';
-export { type GuardedAction, type Permit, permits, type Quorum } from './plugin/guarded-action.ts';
+export { type GuardedAction, type Permit, permits } from './plugin/guarded-action.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export type { ImportContext, Importer } from './plugin/importer.ts';
 export type { InForce } from './plugin/in-force.ts';

@@ -386,7 +386,7 @@ describe('operator', () => {
 
   it('rotate root --compromise lists the slots that no longer unseal', async () => {
     const keys = { epoch: 2, rootId: 'aa', kekFingerprint: '' };
-    const answer = { revision: 7, ...keys, shares: [], dropped: ['paper'] };
+    const answer = { revision: 7, ...keys, shares: [], boxes: [], dropped: ['paper'] };
     const answers = { 'seal.rotateRoot': answer };
     const { out, err, calls } = await run(['operator', 'rotate', 'root', '--compromise'], answers);
     expect(calls).toEqual([['seal.rotateRoot', { compromise: true }]]);

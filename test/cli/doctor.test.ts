@@ -32,6 +32,7 @@ const sound: Answers = {
   'cluster.configuration': { apiPlaintext: false },
   'cluster.host': () => ({ takenAtMs: Date.now(), nodeRelease: '24.24.0' }),
   'seal.status': { slots: [slot], caKey: 'ok', nodes: [{ node: 1, restartReady: true }] },
+  'seal.getDualControl': { enabled: true },
   'damage.find': {},
   'audit.list': log,
   'cluster.backups': backups,
@@ -101,6 +102,28 @@ it('sends a cut-off node no request that would wait for the leader', async () =>
   const { calls, status } = await run(['doctor'], { ...sound, 'cluster.status': cutOff });
   expect(calls.map(([operation]) => operation)).toEqual(['cluster.status', 'seal.status']);
   expect(status).toBe(3);
+});
+
+it('recommends dual control without failing, and fails for a threshold of 1', async () => {
+  expect(await doctor({ 'seal.getDualControl': {} })).toMatchObject({
+    status: 0,
+    results: { 'dual-control': 'advice' },
+  });
+  const lone = {
+    'seal.status': { slots: [slot], hasShares: true },
+    'seal.getDualControl': { singleShareSlots: ['mine'] },
+  };
+  expect(await doctor(lone)).toMatchObject({
+    status: 3,
+    troubles: { shares: 'Slot mine has a threshold of 1' },
+  });
+});
+
+it('says that stale shares work, and that no node renews them', async () => {
+  const slots = [slot, { name: 'people', kind: 'shamir', health: 'stale' }];
+  const { out } = await run(['doctor'], { ...sound, 'seal.status': { slots } });
+  expect(out).toMatch(/still work.*rotate kek people/);
+  expect(out).not.toContain('automatically');
 });
 
 it('reports nothing for a healthy cluster', async () => {

@@ -48,6 +48,7 @@ export async function openRebuildResponder(options: {
       hereIAm: refuse,
       backups: { begin: refuse, beat: refuse, end: refuse },
       sealRecords: refuse,
+      objectionTo: refuse,
     },
     members,
     clock,
