@@ -1,5 +1,5 @@
 // Follows a cluster from its founding through its later ceremonies. Each slot must have the key that the last of them
-// created for it. The cluster also counts changes of its slots, so a slot that was added and removed again leaves a gap.
+// created for it. The cluster also counts changes of slots, so a slot that was added and removed again leaves a gap.
 
 import { utf8Text } from '../../lib/index.ts';
 import { CEREMONIES_RECORD, type SealFacts, sealFactsOf } from '../index.ts';
@@ -35,7 +35,7 @@ export interface LiveFindings {
 /** Kinds of slots whose key gets new versions without a change of the slot. */
 const versionedKinds: readonly string[] = ['awskms', 'gcpckms', 'azurekeyvault'];
 
-/** Compares the running cluster with its transcripts, in any order. It needs no token, because all of this is public. */
+/** Compares the running cluster with its transcripts, in any order. It needs no token. */
 export async function checkLive(
   transcripts: readonly Transcript[],
   call: CeremonyEnvironment['call'],

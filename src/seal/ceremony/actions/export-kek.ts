@@ -36,7 +36,7 @@ export const exportKek: Action<'export-kek'> = async (work) => {
   return { slot: from.name, to: to.name, ...evidence, before, after: fingerprint };
 };
 
-/** A key from before a pause is never adopted, because nobody witnessed what happened to it. @returns the fingerprint. */
+/** Returns the new key's fingerprint. An unused key from before a pause is not reused, because nobody watched it. */
 async function exportNewKey(
   work: Work,
   facts: SealFacts,

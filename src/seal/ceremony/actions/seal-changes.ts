@@ -1,5 +1,5 @@
 import { StrongroomError, utf8Text } from '../../../lib/index.ts';
-import type { SealFacts, SlotFacts } from '../../index.ts';
+import { boxesRecord, type SealFacts, type SlotFacts } from '../../index.ts';
 import { publicRecords } from '../cluster-environment.ts';
 import { hasDualControl } from '../dual-control.ts';
 import type { SealedBox } from '../folder.ts';
@@ -101,7 +101,7 @@ async function issueShares(work: Work, now: SlotFacts): Promise<readonly SealedB
     return sealShares(now.name, shares, custodiansOf(people));
   }
   // If the response was lost, the cluster still has the boxes. The custodians then prove that they are theirs.
-  const stored = (await publicRecords(environment.call)).read(`seal/boxes/${now.name}`);
+  const stored = (await publicRecords(environment.call)).read(boxesRecord(now.name));
   const boxes = stored === undefined ? [] : (JSON.parse(utf8Text(stored)) as readonly SealedBox[]);
   const isIssued =
     now.kekFingerprint !== (fingerprintAtApproval(work) ?? now.kekFingerprint) &&

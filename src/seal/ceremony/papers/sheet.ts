@@ -76,6 +76,7 @@ th, td { text-align: left; vertical-align: top; padding: .3em .5em; border: 1px 
 td:empty { height: 2.8em; min-width: 9em; }
 .facts { table-layout: fixed; }
 .facts th { width: 30%; }
+.facts td:empty { height: 4.4em; }
 .steps > tbody > tr > td:empty { min-width: 4em; }
 .steps .facts th { font-weight: normal; }
 .box { display: block; width: 1.2em; height: 1.2em; margin: .3em auto; border: 1.5px solid #111; }
