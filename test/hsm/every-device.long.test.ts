@@ -149,7 +149,7 @@ for (const [name, device] of Object.entries(devices)) {
       await cluster.node(1).stop();
       await cluster.node(1).start();
       const { data } = await client.call('kv.get', secret, long);
-      expect(Buffer.from(data).toString()).toBe('{"a":"1"}');
+      expect(new TextDecoder().decode(data)).toBe('{"a":"1"}');
       await client.call('hsm.testKey', { name: 'signer' }, long);
     });
 
