@@ -681,6 +681,12 @@ it('lag grows at both ends during an outage, and a source drops the series when 
   await expect.poll(() => scraped(atReplica, 'lag_seconds'), poll).toBeLessThan(1);
 });
 
+it('a replica that restarts in an outage exports the recorded age as its lag', async () => {
+  const metrics = promMetrics();
+  await using _replica = await startReplica(9, () => [], 50, { metrics, ageMs: () => 3_600_000 });
+  expect(await scraped(metrics, 'lag_seconds')).toBe(3_600);
+});
+
 describe('a read on a replica', () => {
   it('that must be linearizable sees what was committed before it, and fails when cut off', async () => {
     await using leader = await startLeader(1);

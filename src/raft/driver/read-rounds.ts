@@ -83,8 +83,7 @@ export class ReadRounds {
   /** Whether `flush` would start a round. */
   get isDue(): boolean {
     if (this.#paused || this.#waiting.length === 0) return false;
-    if (this.#trip.isDistant) return this.#rounds.size < DISTANT_ROUNDS_MAX;
-    if (this.#rounds.size >= ROUNDS_MAX) return false;
+    if (this.#rounds.size >= (this.#trip.isDistant ? DISTANT_ROUNDS_MAX : ROUNDS_MAX)) return false;
     if (!this.#isBusy || this.#rounds.size === 0) return true;
     return this.#clock.monotonicMs() - this.#beganAtMs >= SHARING_MS;
   }

@@ -330,9 +330,11 @@ export class FollowedSource {
     if (!this.#isSourceBehind) this.#deliveredAtMs = this.#options.clock.monotonicMs();
   }
 
-  #watchIdle(): void {
+  #watchIdle(leftMs = Number.POSITIVE_INFINITY): void {
     const { clock, idleMs } = this.#options;
-    this.#idleTimer = clock.after(idleMs / CHECKS_PER_IDLE, () => this.#checkIdle());
+    this.#idleTimer = clock.after(Math.min(leftMs, idleMs / CHECKS_PER_IDLE), () =>
+      this.#checkIdle(),
+    );
   }
 
   #checkIdle(): void {
@@ -349,8 +351,9 @@ export class FollowedSource {
     this.#bytesRead = bytesRead;
     this.#lately = { hasReceived: false, hasReported: false };
     const timeoutMs = this.#hasSpoken ? idleMs : greetingMs;
-    if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= timeoutMs) this.#stream.cancel();
-    else this.#watchIdle();
+    const leftMs = Math.ceil((this.#awaitsSinceMs ?? nowMs) + timeoutMs - nowMs);
+    if (leftMs <= 0) this.#stream.cancel();
+    else this.#watchIdle(leftMs);
   }
 
   #lost(because: string): StrongroomError {

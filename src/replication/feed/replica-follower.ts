@@ -49,6 +49,8 @@ export interface ReplicaFollowerOptions {
   readonly probes?: Pick<ReachabilityProbes, 'silent'>;
   /** The limit for `lag().fresh`, above which a gate should serve nothing. */
   readonly stalenessMaxMs: number;
+  /** The age of the state including the time before a restart, for the lag metric; infinite if unknown. */
+  readonly ageMs?: () => number;
   readonly probeIntervalMs?: number;
   readonly idleMs?: number;
   /** How often to look for a better source than the present one. */
@@ -129,7 +131,8 @@ export class ReplicaFollower implements AsyncDisposable {
     const startedAtMs = clock.monotonicMs();
     this.#stopExporting = exportLag(metrics, () => {
       const { entries, ms } = this.lag();
-      const knownMs = Number.isFinite(ms) ? ms : clock.monotonicMs() - startedAtMs;
+      const knownMs =
+        [options.ageMs?.(), ms].find(Number.isFinite) ?? clock.monotonicMs() - startedAtMs;
       return [{ region: options.region, entries, ms: knownMs }];
     });
     this.#reconnects = metrics.counter({

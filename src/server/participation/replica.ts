@@ -6,6 +6,7 @@ import {
   SharedRound,
   serveSource,
 } from '../../replication/index.ts';
+import { readPreference } from '../leader-fitness/preferred-region.ts';
 import { watchForks } from '../lost-majority/recoveries.ts';
 import { forgetSoleVoter } from '../lost-majority/sole-voter.ts';
 import { feedReplicas } from './feed-replicas.ts';
@@ -46,6 +47,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     log: log.child({ part: 'replica' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,
+    ageMs: (): number => age.state().ageMs,
     mayFeed: (source) => mayFeed(source, members.get(source.node), { node, keys }),
     commitMin: () => options.recoveries.firstRevision,
     beforeFollowing: (stalenessMs) => options.notices.beforeFollowing(stalenessMs),
@@ -123,11 +125,23 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   };
 }
 
-function sourcesOf({ config, identity, members }: ParticipationOptions) {
-  return sourceOrder(identity, members.all(), config.replica.upstreams).flatMap(({ node }) => {
-    const address = members.peerAddressOf(node);
-    return address === undefined ? [] : [{ node: node as NodeId, address }];
-  });
+function sourcesOf({ config, identity, members, records }: ParticipationOptions) {
+  const { upstreams } = config.replica;
+  return sourceOrder(identity, members.all(), upstreams, preferredRegion(records)).flatMap(
+    ({ node }) => {
+      const address = members.peerAddressOf(node);
+      return address === undefined ? [] : [{ node: node as NodeId, address }];
+    },
+  );
+}
+
+function preferredRegion(records: ParticipationOptions['records']): string | undefined {
+  try {
+    return readPreference(records)?.region;
+  } catch {
+    // Sources are also ordered while the state is damaged or closed, and any order is safe.
+    return undefined;
+  }
 }
 
 function refuseWrite(): never {

@@ -14,6 +14,7 @@ export function sourceOrder(
   self: Pick<SourceCandidate, 'node' | 'region'>,
   members: readonly SourceCandidate[],
   upstreams: readonly string[],
+  preferredRegion?: string,
 ): readonly SourceCandidate[] {
   const mayFeed = members.filter(
     ({ node, kind }) => node !== self.node && (kind !== 'replica' || node < self.node),
@@ -28,7 +29,9 @@ export function sourceOrder(
   // The first replicas of many regions spread over the voters, so that they do not all read from the same one.
   const offset = ({ node, kind }: SourceCandidate) =>
     kind === 'replica' ? node : (node + self.node) % Math.max(1, voters);
-  // The leader is most likely where most voters are. A read through a voter in a third region takes two round trips.
+  // The leader is most likely in the preferred region, or else where most voters are. A read through a voter in a third
+  // region takes two round trips.
+  const isPreferred = ({ region }: SourceCandidate) => Number(region === preferredRegion);
   const votersBeside = ({ region }: SourceCandidate) =>
     mayFeed.filter((member) => member.kind === 'voter' && member.region === region).length;
   return mayFeed
@@ -36,6 +39,7 @@ export function sourceOrder(
     .sort(
       (a, b) =>
         rank(a) - rank(b) ||
+        isPreferred(b) - isPreferred(a) ||
         votersBeside(b) - votersBeside(a) ||
         offset(a) - offset(b) ||
         a.node - b.node,

@@ -56,13 +56,17 @@ it("a read that runs into the node's own time limit does not count as cancelled 
   await expect(read).rejects.toMatchObject({ code: 'replication.stale' });
 });
 
-it('a read at a distant voter never waits for earlier rounds', () => {
+it('a read at a distant voter waits for earlier rounds only if the processor is the limit', () => {
   const { clock, rounds, core, contexts, confirm } = begun({ isBusy: false });
   clock.nowMs += 160;
   confirm(1);
   for (let read = 0; read < 40; read++) {
     void rounds.add(undefined);
-    rounds.flush(core, true);
+    rounds.flush(core, false);
   }
+  expect(contexts).toHaveLength(44);
+  // An overloaded local cluster has slow rounds, too.
+  void rounds.add(undefined);
+  rounds.flush(core, true);
   expect(contexts).toHaveLength(44);
 });

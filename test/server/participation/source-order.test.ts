@@ -43,6 +43,11 @@ describe("the order of a replica's sources", () => {
     expect(new Set(firsts)).toEqual(new Set([1, 2]));
   });
 
+  it("prefers the leader's preferred region among distant voters", () => {
+    expect(sourceOrder(place(4, 'west', 'replica'), members, [], 'north')[0]?.node).toBe(3);
+    expect(sourceOrder(place(7, 'north', 'replica'), members, [], 'east')[0]?.node).toBe(3);
+  });
+
   it('puts configured sources first, in their order, even from another region', () => {
     const upstreams = ['node-7:8201', 'node-2:8201', 'nowhere:1'];
     const self = place(8, 'west', 'replica');

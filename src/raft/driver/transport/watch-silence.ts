@@ -4,8 +4,8 @@ import type { ConnectionCredentials } from './connection-credentials.ts';
 import { peerChannelOptions } from './raft-service.ts';
 
 /** Together a little longer than the time between pings. Checks are counted, so a stalled process blames no peer. */
-const CHECK_MS = 1_750;
-const SILENT_CHECKS_MAX = 4;
+const CHECK_MS = 500;
+const SILENT_CHECKS_MAX = 14;
 
 /** For connections with entries or snapshots. A late ping must not end them, so they need `watchSilence`. */
 export const bulkChannelOptions: ChannelOptions = {

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { watchSilence } from '../../../../src/raft/driver/transport/watch-silence.ts';
 import { SteppedClock } from '../../../harness/stepped-clock.ts';
 
-test("a connection lasts while the peer's pings arrive, and ends within nine seconds of the last", () => {
+test("a connection lasts while the peer's pings arrive, and ends seven seconds after the last", () => {
   const clock = new SteppedClock();
   const connection = { bytesRead: 1 };
   const onSilent = vi.fn();
@@ -17,6 +17,6 @@ test("a connection lasts while the peer's pings arrive, and ends within nine sec
   // This process stalls.
   clock.advance(60_000);
   expect(onSilent).not.toHaveBeenCalled();
-  pass(9_000);
+  pass(7_000);
   expect(onSilent).toHaveBeenCalledOnce();
 });
