@@ -7,7 +7,7 @@ import { runController } from '../../src/delivery/kubernetes/index.ts';
 import { databaseEngine } from '../../src/plugins/engines/index.ts';
 import { hasRedis, type Redis, startRedis } from '../harness/servers/redis.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
-import { textOf } from './agent/agent-ground.ts';
+import { startAgent, textOf } from './agent/agent-ground.ts';
 import { startVaultInCluster, type VaultInCluster } from './kubernetes/vault-in-cluster.ts';
 
 const PATH = 'db/static-creds/app';
@@ -82,6 +82,20 @@ describe.runIf(hasRedis)('a static role with a daily schedule', () => {
     const running = runCli(['run', '--watch', '--from', PATH, '--', 'sh', '-c', script], io);
     await expectRotationToArrive(() => textOf(file));
     expect(await running).toBe(0);
+  });
+
+  it("restarts the agent's program when it is rotated by hand", async () => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'ca.pem'), all.vault.identity.ca);
+    writeFileSync(join(folder, 'token'), all.vault.vault.rootToken);
+    startAgent(
+      folder,
+      `vault { address = "https://${all.vault.address}" ca_cert = "${folder}/ca.pem" }
+      auto_auth { method "token_file" { config { token_file_path = "${folder}/token" } } }
+      env_template "P" { contents = "{{ with secret \\"${PATH}\\" }}{{ .Data.password }}{{ end }}" }
+      exec { command = ["sh", "-c", "printf %s $P > ${folder}/password; exec sleep 600"] }`,
+    );
+    await expectRotationToArrive(() => textOf(join(folder, 'password')));
   });
 
   it('is created with status 204 and a warning if its account refuses logins', async () => {

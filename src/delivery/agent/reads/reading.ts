@@ -53,6 +53,7 @@ export class Reading {
   #lease: Lease | undefined;
   #failure: StrongroomError | undefined;
   #failures = 0;
+  #isStaticLogin = false;
   #following: FollowedSecret | undefined;
   /** Wall-clock time at which the result was last known to be current, apart from what the watch confirms. */
   #confirmedAtMs: number;
@@ -85,6 +86,10 @@ export class Reading {
 
   get failures(): number {
     return this.#failures;
+  }
+
+  get isStaticLogin(): boolean {
+    return this.#isStaticLogin;
   }
 
   get lease(): Lease | undefined {
@@ -185,6 +190,7 @@ export class Reading {
     const found = isStaticLogin && isSame(withoutTtl(known), withoutTtl(fresh)) ? known : fresh;
     const isNew = this.#failures > 0 || !isSame(this.#found, found);
     this.#found = found;
+    this.#isStaticLogin = isStaticLogin === true;
     this.#lease = lease;
     this.#failure = undefined;
     this.#failures = 0;

@@ -51,6 +51,10 @@ export class SharedReads {
     return this.#readings.get(keyOfNeed(need))?.found;
   }
 
+  isStaticLogin(need: Need): boolean {
+    return this.#readings.get(keyOfNeed(need))?.isStaticLogin === true;
+  }
+
   failure(need: Need): StrongroomError | undefined {
     return this.#readings.get(keyOfNeed(need))?.failure;
   }

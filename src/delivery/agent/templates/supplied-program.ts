@@ -33,7 +33,7 @@ export class SuppliedProgram {
   }
 
   /** Sets a variable. The program starts as soon as no variable is missing. */
-  async put(name: string, value: string): Promise<void> {
+  async put(name: string, value: string, { isUrgent = false } = {}): Promise<void> {
     const { names, config, log } = this.#options;
     if (this.#values.get(name) === value) return;
     this.#values.set(name, value);
@@ -47,7 +47,7 @@ export class SuppliedProgram {
       return;
     }
     log.info({ variable: name }, 'A secret has changed: restarting the program');
-    this.#program.restart(this.#env()).catch(this.#fail);
+    this.#program.restart(this.#env(), { isUrgent }).catch(this.#fail);
   }
 
   /** @param wasSignalled whether the program has already received the signal that ends it. */

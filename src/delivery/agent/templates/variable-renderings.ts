@@ -32,7 +32,11 @@ export function variableRenderings(
         clock,
         random,
         log,
-        take: async ({ bytes }) => await program?.put(name, bytes.toString('utf8')),
+        take: async ({ bytes, used }) => {
+          // A static role's old password has already stopped working.
+          const isUrgent = used.some((need) => reads.isStaticLogin(need));
+          await program?.put(name, bytes.toString('utf8'), { isUrgent });
+        },
       }),
   );
 }
