@@ -109,7 +109,7 @@ export class Calls {
       options.consistency ?? (isAboutNodes ? undefined : this.settings.consistency);
     const level = consistency?.kind;
     const isNear =
-      level === undefined ? !isAboutNodes && this.nodes.hasRegion : level !== 'linearizable';
+      level === undefined ? !isAboutNodes && this.discovery.usesRegion() : level !== 'linearizable';
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? timeoutMs);
     if (isNear && region !== undefined && !this.discovery.hasLearned) {
       const waitMs = Math.min(clientBounds.connectMs, (deadlineMs - clock.monotonicMs()) / 2);
@@ -204,6 +204,8 @@ export class Calls {
      */
     let knownUntilMs = Number.POSITIVE_INFINITY;
     let sentFirstMs: number | undefined;
+    const final = (error: StrongroomError) =>
+      sentFirstMs === undefined ? error : afterUnknownOutcome(error);
     for (let count = 0; count < attemptsMax; count++) {
       this.closing.throwIfAborted();
       if (options.signal?.aborted === true) throw abortFailure(options.signal);
@@ -216,14 +218,14 @@ export class Calls {
         const ageMs = sentFirstMs === undefined ? 0 : Math.ceil(startedMs - sentFirstMs);
         this.#discoverAt(node, attempts);
         const bytes = await this.#attempt(node, attempts, leftMs, ageMs);
-        this.nodes.worked(node);
+        this.#worked(node, attempts);
         this.#discoverAt(node, attempts);
         if (!attempts.isNear) this.discovery.seekLeader(options);
         return { bytes, node };
       } catch (error) {
         if (!(error instanceof StrongroomError)) throw error;
-        if (!mayRetry(error, attempts))
-          throw sentFirstMs === undefined ? error : afterUnknownOutcome(error);
+        this.#noteStall(node, error);
+        if (!mayRetry(error, attempts)) throw final(error);
         if (mayBeApplied(error) && attempts.repeat !== 'always') {
           sentFirstMs ??= startedMs;
           knownUntilMs = sentFirstMs + clientBounds.repeatMs;
@@ -232,7 +234,7 @@ export class Calls {
         last = isLate ? lateFailure(call.operation, lastFailure) : error;
         if (!isLate) lastFailure = error;
         if (!isLate && error.code !== 'client.unreachable') answered = { error, at: count };
-        const nodes = this.nodes.inOrder(attempts.isNear).length;
+        const nodes = this.#candidates(attempts).length;
         // A node that has just reported a problem of the cluster explains more than one that is down.
         if (answered !== undefined && !mayBeApplied(error) && count - answered.at < nodes) {
           last = answered.error;
@@ -243,33 +245,60 @@ export class Calls {
           if (await this.#hasAlternative(node, attempts)) continue;
           throw error;
         }
-        if (this.#isHopeless(node, error, attempts)) throw error;
+        if (this.#isHopeless(node, error, attempts)) throw final(error);
         this.settings.onWaiting(lastFailure ?? error, clock.monotonicMs() - sinceMs);
         if (!(await this.#beforeNext(node, error, attempts, count))) break;
       }
     }
-    throw last ?? lateFailure(call.operation);
+    throw final(last ?? lateFailure(call.operation));
+  }
+
+  #worked(node: Node, { call, isAboutNodes }: Attempts): void {
+    this.nodes.worked(node);
+    if (!this.discovery.isRegionStalled || isAboutNodes || call.consistency) return;
+    if (this.nodes.near.includes(node)) this.discovery.isRegionStalled = false;
+  }
+
+  /** Unless the operator allows outages, a cut-off node lets each call wait, so later calls must go around it. */
+  #noteStall(node: Node, error: StrongroomError): void {
+    const isStall = hasCode(
+      error,
+      'replication.unreachable',
+      'raft.no-leader',
+      'request.deadline-exceeded',
+    );
+    if (isStall && !isOutage(error) && this.nodes.near.includes(node))
+      this.discovery.isRegionStalled = true;
+  }
+
+  /** The nodes that a call may go to, in order. */
+  #allowed({ call, isNear, isAboutNodes }: Attempts): readonly Node[] {
+    const all = this.nodes.inOrder(isNear);
+    const isLocal = isAboutNodes && NODE_LOCAL.test(call.operation);
+    return isLocal ? all.filter((node) => this.nodes.isConfigured(node)) : all;
+  }
+
+  #candidates(attempts: Attempts): readonly Node[] {
+    return this.#allowed(attempts).filter(({ isUnproven }) => !isUnproven);
   }
 
   #discoverAt(node: Node, { isAboutNodes, options }: Attempts): void {
-    if (this.settings.discoversEarly && !isAboutNodes && options.address === undefined)
-      this.discovery.refresh(node, options);
+    if (!this.settings.discoversEarly || isAboutNodes || options.address !== undefined) return;
+    this.discovery.refresh(node, options);
   }
 
   /**
    * Whether a node is left to try after `cutOff` has reported an outage. The client is probably cut off with it, so the
    * others are probed together instead of timing out one by one. `cutOff` stays first for what it can still serve.
    */
-  async #hasAlternative(
-    cutOff: Node,
-    { hopeless, tried, options, deadlineMs, isNear }: Attempts,
-  ): Promise<boolean> {
+  async #hasAlternative(cutOff: Node, attempts: Attempts): Promise<boolean> {
+    const { hopeless, tried, options, deadlineMs, isNear } = attempts;
     if (options.address !== undefined) return false;
     const leftMs = deadlineMs - this.settings.clock.monotonicMs();
     const waitMs = Math.max(1, Math.ceil(Math.min(clientBounds.probeMs, leftMs / 3)));
     if (!this.discovery.hasLearned) await this.discovery.learnWithin(options, waitMs);
     hopeless.add(cutOff.target);
-    const others = this.nodes.inOrder(false).filter(({ target }) => !hopeless.has(target));
+    const others = this.#allowed(attempts).filter(({ target }) => !hopeless.has(target));
     const silent = await this.discovery.silentOf(others, waitMs);
     for (const node of silent) {
       this.failed(node);
@@ -283,9 +312,10 @@ export class Calls {
     return isAnyLeft;
   }
 
-  #nextNode({ options, isNear, tried }: Attempts): Node {
+  #nextNode(attempts: Attempts): Node {
+    const { options, tried } = attempts;
     if (options.address !== undefined) return this.nodes.at(options.address);
-    const order = this.nodes.inOrder(isNear);
+    const order = this.#candidates(attempts);
     let next = order.find((node) => !tried.has(node.target));
     if (next === undefined) {
       tried.clear();
@@ -344,11 +374,11 @@ export class Calls {
 
   /** Whether every node that can be called fails for a reason that waiting does not cure, such as another CA. */
   #isHopeless(node: Node, error: StrongroomError, attempts: Attempts): boolean {
-    const { hopeless, isNear, options } = attempts;
+    const { hopeless, options } = attempts;
     if (error.details['isLasting'] !== true) return false;
     hopeless.add(node.target);
     if (options.address !== undefined) return true;
-    return this.nodes.inOrder(isNear).every(({ target }) => hopeless.has(target));
+    return this.#allowed(attempts).every(({ target }) => hopeless.has(target));
   }
 
   /**
@@ -358,9 +388,10 @@ export class Calls {
   async #beforeNext(
     node: Node,
     error: StrongroomError,
-    { deadlineMs, isNear, options, tried }: Attempts,
+    attempts: Attempts,
     count: number,
   ): Promise<boolean> {
+    const { deadlineMs, isNear, options, tried } = attempts;
     const { clock, random } = this.settings;
     // A near node that has only lost the leader may be the last one that still serves reads.
     const isCutOff = isOutage(error) || hasCode(error, 'replication.outcome-unknown');
@@ -370,8 +401,12 @@ export class Calls {
     void this.discovery.learn(options);
     // The other nodes are tried at once. After all have failed, the client waits with jitter, so that the cluster can
     // recover.
-    const hasOthers = this.nodes.inOrder(isNear).some((candidate) => !tried.has(candidate.target));
-    if (isNodeAtFault(error) && hasOthers && options.address === undefined) return true;
+    if (isNodeAtFault(error) && options.address === undefined) {
+      const hasOthers = () => this.#candidates(attempts).some(({ target }) => !tried.has(target));
+      const probeMs = Math.min(clientBounds.probeMs, (deadlineMs - clock.monotonicMs()) / 4);
+      if (!hasOthers()) await this.nodes.probe(this.#allowed(attempts), Math.max(0, probeMs));
+      if (hasOthers()) return true;
+    }
     const retryAfterMs = Number(error.details['retryAfterMs'] ?? 0);
     const waitMs = retryAfterMs + spreadBackoffMs(clientBounds.backoff, count + 1, random);
     if (clock.monotonicMs() + waitMs >= deadlineMs) return false;
@@ -383,6 +418,9 @@ export class Calls {
 
 /** Operations whose result depends on the node. The client's region and consistency don't apply to them. */
 const ABOUT_NODES = /^(?:audit|cluster|damage|hsm|recovery|seal)\./;
+/** Operations on the node that receives them. They go only to addresses that the program has named. */
+const NODE_LOCAL =
+  /^(?:recovery\.\w+|seal\.(?:init|seal|status|unseal)|cluster\.(?:configuration|host|inFlight|join|loggers|metrics|readLog|resetLogger|setLogger))$/;
 const WAITING_FOR_NODES = new Set(['cluster.promote', 'recovery.survey', 'recovery.writeOff']);
 
 /** How long one attempt may take, if `leftMs` is left for it and all later ones. */

@@ -1,9 +1,11 @@
-import { isIP } from 'node:net';
+import { once } from 'node:events';
+import { connect, isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { type ChannelOptions, Client, connectivityState, credentials } from '@grpc/grpc-js';
 import { type Address, isPlaintext } from './address.ts';
 import { whyNotConnected } from './connect-failure.ts';
 import { unreachable } from './failures.ts';
+import { sharedLookup } from './names/resolver.ts';
 import { type ClientSettings, clientBounds } from './options.ts';
 
 const common: ChannelOptions = {
@@ -81,6 +83,28 @@ export function channelReady(
     };
     look();
   });
+}
+
+/**
+ * Tries a doubtful address without gRPC, which cannot abort a TCP handshake and would keep the process alive for minutes.
+ * @throws StrongroomError `client.unreachable`
+ */
+export async function requireOpenPort(
+  { host, target }: Address,
+  { proxy }: ClientSettings,
+  signal: AbortSignal,
+): Promise<void> {
+  if (proxy) return;
+  const port = Number(target.split(':').at(-1));
+  const socket = connect({ host, port, lookup: sharedLookup, timeout: clientBounds.connectMs });
+  socket.once('timeout', () => socket.destroy(new Error('Timed out')));
+  try {
+    await once(socket, 'connect', { signal });
+  } catch {
+    throw refused(target, 'its advertised address accepts no connection');
+  } finally {
+    socket.destroy();
+  }
 }
 
 /** The failure for a node that did not answer at all. */

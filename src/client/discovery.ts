@@ -17,6 +17,7 @@ type Credentials = Pick<CallOptions, 'token' | 'namespace'>;
 /** How often a client in use updates its list of nodes, and how soon after a failure to do so. */
 const REFRESH_MS = 600_000;
 const RETRY_MS = 5_000;
+const ANONYMOUS: Credentials = { token: '', namespace: '' };
 
 /** Finds the nodes of the cluster, their regions and the leader. */
 export class Discovery {
@@ -33,6 +34,9 @@ export class Discovery {
   #refreshes = 0;
   /** Whether the client should look for the leader again, because a node has failed since it was last known. */
   seeksLeader = false;
+  /** Whether a node of the client's region has kept a call waiting for the leader. */
+  isRegionStalled = false;
+  #checkRegionAtMs = 0;
 
   constructor(nodes: Nodes, settings: ClientSettings, closing: Cancellation) {
     this.#nodes = nodes;
@@ -93,6 +97,23 @@ export class Discovery {
       });
   }
 
+  /** Whether calls that may need the leader go to the client's region. A stalled one is checked in the background. */
+  usesRegion(): boolean {
+    if (!this.isRegionStalled) return this.#nodes.hasRegion;
+    const nowMs = this.#settings.clock.monotonicMs();
+    if (nowMs < this.#checkRegionAtMs) return false;
+    this.#checkRegionAtMs = nowMs + RETRY_MS;
+    const { operation, response } = methods['seal.status'];
+    for (const node of this.#nodes.near)
+      this.#send(node, operation, ANONYMOUS)
+        .then((bytes) => {
+          const { outage, sealed, refusal } = decodeMessage(response, bytes);
+          if (!outage && !sealed && !refusal) this.isRegionStalled = false;
+        })
+        .catch(() => {});
+    return false;
+  }
+
   /** Updates `node.revision`, if the node responds. */
   async readRevision(node: Node, credentials: Credentials): Promise<void> {
     await this.#discover(node, credentials).catch(() => {});
@@ -101,7 +122,7 @@ export class Discovery {
   /** Returns those of the nodes that don't respond in time. All are queried at once. */
   async silentOf(nodes: readonly Node[], waitMs: number): Promise<readonly Node[]> {
     const results = await Promise.allSettled(
-      nodes.map((node) => this.#send(node, 'seal.status', { token: '', namespace: '' }, waitMs)),
+      nodes.map((node) => this.#send(node, 'seal.status', ANONYMOUS, waitMs)),
     );
     return nodes.filter((_, at) => {
       const result = results[at];
@@ -119,6 +140,9 @@ export class Discovery {
       try {
         const members = await this.#membersAt(node, credentials);
         this.#nodes.learn(members);
+        const { near } = this.#nodes;
+        if (near.every(({ isUnproven }) => isUnproven))
+          await this.#nodes.probe(near, clientBounds.connectMs);
         this.#hasLearned = true;
         firstResponse.resolve();
         // Further nodes are queried until one names a leader, because a node that is cut off knows none.
@@ -156,7 +180,12 @@ export class Discovery {
     node.reached(revision);
     const self = nodes.find(({ isSelf }) => isSelf);
     if (self !== undefined) this.#nodes.identify(node, self);
-    return nodes.map((member) => ({ ...member, role: member.isLeader ? 'leader' : '', term: 0 }));
+    return nodes.map((member) => ({
+      ...member,
+      role: member.isLeader ? 'leader' : '',
+      term: 0,
+      isUnproven: true,
+    }));
   }
 
   async #send(

@@ -131,8 +131,9 @@ export function isOutage(error: unknown): boolean {
 
 /** Marks the refusal of a retry, whose earlier attempt may have been carried out. */
 export function afterUnknownOutcome(cause: StrongroomError): StrongroomError {
+  if (mayBeApplied(cause)) return cause;
   const { code, message, details, traits } = cause;
-  return new StrongroomError(code, message, {
+  return new StrongroomError(code, `${message} (an earlier attempt may have been applied)`, {
     details: { ...details, mayBeApplied: true },
     traits,
     cause,

@@ -1,6 +1,6 @@
 import { type Client, connectivityState, Metadata } from '@grpc/grpc-js';
 import { type Address, isPlaintext, parseAddress } from './address.ts';
-import { channelReady, noConnection, openChannel } from './channel.ts';
+import { channelReady, noConnection, openChannel, requireOpenPort } from './channel.ts';
 import { abortFailure, unreachable } from './failures.ts';
 import { type ClientSettings, clientBounds } from './options.ts';
 import { PipelinedCall } from './pipelined-call.ts';
@@ -20,13 +20,17 @@ export class Node {
   lacksLeader = false;
   /** A revision that the node is known to have applied. */
   revision = 0;
+  /** Whether the node was discovered, but never reached. Behind a load balancer, its address may lead nowhere. */
+  isUnproven = false;
+  #firstProbe: Promise<unknown> | undefined;
+  #probeAtMs = 0;
   readonly #address: Address;
   readonly #settings: ClientSettings;
   #channel: Client | undefined;
   #cli: PipelinedCall | undefined;
   #connecting: Promise<Client> | undefined;
   #opening: Promise<PipelinedCall> | undefined;
-  #closed = false;
+  readonly #closing = new AbortController();
 
   /** @throws StrongroomError `request.invalid` */
   constructor(address: string, settings: ClientSettings) {
@@ -37,6 +41,17 @@ export class Node {
 
   reached(revision: number): void {
     if (revision > this.revision) this.revision = revision;
+  }
+
+  /** Connects in the background. @returns the first such attempt, because only that one is worth waiting for. */
+  probe(): Promise<unknown> {
+    const nowMs = this.#settings.clock.monotonicMs();
+    if (this.#firstProbe !== undefined && nowMs < this.#probeAtMs) return this.#firstProbe;
+    this.#probeAtMs = nowMs + clientBounds.probeMs;
+    const attempt = this.channel();
+    attempt.catch(() => {});
+    this.#firstProbe ??= attempt;
+    return this.#firstProbe;
   }
 
   /** Whether calls wait for this node. */
@@ -68,8 +83,12 @@ export class Node {
     return this.#within(this.#opening, waitMs, signal);
   }
 
+  get #closed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
   close(): void {
-    this.#closed = true;
+    this.#closing.abort();
     this.#cli?.close();
     this.#channel?.close();
   }
@@ -86,16 +105,19 @@ export class Node {
   }
 
   async #connect(): Promise<Client> {
+    if (this.isUnproven && !this.#closed)
+      await requireOpenPort(this.#address, this.#settings, this.#closing.signal);
     if (this.#closed) throw closed();
     this.#channel ??= openChannel(this.#address, this.#settings);
     const channel = this.#channel;
     try {
       const isPlain = isPlaintext(this.#address, this.#settings);
       await channelReady(channel, { target: this.target, isPlain }, clientBounds.connectMs);
+      this.isUnproven = false;
       return channel;
     } catch (error) {
       // A channel that is still connecting is dropped, because gRPC never gives up on a frozen node or a cut network.
-      if (isConnecting(channel)) this.#leave(channel);
+      if (this.isUnproven || isConnecting(channel)) this.#leave(channel);
       throw error;
     }
   }

@@ -1,3 +1,4 @@
+import { deferred } from '../lib/index.ts';
 import type { messages } from '../lib/wire/index.ts';
 import { isPlaintext, parseAddress } from './address.ts';
 import { Node } from './node.ts';
@@ -8,7 +9,7 @@ const isAddress = (text: string) => /:\d+$/.test(text);
 export type KnownMember = Pick<
   messages.ClusterMember,
   'apiAddress' | 'region' | 'kind' | 'role' | 'term'
->;
+> & { readonly isUnproven?: boolean };
 
 /** The known nodes, in the order in which they are tried. */
 export class Nodes {
@@ -40,13 +41,35 @@ export class Nodes {
     return this.#knowsLeader;
   }
 
+  /** The nodes of the client's region. */
+  get near(): readonly Node[] {
+    return [...this.#nodes.values()].filter(
+      ({ region }) => this.hasRegion && region === this.#region,
+    );
+  }
+
+  isConfigured({ target }: Node): boolean {
+    return this.#configured.has(target);
+  }
+
+  /** Connects to the unproven ones of `nodes` together, and waits a limited time until one is reached. */
+  async probe(nodes: readonly Node[], waitMs: number): Promise<void> {
+    const probes = nodes.filter(({ isUnproven }) => isUnproven).map((node) => node.probe());
+    if (probes.length === 0) return;
+    const { promise, resolve } = deferred<void>();
+    const timer = this.#settings.clock.after(waitMs, resolve);
+    await Promise.race([Promise.any(probes).catch(() => {}), promise]);
+    timer.cancel();
+  }
+
   get hasRegion(): boolean {
     return this.#region !== undefined;
   }
 
   /**
    * Returns the nodes in the order to try: with `isNear`, those of the client's region first. Of the others, voters
-   * come first, because a replica only forwards and is the first to be cut off. Nodes that failed recently come last.
+   * come first, because a replica only forwards and is the first to be cut off. Nodes that failed recently follow,
+   * and unproven ones come last.
    */
   inOrder(isNear: boolean): readonly Node[] {
     const nowMs = this.#settings.clock.monotonicMs();
@@ -56,6 +79,7 @@ export class Nodes {
       return node.isReplica ? 4 : 2;
     };
     const rank = (node: Node) =>
+      (node.isUnproven ? 16 : 0) +
       (node.avoidUntilMs > nowMs ? 8 : 0) +
       distance(node) +
       (node.target === this.#preferred ? 0 : 1);
@@ -82,6 +106,7 @@ export class Nodes {
   failed(node: Node, { lacksLeader = false } = {}): void {
     node.avoidUntilMs = this.#settings.clock.monotonicMs() + clientBounds.avoidMs;
     node.lacksLeader = lacksLeader;
+    for (const spare of this.#nodes.values()) if (spare.isUnproven) void spare.probe();
     if (this.#preferred !== node.target) return;
     this.#preferred = undefined;
     this.#knowsLeader = false;
@@ -114,7 +139,9 @@ export class Nodes {
   addSpares(members: readonly KnownMember[]): void {
     const current = new Set<string>();
     for (const member of this.#usable(members)) {
+      const isNew = !this.#nodes.has(parseAddress(member.apiAddress).target);
       const node = this.at(member.apiAddress);
+      node.isUnproven = member.isUnproven === true && (isNew || node.isUnproven);
       node.region = member.region;
       current.add(node.target);
     }
@@ -137,6 +164,7 @@ export class Nodes {
 
   #prefer(leader: string): void {
     const node = this.at(leader);
+    if (node.isUnproven) void node.probe();
     // Other nodes still name a leader for a moment after it has failed.
     if (!node.lacksLeader && node.avoidUntilMs > this.#settings.clock.monotonicMs()) return;
     this.#preferred = node.target;

@@ -1,3 +1,4 @@
+import { lookup as unsharedLookup } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { experimental, Metadata, status } from '@grpc/grpc-js';
 import { systemClock } from '../../lib/index.ts';
@@ -19,13 +20,10 @@ export function shareHostNames(lookup?: Lookup): void {
   experimental.registerResolver('dns', SharedResolver);
 }
 
-/** Looks names up in the same cache, for sockets that are opened without gRPC. */
+/** Looks names up in the same cache, if there is one, for sockets that are opened without gRPC. */
 export const sharedLookup: LookupFunction = (host, options, callback) => {
-  const addresses =
-    names === undefined
-      ? Promise.reject(new Error('No names are shared yet'))
-      : names.addressesOf(host);
-  addresses.then(
+  if (names === undefined) return unsharedLookup(host, options, callback);
+  names.addressesOf(host).then(
     (found) => {
       const all = found.map((address) => ({ address, family: isIP(address) }));
       const [first] = all;

@@ -106,8 +106,12 @@ export class QuotaGate {
     const tooMany = isIssuing ? this.#leases.enter(ready.leases, requester, request) : undefined;
     if (tooMany !== undefined || !isCounted) return tooMany;
     const quota = ready.rates.find(requester);
+    // Clients discover nodes without their program's knowledge, so that has an allowance of its own.
+    const purpose = operation.name === 'cluster.discover' ? 'discovery ' : '';
     const allowance =
-      quota === undefined ? undefined : this.#limiter.take(quota, clientGroupOf(quota, requester));
+      quota === undefined
+        ? undefined
+        : this.#limiter.take(quota, purpose + clientGroupOf(quota, requester));
     if (allowance?.isAllowed === false) return exceeded(allowance);
     this.#admitted.set(request.signal, ready.record.settings.tellsAll ? allowance : undefined);
     return undefined;
