@@ -7,7 +7,10 @@ import { everydayCommand } from './everyday/everyday-command.ts';
 import { runEveryday } from './everyday/run-everyday.ts';
 
 const isBuilt = import.meta.url.endsWith('.js');
-const cacheFolder = enableCompileCache(import.meta.url);
+// The executable's cache is below HOME, so that variable would decide which code a node runs.
+const isReleasedNode =
+  process.argv[1]?.startsWith(`${process.execPath}/`) === true && process.argv.includes('server');
+const cacheFolder = isReleasedNode ? undefined : enableCompileCache(import.meta.url);
 const command = everydayCommand(process.argv.slice(2));
 if (isBuilt && command !== undefined) {
   const folder = fileURLToPath(new URL('../everyday', import.meta.url));

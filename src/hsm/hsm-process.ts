@@ -65,6 +65,8 @@ export class HsmProcess {
         ...passedOn(process.env, [...PATHS, ...passed]),
         UV_THREADPOOL_SIZE: THREADS,
         ...environment,
+        // This process holds the PIN, so Node must load nothing else into it.
+        NODE_OPTIONS: undefined,
       },
       serialization: 'advanced',
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],

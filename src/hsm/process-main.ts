@@ -82,5 +82,5 @@ process.on('SIGHUP', () => {});
 // key.
 process.on('SIGUSR1', () => {});
 process.on('disconnect', () => process.exit(0));
-new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], workerData: process.ppid }).unref();
+new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], env: {}, workerData: process.ppid }).unref();
 process.title = 'strongroom hsm agent';

@@ -31,6 +31,7 @@ import { reportMemory } from './memory/memory-metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
 import { Tracing } from './monitoring/tracing.ts';
 import { disableCoreDumps } from './process/core-dumps.ts';
+import { limitNodeOptions } from './process/node-options.ts';
 import { type PortGates, portGate } from './process/port-gate.ts';
 import { Reload } from './process/reload.ts';
 import { requireNativeCode } from './process/require-native-code.ts';
@@ -140,7 +141,7 @@ async function start(
   shareHostNames();
   // Core dumps are disabled before any key is read or created, even by an HSM process, because HSM processes inherit the limit.
   const limited = disableCoreDumps(log).then(() => prestarted.start(tokenAddresses(config)));
-  await Promise.all([limited, loadSodium()]);
+  await Promise.all([limited, loadSodium(), limitNodeOptions(log)]);
   const state: NodeState = { ready: false, failed: false, service: undefined };
   const addresses = {
     api: config.api.advertise ?? config.api.listen,

@@ -14,24 +14,36 @@ import { generateKey } from 'openpgp';
 import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
 import { debianRoot } from '../harness/debian-root.ts';
+import { childrenOf } from '../harness/hsm-agents.ts';
+import { portsOf } from '../harness/listening-ports.ts';
 import { releaseFile } from '../harness/release.ts';
 import { hasBubblewrap, hasRoot } from '../harness/requirements.ts';
+import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const execute = promisify(execFile);
 
 /** Starts a node from the executable. @returns it, and a function that runs a command of the executable there. */
-async function nodeFrom(executable: string, config: object) {
+async function nodeFrom(
+  executable: string,
+  config: object,
+  more: Partial<Parameters<typeof TestCluster.start>[0]> = {},
+  variables = {},
+) {
   const program = join(temporaryFolder(), 'program.mjs');
   const path = JSON.stringify(executable);
-  writeFileSync(program, `process.execve(${path}, [${path}, ...process.argv.slice(2)])`);
-  const cluster = await TestCluster.start({ voters: 1, program, config });
+  writeFileSync(
+    program,
+    `process.execve(${path}, [${path}, ...process.argv.slice(2)], { ...process.env, ...${JSON.stringify(variables)} })`,
+  );
+  const cluster = await TestCluster.start({ voters: 1, program, config, ...more });
   const env = {
     PATH: process.env['PATH'],
     HOME: temporaryFolder(),
     STRONGROOM_ADDR: cluster.addresses.join(),
     STRONGROOM_CACERT: cluster.caFile,
     STRONGROOM_TOKEN: cluster.rootToken,
+    ...variables,
   };
   const cwd = temporaryFolder();
   const run = async (...args: string[]) => (await execute(executable, args, { env, cwd })).stdout;
@@ -72,6 +84,62 @@ test('the executable has every part that the program loads later', async () => {
   );
   expect(JSON.parse(attempt).pgp_fingerprint).toMatch(/^[0-9a-f]{40}/);
 });
+
+test.runIf(softHsmInstalled)(
+  "no process of a node loads code or opens a debugger through Node's variables",
+  async () => {
+    const folder = temporaryFolder();
+    const traces = temporaryFolder();
+    const script = join(folder, 'supports-color.js');
+    writeFileSync(script, `require('fs').writeFileSync('${traces}/loaded', '')`);
+    // Node does not start if it reads this file.
+    writeFileSync(join(folder, 'openssl.cnf'), '[unfinished');
+    const variables = {
+      NODE_OPTIONS: `--require ${script} --import ${script} --inspect=127.0.0.1:0 --max-semi-space-size=64`,
+      NODE_PATH: folder,
+      NODE_COMPILE_CACHE: traces,
+      OPENSSL_CONF: join(folder, 'openssl.cnf'),
+      HOME: traces,
+    };
+    using hsm = new SoftHsm();
+    const { module, label, environment = {} } = await hsm.makeToken('options');
+    const slot = {
+      name: 'hsm',
+      kind: 'pkcs11',
+      module,
+      token: label,
+      pinFile: hsm.pinFile(),
+      environment,
+    } as const;
+    const { cluster, run } = await nodeFrom(
+      await releaseFile('executable'),
+      { processes: 2 },
+      { slots: [slot] },
+      variables,
+    );
+    await cluster.untilWorkersServe();
+    const { pid } = cluster.node(1);
+    for (const one of [pid, ...childrenOf(pid)]) process.kill(one, 'SIGUSR1');
+    await (await cluster.client()).call('seal.rotateKek', { slot: 'hsm' });
+    expect(childrenOf(pid).map(portsOf)).toEqual([[], []]);
+    // The ports for clients, peers and metrics.
+    expect(portsOf(pid)).toHaveLength(3);
+    expect(readdirSync(traces)).toEqual([]);
+
+    await run('kv', 'put', 'secret/shop', 'token=sk-12345');
+    const passed = await run(
+      'run',
+      '--from',
+      'secret/shop',
+      '--',
+      'printenv',
+      ...Object.keys(variables),
+    );
+    expect(passed.trim().split('\n')).toEqual(Object.values(variables));
+    // Commands keep their own cache.
+    expect(readdirSync(traces)).toEqual(['.cache']);
+  },
+);
 
 test.runIf(hasBubblewrap())(
   'the executable starts a program in the sandbox of the broker',

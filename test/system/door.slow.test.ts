@@ -1,11 +1,13 @@
 import { once } from 'node:events';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Site } from '../../chaos/index.ts';
 import { freePorts, launchBy } from '../../src/cli/local-cluster/index.ts';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
+import { childrenOf } from '../harness/hsm-agents.ts';
+import { portsOf } from '../harness/listening-ports.ts';
 import { PIN, SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 
 describe.skipIf(!softHsmInstalled)('a node offers no access besides its ports', () => {
@@ -75,28 +77,18 @@ test('400 silent connections leave a node with 200 file descriptors enough for i
   for (const socket of sockets) socket.destroy();
 });
 
-function childrenOf(pid: number): readonly number[] {
-  const shown = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-  return shown.split(' ').filter(Boolean).map(Number);
-}
-
-/** The TCP ports on which a process listens. */
-function portsOf(pid: number): readonly number[] {
-  const LISTENING = '0A';
-  const table = ['tcp', 'tcp6'].flatMap((name) =>
-    readFileSync(`/proc/${pid}/net/${name}`, 'utf8').trim().split('\n').slice(1),
-  );
-  const ports = new Map<string, number>();
-  for (const line of table) {
-    const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/\s+/);
-    if (state === LISTENING) ports.set(`socket:[${inode}]`, Number.parseInt(local.slice(-4), 16));
-  }
-  const open = readdirSync(`/proc/${pid}/fd`).map((fd) => {
-    try {
-      return readlinkSync(`/proc/${pid}/fd/${fd}`);
-    } catch {
-      return '';
-    }
+test('a node closes the debugger that NODE_OPTIONS opens, and its workers open none', async () => {
+  const environment = { NODE_OPTIONS: '--inspect=127.0.0.1:0' };
+  await using cluster = await TestCluster.start({
+    voters: 1,
+    config: { processes: 2 },
+    environment,
   });
-  return open.flatMap((name) => ports.get(name) ?? []).sort((a, b) => a - b);
-}
+  await cluster.untilWorkersServe();
+  const { pid } = cluster.node(1);
+  for (const worker of childrenOf(pid)) process.kill(worker, 'SIGUSR1');
+  await (await cluster.client()).call('seal.rotateKeyring', {});
+  expect(childrenOf(pid).map(portsOf)).toEqual([[]]);
+  // The ports for clients, peers and metrics.
+  expect(portsOf(pid)).toHaveLength(3);
+});

@@ -2,10 +2,8 @@ import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancellation, forkProgram } from '../../lib/index.ts';
 import { refusesBelow, spaceAt } from '../data-directory/space.ts';
-import type { ProofOrder, ProofResponse } from './proof.ts';
+import { PROOF_HEAP_MIB, type ProofOrder, type ProofResponse } from './proof.ts';
 
-/** The heap limit of the process that proves a backup. LevelDB and the blocks in transit need more on top. */
-const HEAP_MIB = 512;
 /** Disk space that a proof needs, as a multiple of the backup: for the records, and a copy while LevelDB sorts them. */
 const SPACE_FACTOR = 2;
 const MIB = 1024 * 1024;
@@ -41,7 +39,7 @@ async function runProof(order: ProofOrder, signal: Cancellation): Promise<ProofR
     env: {
       PATH: process.env['PATH'],
       TMPDIR: process.env['TMPDIR'],
-      NODE_OPTIONS: `--max-old-space-size=${HEAP_MIB}`,
+      NODE_OPTIONS: `--max-old-space-size=${PROOF_HEAP_MIB}`,
     },
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],

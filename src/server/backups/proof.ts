@@ -51,3 +51,6 @@ export type ProofResponse =
   | { readonly kind: 'rotated' }
   /** The restore could not be tried. */
   | { readonly kind: 'failed'; readonly reason: string };
+
+/** The heap limit of the process that proves a backup. LevelDB and the blocks in transit need more on top. */
+export const PROOF_HEAP_MIB = 512;

@@ -18,6 +18,8 @@ const report = (message: FromWorker, onSent?: () => void): void => {
 
 // The main process decides when this one ends. It lets requests finish first.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
+// Without a listener, this signal opens Node's debugger.
+process.on('SIGUSR1', () => {});
 process.on('disconnect', () => process.exit());
 // The main process deletes the copy, too, but it may have been killed.
 process.on('exit', () => {
