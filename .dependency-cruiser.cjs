@@ -85,6 +85,7 @@ const mayImport = {
   ],
   // Nothing in vault/ needs them: the core decides about requests in the same way without its features.
   'plugins/features': [
+    'formats/key-pairs',
     'vault',
     'outbound/aws',
     'outbound/azure',
@@ -146,6 +147,7 @@ const mayImport = {
   'formats/database-setup': [],
   'formats/qr-code': [],
   'formats/line-diff': [],
+  'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
   'delivery/run': ['delivery', 'outbound/egress', 'delivery/masking', 'lib', 'lib/wire'],
   // What a broker may use, as the vault decides.
@@ -194,6 +196,7 @@ const mayImport = {
     'formats/hcl',
     'formats/leak-scanner',
     'formats/line-diff',
+    'formats/reports',
     'formats/secret-files',
     'seal/ceremony',
     'cli/local-cluster',
@@ -325,6 +328,7 @@ const consoleMayImport = [
   'formats/broker-rules',
   'formats/database-setup',
   'formats/line-diff',
+  'formats/reports',
   'formats/qr-code',
   'formats/secret-files',
   'lib',

@@ -254,6 +254,14 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/seal.tsx')).SealPage,
   },
   {
+    name: 'key-register',
+    title: 'Key register',
+    about: 'Keys and CAs, with their strength, place and age.',
+    menu: { group: 'Operations', icon: 'list' },
+    uses: ['inventory.listKeys'],
+    load: async () => (await import('./pages/key-register.tsx')).KeyRegisterPage,
+  },
+  {
     name: 'backups',
     title: 'Backups',
     about: 'When a backup was last restored and verified.',

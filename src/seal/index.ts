@@ -2,6 +2,7 @@ export { type Agreed, Agreement, shamirEnvelopes } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';
 export { type DescribedSlot, describeSeal } from './described-seal.ts';
+export type { Envelope } from './envelope.ts';
 export { openKms } from './kms/index.ts';
 export { allowedOfMember, isLeadersOwn, proofOfRoot } from './member-writes.ts';
 export { createSeal } from './node-seal.ts';
@@ -29,6 +30,7 @@ export type {
   SealState,
   SealWrapState,
 } from './seal.ts';
+export { sealKeysOf } from './seal-keys.ts';
 export { restoredSealWrap, SEAL_WRAP_RECORD } from './seal-wrap-record.ts';
 export { checkedShare } from './share-collector.ts';
 export type { NewShares, ShareCounts } from './shares.ts';

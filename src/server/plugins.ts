@@ -203,7 +203,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
     trafficPlugin(() => core.cluster.otherNodes),
     mountDiscoveryPlugin(core),
     searchPlugin({ pace, engines }),
-    inventoryPlugin({ pace, engines, noted }),
+    inventoryPlugin({ pace, engines, noted }, core),
     duePlugin(),
     bookmarkPlugin(),
     brokerPlugin(backend.deliveries),

@@ -283,6 +283,7 @@ export function createVault<Features extends VaultFeatures>(
     identities,
     paths,
     engines,
+    plugins: () => plugins,
     cluster: options.cluster,
     hash: (value) => options.audit.hashOf(value),
     wake: () => worker.wake(),

@@ -65,6 +65,7 @@ export {
 export { leaseImporter } from './leases/lease-importer.ts';
 export { leasesLeft } from './leases/left-leases.ts';
 export { type RegisteredAccount, type SweptServer, sweepOperation } from './leases/sweep.ts';
+export { managedKeyPlace } from './managed-keys/declared-keys.ts';
 export type { HsmKeyPair, HsmKeys, NamedKeyPair } from './managed-keys/hsm-keys.ts';
 export { managedKeyPlugin } from './managed-keys/key-operations.ts';
 export { bindManagedKey, managedKeys, noHsms, notConfigured } from './managed-keys/managed-keys.ts';
@@ -88,6 +89,7 @@ export {
   sensitivePageFields,
 } from './plugin/common-fields.ts';
 export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
+export type { DeclaredKey, DeclaredKeys, KeyScope, UnseenKeys } from './plugin/declared-keys.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';

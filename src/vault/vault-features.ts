@@ -32,6 +32,8 @@ export interface VaultCore {
   /** The operations at each path. */
   readonly paths: OperationPaths;
   readonly engines: readonly Plugin[];
+  /** All plug-ins, including the vault's own. Call it only while serving. */
+  readonly plugins: () => readonly Plugin[];
   readonly cluster: ClusterControls;
   /** The keyed hash that replaces sensitive values in the audit log. */
   readonly hash: (value: string) => string;

@@ -451,6 +451,7 @@ const unguarded = (): never => {
 };
 
 const sealPort: SealControls = {
+  keys: async () => [],
   rekey: {
     status: done,
     start: done,

@@ -1,3 +1,4 @@
+import { cycloneDxOf, readKeyRegister, registerRows } from '../../formats/reports/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -31,6 +32,11 @@ export const inventoryCommand: CommandTable = {
         'everything that expires soon and is not renewed, including certificates, secret ids and tokens',
       '--limit <count>': flag.count(`maximum number of results (${LISTED})`),
       '--all': 'all of them, sorted by path',
+      '--keys': 'the register of keys and CAs, instead of secrets',
+      '--period <duration>': flag.duration(
+        'with --keys: flag active keys that are older as overdue',
+      ),
+      '--cyclonedx': 'with --keys: print it as CycloneDX 1.6',
     },
     csv: true,
     run: inventory,
@@ -39,8 +45,15 @@ export const inventoryCommand: CommandTable = {
 
 async function inventory(cli: Cli, path = ''): Promise<void> {
   const { options } = cli;
+  const others = ['unowned', 'older-than', 'unread-for', 'ends-within', 'limit', 'all'];
+  if (options.flag('keys')) {
+    const other = [...others, 'ending'].find((name) => options.has(name));
+    if (other !== undefined) throw usageError(`Use --keys or --${other}, not both`);
+    return await keyRegister(cli, path);
+  }
+  if (options.has('period') || options.has('cyclonedx'))
+    throw usageError('--period and --cyclonedx need --keys');
   if (options.flag('ending')) {
-    const others = ['unowned', 'older-than', 'unread-for', 'ends-within', 'limit', 'all'];
     if (others.some((name) => options.has(name)))
       throw usageError('Use --ending alone, or with a path');
     return await ending(cli, path);
@@ -202,4 +215,35 @@ async function ending(cli: Cli, below: string): Promise<void> {
           ),
     rows: () => [['what', 'path', 'name', 'owner', 'ends'], ...rows],
   });
+}
+
+/** Prints the register of keys. */
+async function keyRegister(cli: Cli, below: string): Promise<void> {
+  const periodMs = cli.options.number('period') ?? 0;
+  const register = await readKeyRegister((after) =>
+    cli.call('inventory.listKeys', { below, periodMs, after }),
+  );
+  const nowMs = cli.io.nowMs();
+  if (cli.options.flag('cyclonedx')) return cli.io.out(cycloneDxOf(register, nowMs));
+  const day = (ms: number) => (ms > 0 ? timeText(ms).slice(0, 10) : '');
+  const table = () => {
+    const rows = register.keys.map((key) =>
+      [
+        key.path,
+        key.version.slice(0, 8),
+        key.algorithm,
+        String(key.strengthBits || 'unknown'),
+        key.createdAtMs > 0 ? daysText(Math.max(0, nowMs - key.createdAtMs)) : 'unknown',
+        day(key.rotatesAtMs),
+        day(key.endsAtMs),
+        [...(key.state === 'pending' ? [key.state] : []), ...key.flags].join(', '),
+        key.purpose,
+        key.place,
+      ].map((text) => safeForTerminal(text) || '-'),
+    );
+    const titles = 'Key,Version,Algorithm,Strength,Age,Rotates,Expires,Flags,Purpose,Place';
+    const unseen = register.unseen.map((text) => `- ${safeForTerminal(text)}\n`);
+    return `${renderTable(titles.split(','), rows)}\nNot seen:\n${unseen.join('')}`;
+  };
+  cli.print({ document: { ...register }, table, rows: () => registerRows(register) });
 }

@@ -1,5 +1,5 @@
+import { csvOf } from '../../formats/reports/index.ts';
 import { stringifyExactly } from '../../lib/index.ts';
-import { csvOf } from './csv.ts';
 
 export const formats = ['table', 'json', 'yaml'] as const;
 /** All output formats, including CSV, which only some lists support, and those for the fields of secrets. */

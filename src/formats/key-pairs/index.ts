@@ -1,3 +1,4 @@
+export { algorithmName } from './algorithm-name.ts';
 export { jwsSignature, x509Signature } from './ecdsa-form.ts';
 export { anyKeyPairTypeOf, type KeyPairType, keyPairTypeOf, keyPairTypes } from './key-type.ts';
 export {

@@ -14,7 +14,7 @@ export interface CertificateFacts {
   readonly fingerprint: string;
 }
 
-const RENEWAL_MS_MAX = 30 * 86_400_000;
+export const RENEWAL_MS_MAX = 30 * 86_400_000;
 
 /** Parsed certificates by PEM, cached because a node reads its few certificates every second. */
 const described = new RecentCache<string, CertificateFacts>({ sizeMax: 32 });

@@ -5,6 +5,7 @@ export {
   describeCertificate,
   isValidAt,
   keyFingerprintOf,
+  RENEWAL_MS_MAX,
   shouldRenew,
 } from './certificate.ts';
 export { certificateReader } from './certificate-reader.ts';

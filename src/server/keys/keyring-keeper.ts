@@ -136,6 +136,12 @@ export class KeyringKeeper implements Disposable {
     return { epochs: this.#epochs, records: new Map([[KEYRING_RECORD, this.#record]]) };
   }
 
+  /** The numbers of the keys that encrypt namespaces' keys, the present one last. */
+  wrappingKeyNumbers(): readonly number[] {
+    using keyring = this.#read().keyring;
+    return [...keyring.reveal().wrappingKeys.keys()];
+  }
+
   get root(): Root | undefined {
     return this.#root;
   }

@@ -50,6 +50,7 @@ export interface SealControlsDeps extends InitialiseDeps {
   readonly reports: (signal: Cancellation) => Promise<Reports>;
   readonly caRotation: Pick<CaRotation, 'rotate' | 'status'>;
   readonly rekey: SealControls['rekey'];
+  readonly keys: SealControls['keys'];
   /** Resolves when each worker of this sealed node has dropped the root key, or has ended. */
   readonly workersSealed: () => Promise<void>;
 }
@@ -76,6 +77,7 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
   };
   return {
     rekey: deps.rekey,
+    keys: deps.keys,
     actions: sealActions(deps, configOf),
     getDualControl: async () => dualControl.status(),
     async setDualControl({ signal }, request) {

@@ -44,6 +44,7 @@ import { removed, retire } from '../cluster/removal.ts';
 import { ReplicatedSealRecords } from '../cluster/seal-records.ts';
 import { DualControl, ROOT_BY_SHARES } from '../dual-control/dual-control.ts';
 import { Hsms } from '../keys/hsms.ts';
+import { noteKeyTimes } from '../keys/key-times.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
@@ -160,6 +161,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     closers,
   );
   late.seal = seal;
+  closers.add('key times', noteKeyTimes(foundation, sealRecords));
   const hsms = closers.own('HSMs', openHsms(foundation, seal));
   keyring.onBarrier((barrier) => foundation.keys.use(barrier));
   const { sinks, devices, targets } = await openAuditLog(foundation, closers);
@@ -267,6 +269,17 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     prepareUse: (name, signal) => allowFormat(ENGINE_FEATURES[name], signal),
     custodians: dualControl,
     seal: createSealControls({
+      async keys(keyringDueMs) {
+        const { clusterKeys } = await import('../keys/cluster-keys.ts');
+        return clusterKeys(foundation, {
+          keyring,
+          keyringDueMs,
+          sealRecords,
+          trustedPem: admission.trusted(),
+          apiCertificate: certificate?.identity.identities.own.certificate,
+          reports: await reports(new CancelSource()),
+        });
+      },
       dualControl,
       askPin: foundation.askPin,
       seal,

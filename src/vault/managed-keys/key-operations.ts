@@ -10,6 +10,7 @@ import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/record-store.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { declaredKeys } from './declared-keys.ts';
 import type { HsmKeyPair, HsmKeys } from './hsm-keys.ts';
 import {
   forgetName,
@@ -108,6 +109,7 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
     kind: 'system',
     type: 'hsm',
     about: 'Private keys that are created and used only in an HSM.',
+    keys: declaredKeys,
     operations: [
       defineOperation({
         name: 'hsm.putKey',

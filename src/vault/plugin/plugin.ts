@@ -4,6 +4,7 @@ import type { ManagedKeys } from '../records/managed-keys.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { ReadContext } from './contexts.ts';
+import type { DeclaredKeys } from './declared-keys.ts';
 import type { Operation } from './define-operation.ts';
 import type { DutyContext, EndedContext } from './duty-context.ts';
 import type { ExternalCatalogue } from './external-catalogue.ts';
@@ -182,6 +183,8 @@ export interface Plugin {
   readonly inventory?: Inventoried;
   /** Finds what will expire in a mount, so that people can be warned. */
   readonly endings?: Endings;
+  /** The plug-in's cryptographic keys and CAs, for the register of keys. */
+  readonly keys?: DeclaredKeys;
   /** Says which of the engine's values still work. A leak is over when the leaked value isn't among them. */
   readonly inForce?: InForce;
   /** The engine's values that can be recognised when they leak. */

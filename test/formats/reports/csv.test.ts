@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { csvOf } from '../../../src/cli/output/csv.ts';
+import { csvOf } from '../../../src/formats/reports/index.ts';
 
 /** Parses a line like a spreadsheet (RFC 4180 2). */
 function cellsOf(line: string): readonly string[] {

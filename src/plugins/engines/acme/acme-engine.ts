@@ -6,6 +6,7 @@
  * Every step may run twice, and stores what it is going to create elsewhere before it does so. The protocols are loaded
  * with their first use.
  */
+
 import { Networks, systemClock } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
@@ -14,6 +15,7 @@ import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './account-operations.ts';
 import { certOperations } from './cert-operations.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { type AcmeDeps, kinds } from './records.ts';
 import { zoneOperations } from './zone-operations.ts';
 
@@ -34,6 +36,7 @@ export function acmeEngine({
     kind: 'secrets',
     type: 'acme',
     about: 'Orders and renews certificates of a public CA, and writes them to KV secrets.',
+    keys: declaredKeys,
     records: recordKinds(kinds, {
       renewal: { atOnce, ended: async (...due) => await (await jobs()).advance(deps, ...due) },
       txtRecord: {

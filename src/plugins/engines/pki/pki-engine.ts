@@ -4,6 +4,7 @@ import { type AcmeOptions, acmeParts } from './acme/acme-deps.ts';
 import { certificateLease } from './certificate-lease.ts';
 import { CrlFiles } from './crl/crl-files.ts';
 import { continueCrl, makeDueCrl } from './crl/crl-job.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { errors } from './errors.ts';
 import { importers } from './importers.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
@@ -70,6 +71,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
     kind: 'secrets',
     type: 'pki',
     about: 'Issues X.509 certificates from its own CAs.',
+    keys: declaredKeys,
     errors,
     // The order matters: if an HTTP request matches several paths, the first one wins.
     operations: [

@@ -1,5 +1,6 @@
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
 import { recordKinds } from '../record-kinds.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
 import { issuerOperations } from './issuer-operations.ts';
 import { passwordImporters, passwordLease, passwordOperations } from './passwords.ts';
@@ -17,6 +18,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     kind: 'secrets',
     type: 'ssh',
     about: 'Certificates and one-time passwords for OpenSSH.',
+    keys: declaredKeys,
     records: recordKinds(
       kinds,
       { password: { survives: () => true } },

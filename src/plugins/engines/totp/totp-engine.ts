@@ -1,5 +1,6 @@
 import type { Plugin } from '../../../vault/index.ts';
 import { checkCode, makeCode } from './codes.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { putKey } from './put-key.ts';
 import { KEY, keys } from './records.ts';
 
@@ -9,6 +10,7 @@ export function totpEngine(): Plugin {
     kind: 'secrets',
     type: 'totp',
     about: 'Creates and checks time-based one-time passwords.',
+    keys: declaredKeys,
     records: { key: { number: KEY, exportedTo: 'all' } },
     errors: { 'totp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [

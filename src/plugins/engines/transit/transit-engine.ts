@@ -1,6 +1,7 @@
 import { SystemRandom } from '../../../lib/index.ts';
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared } from '../first-use.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { keyImporter } from './importers.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
@@ -35,6 +36,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     kind: 'secrets',
     type: ENGINE,
     about: 'Encrypts and signs with keys that stay in the vault.',
+    keys: declaredKeys,
     operations: [
       ...keyOperations(managed, prepareUse),
       ...changeOperations(managed),

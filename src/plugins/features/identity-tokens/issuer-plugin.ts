@@ -1,6 +1,7 @@
 import type { Random } from '../../../lib/index.ts';
 import { identityKind } from '../../../vault/identity/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { declaredKeys } from './declared-keys.ts';
 import { type DiscoveryDeps, discoveryOperations } from './discovery-operations.ts';
 import { issuerImporters } from './issuer-importers.ts';
 import { keyKind, keyOperations } from './key-operations.ts';
@@ -17,6 +18,7 @@ export function issuerPlugin(deps: IssuerDeps): Plugin {
     kind: 'system',
     type: 'issuer',
     about: 'Signed identity tokens, which other programs can verify.',
+    keys: declaredKeys,
     operations: [
       ...keyOperations(),
       ...roleOperations(),

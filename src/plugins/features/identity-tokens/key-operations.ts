@@ -147,7 +147,7 @@ async function changeKey(c: WriteContext, request: MessageOf<typeof messages.put
   }
   if (before === undefined) await requireCapacity(storage, namespace.uuid);
   const previous = before === undefined ? [] : retired(before, nowMs).former;
-  const made = await newKey({ ...settings, former: previous, rotatesAtMs }, random);
+  const made = await newKey({ ...settings, former: previous, rotatesAtMs, sinceMs: nowMs }, random);
   putKey(storage, namespace.uuid, name, made);
   return {};
 }
@@ -175,7 +175,7 @@ export async function requireKey(
   if (found !== undefined) return found;
   if (name !== DEFAULT_KEY) throw invalidRequest(`cannot find key "${name}"`);
   await requireCapacity(storage, namespace.uuid);
-  const settings = { ...USUAL, former: [], rotatesAtMs: nowMs + DAY_MS };
+  const settings = { ...USUAL, former: [], rotatesAtMs: nowMs + DAY_MS, sinceMs: nowMs };
   const made = await newKey(settings, random);
   putKey(storage, namespace.uuid, name, made);
   return made;

@@ -23,6 +23,8 @@ export interface SigningKey {
   readonly next: KeyPair;
   readonly former: readonly { readonly told: JWK; readonly untilMs: number }[];
   readonly rotatesAtMs: number;
+  /** Since when the current pair signs. Imported keys and those of older releases lack it. */
+  readonly sinceMs?: number;
 }
 
 /** The library for signed tokens. It is loaded on first use, so that nodes start without it. */
@@ -48,6 +50,7 @@ export function rotated(
   return {
     ...retired(key, nowMs, verificationTtlMs),
     current: key.next,
+    sinceMs: nowMs,
     next,
     rotatesAtMs: nowMs + key.rotationPeriodMs,
   };

@@ -107,3 +107,48 @@ export const endingResponse = {
   more: { type: 'bool', about: 'Whether there are more' },
   lookedAtMs: { type: 'uint64', about: 'When the list was last updated; 0: not yet' },
 } as const satisfies MessageSpec;
+
+export const KEYS_PAGE_MAX = 5_000;
+
+export const keysRequest = {
+  below: { ...listRequest.below, about: 'Only keys at or below this path, such as "transit"' },
+  periodMs: {
+    type: 'uint64',
+    about: 'Active keys that are older are overdue; 0: only schedules count',
+  },
+  after: { ...listRequest.after, max: 2 * PATH_MAX },
+  limit: {
+    type: 'uint32',
+    about: `Maximum number of keys; 0 or more than ${KEYS_PAGE_MAX}: that many`,
+  },
+} as const satisfies MessageSpec;
+
+const key = message('InventoryKey', {
+  path: { type: 'string', sensitive: true, about: 'Its name, with its mount' },
+  version: { type: 'string', about: 'Distinguishes keys with the same path' },
+  algorithm: { type: 'string', about: 'Such as "ecdsa-p256"' },
+  strengthBits: { type: 'uint32', about: 'Security strength (NIST SP 800-57); 0: unknown' },
+  purpose: { type: 'string', sensitive: true, about: 'What it is used for' },
+  place: { type: 'string', sensitive: true, about: 'Where its secret part is' },
+  state: { type: 'string', about: '"active", "pending", "retired" or "revoked"' },
+  createdAtMs: { type: 'uint64', about: 'Since when it is in use; 0: unknown' },
+  rotatesAtMs: { type: 'uint64', about: 'When the next rotation is due; 0: none is planned' },
+  endsAtMs: { type: 'uint64', about: 'When it expires; 0: never' },
+  subject: { type: 'string', sensitive: true, about: 'The subject of its certificate, if any' },
+  issuer: { type: 'string', sensitive: true, about: 'The issuer of its certificate, if any' },
+  flags: {
+    type: { list: 'string' },
+    about: '"overdue", "expired", "retired", "revoked", "weak", "weaker-wrapping" or "age-unknown"',
+  },
+});
+
+export const keysResponse = {
+  revision,
+  keys: { type: { list: { message: key } }, about: 'The keys that the caller may read' },
+  unseen: {
+    type: { list: 'string' },
+    sensitive: true,
+    about: 'What the register could not see; each page may add to it',
+  },
+  next: listResponse.next,
+} as const satisfies MessageSpec;

@@ -3,8 +3,10 @@ import {
   CallerRights,
   defineOperation,
   type MessageOf,
+  NEEDS_WRITE,
   type Plugin,
   type ReadContext,
+  type VaultCore,
 } from '../../../vault/index.ts';
 import { PAGE_LIMIT_MAX } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
@@ -14,6 +16,7 @@ import { warningsOf } from '../search/visible-secrets.ts';
 import { type Chosen, chooseSecrets, type Order, orders, positionOf } from './choose-secrets.ts';
 import * as messages from './inventory-messages.ts';
 import type { InventoryDeps } from './inventory-names.ts';
+import { namespaceKeys } from './namespace-keys.ts';
 import { isAnything, type Moment, problemsOf } from './problems.ts';
 import { endingsOf, lastRoundMs, readsKnownSince } from './stored-endings.ts';
 
@@ -21,13 +24,32 @@ import { endingsOf, lastRoundMs, readsKnownSince } from './stored-endings.ts';
 const CATCH_UP_MS = 30;
 
 /** `inventory.*`: lists secrets with their owner, age, last reader and end. */
-export function inventoryPlugin(deps: InventoryDeps): Plugin {
+export function inventoryPlugin(deps: InventoryDeps, core: VaultCore): Plugin {
   const alone = new OneAtATime();
   return {
     kind: 'system',
     type: 'inventory',
     about: 'An inventory of secrets with their owners, ages, last readers and expiry times.',
+    keys: namespaceKeys,
     operations: [
+      defineOperation({
+        name: 'inventory.listKeys',
+        summary:
+          'Lists the keys and CAs that the caller may read, with algorithm, strength, purpose, place, age and next rotation',
+        pathTemplate: 'sys/inventory/keys',
+        capability: 'read',
+        request: messages.keysRequest,
+        response: messages.keysResponse,
+        run: {
+          kind: 'read',
+          // Nothing is written, but workers have no seal, and all pages should describe the same node's configuration.
+          handle: () => NEEDS_WRITE,
+          async procedure(c, request) {
+            const { listKeys } = await import('./list-keys.ts');
+            return await alone.run(c, () => listKeys(core, c, request));
+          },
+        },
+      }),
       defineOperation({
         name: 'inventory.list',
         summary:

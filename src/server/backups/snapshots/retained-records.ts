@@ -45,6 +45,7 @@ const retained = [
   // The seal stays, because nodes have the present root, and slots that were removed must not open anything again.
   'seal/',
   'cluster/lift',
+  'cluster/key-times/',
   'cluster/rekey-backup',
 ].sort();
 

@@ -4,6 +4,7 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import { message } from '../../plugin/message.ts';
 import type { Duty } from '../../plugin/plugin.ts';
 import { Setting } from '../../records/setting.ts';
+import type { StorageView } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import type { SealControls } from './seal-controls.ts';
@@ -127,6 +128,12 @@ export function rotationDuty(
       }
     },
   };
+}
+
+/** When the epoch has lasted one interval; 0 without a schedule. Failed attempts move `fromMs`, but not this time. */
+export function rotationDueMs(storage: StorageView, installedAtMs: number): number {
+  const schedule = setting.read(storage);
+  return schedule === undefined ? 0 : (installedAtMs || schedule.fromMs) + schedule.intervalMs;
 }
 
 function readSchedule(storage: StorageAccess): Schedule | undefined {

@@ -1,5 +1,6 @@
 import type { Cancellation } from '../../../lib/index.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
+import type { DeclaredKey, UnseenKeys } from '../../plugin/declared-keys.ts';
 import type { GuardedAction } from '../../plugin/guarded-action.ts';
 import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
 import type { RekeyControls } from './rekey-controls.ts';
@@ -21,6 +22,8 @@ interface SealActions {
 export interface SealControls {
   readonly rekey: RekeyControls;
   readonly actions: SealActions;
+  /** The cluster's own keys. @param keyringDueMs when the keyring is next rotated; 0: on request. */
+  keys(keyringDueMs: number): Promise<readonly (DeclaredKey | UnseenKeys)[]>;
   getDualControl(): ReplyOf<typeof messages.sealDualControlResponse>;
   setDualControl(
     context: CallContext,

@@ -4,7 +4,12 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import type { Plugin } from '../../plugin/plugin.ts';
 import { dualControlOperations } from './dual-control-operations.ts';
 import { rekeyOperations } from './rekey-operations.ts';
-import { rotationDuty, type ScheduleDeps, scheduleOperations } from './rotation-schedule.ts';
+import {
+  rotationDueMs,
+  rotationDuty,
+  type ScheduleDeps,
+  scheduleOperations,
+} from './rotation-schedule.ts';
 import type { SealControls } from './seal-controls.ts';
 import * as messages from './seal-messages.ts';
 
@@ -30,6 +35,11 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleDeps): Plugin {
       ...rekeyOperations(() => seal.rekey),
     ],
     duties: [rotationDuty(seal, schedule)],
+    async *keys({ storage, namespace }) {
+      if (namespace.path !== '') return;
+      const { installedAtMs = 0 } = await seal.keyStatus();
+      yield* await seal.keys(rotationDueMs(storage, installedAtMs));
+    },
   };
 }
 

@@ -27,7 +27,7 @@ export interface RegistrationKey {
   readonly secret: Uint8Array;
 }
 
-interface AuthorityRecord {
+export interface AuthorityRecord {
   /** The registration keys in base64, newest first. Devices can use an older certificate until it expires. */
   readonly keys: readonly { readonly certificate: string; readonly secret: string }[];
   readonly renewAtMs: number;

@@ -47,6 +47,10 @@ export async function wrappingKey({
   return softwareKey(pkcs8);
 }
 
+export function hasWrappingKey({ storage, mount }: InMount): boolean {
+  return storage.has(mount.area(SETTING), [NAME]);
+}
+
 const hashes: Readonly<Record<string, HashName>> = {
   '': 'sha256',
   SHA1: 'sha1',

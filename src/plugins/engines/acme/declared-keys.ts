@@ -1,0 +1,22 @@
+import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
+import { accounts, type Cert, kinds, ONLY, renewals } from './records.ts';
+
+/** Lists the account's key, and those of the ordered certificates. */
+export const declaredKeys: DeclaredKeys = async function* (at) {
+  if (accounts.read(at, ONLY) !== undefined)
+    yield { seenAt: 'config', algorithm: 'ecdsa-p256', purpose: 'ACME account' };
+  for await (const { path, value } of at.storage.walk(at.mount.area(kinds.cert), [])) {
+    const name = path.join('/');
+    const { keyType, domains, destination } = decodeRecord<Cert>(value);
+    const renewal = renewals.read(at, name);
+    yield {
+      seenAt: `certs/${name}`,
+      algorithm: keyType,
+      purpose: `TLS for ${domains[0] ?? ''}, as ordered by ACME`,
+      place: `KV secret ${destination.mountPath}/${destination.path}`,
+      state: renewal?.issued === undefined ? 'pending' : 'active',
+      rotatesAtMs: renewal?.renewsAtMs,
+      endsAtMs: renewal?.issued?.expiresAtMs,
+    };
+  }
+};
