@@ -174,7 +174,7 @@ export interface RunningVault extends Vault {
   hasRateQuotas(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
   reportsAllowances(): boolean;
-  readonly loginReports: Pick<LoginReports, 'link' | 'flush' | 'store'>;
+  readonly loginReports: Pick<LoginReports, 'link' | 'addCut' | 'flush' | 'store' | 'storeCut'>;
   /** Records which policy rules have allowed a request. */
   readonly ruleUses: {
     /** Returns the rule uses that this node has recorded since the last call. */
@@ -245,6 +245,7 @@ export function createVault<Features extends VaultFeatures>(
   const loginReports = new LoginReports({ backend, records, runner, namespaces, mounts, random });
   const localTokens = new LocalTokens({
     backend,
+    records,
     storage,
     mounts,
     random,

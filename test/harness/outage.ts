@@ -12,7 +12,11 @@ export async function withoutLeader<T>(
   const { leader, cutOff, stateAge, forward } = set;
   const { loginReports } = vault;
   loginReports.link ??= {
-    send: (reports) => loginReports.store(reports, new AbortController().signal),
+    async send(reports, cut) {
+      const { signal } = new AbortController();
+      await loginReports.store(reports, signal);
+      if (cut !== undefined) await loginReports.storeCut(0, cut, signal);
+    },
     wake() {},
   };
   set.leader = false;

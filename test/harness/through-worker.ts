@@ -38,7 +38,6 @@ export async function behindWorker(
       ...workerAccess(backend.node ?? 0, {
         freshen: (...wanted) => backend.freshen(...wanted),
         stateAge: () => backend.stateAge(),
-        usesConsistency: () => backend.usesConsistency?.() === true,
       }),
       store: backend.store,
       barrier: () => backend.barrier(),

@@ -111,7 +111,6 @@ export interface VaultFixture extends AsyncDisposable {
     /** The node can't prove that its state is fresh enough. */
     cutOff: boolean;
     stateAge: StateAge;
-    usesConsistency: boolean;
     /** Runs when the state is refreshed, to simulate changes by another node. */
     onFreshen: (() => void) | undefined;
     /** Runs once before the next commit, to simulate a concurrent change. */
@@ -206,7 +205,6 @@ export async function startVault(
     hasRoom: true,
     cutOff: false,
     stateAge: { ageMs: 0, inOutage: false },
-    usesConsistency: false,
     onFreshen: undefined,
     beforeCommit: undefined,
     forward: undefined,
@@ -245,7 +243,6 @@ export async function startVault(
       throw new StrongroomError('raft.outcome-unknown', 'Leadership changed');
     },
     stateAge: () => set.stateAge,
-    usesConsistency: () => set.usesConsistency,
     async freshen(consistency) {
       if (set.cutOff) throw new StrongroomError('replication.stale', 'Cut off from its sources');
       set.onFreshen?.();

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Loopback } from '../../chaos/index.ts';
+import { hasCode } from '../../src/lib/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
 test('programs log in at a region that is cut off, and are checked again after healing', async () => {
@@ -54,6 +55,12 @@ test('programs log in at a region that is cut off, and are checked again after h
   await untilStored((await login(job)).id);
 
   link('cut');
+  const early = await login(job);
+  await root.call(
+    'approle.destroySecretId',
+    { mount, role: 'job', secretId: job.secretId },
+    atLeader,
+  );
   await root.call(
     'approle.destroySecretId',
     { mount, role: 'leaked', secretId: leaked.secretId },
@@ -74,5 +81,13 @@ test('programs log in at a region that is cut off, and are checked again after h
   for (const at of [atLeader, atReplica]) {
     await honest.client.call('kv.get', secret, at);
     await expect(thief.client.call('kv.get', secret, at)).rejects.toMatchObject(denied);
+    await eventually(
+      () =>
+        early.client.call('kv.get', secret, at).then(
+          () => false,
+          (error: unknown) => hasCode(error, 'auth.permission-denied'),
+        ),
+      'a token from the first moment of the cut is refused',
+    );
   }
 });

@@ -1,15 +1,13 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Loopback, type NodeProcess } from '../../chaos/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { hasHvac, PYTHON } from '../harness/python-modules.ts';
+import { sendOnce } from '../harness/send-once.ts';
 
 // One story, whose steps build on each other. The second replica follows the first, and serves through a worker.
 const VOTERS = ['east-1', 'east-2'];
@@ -25,26 +23,8 @@ let token: string;
 let login: readonly string[];
 let cutAtMs: number;
 
-/** Sends one request on a new connection, without retries. */
-async function send(node: NodeProcess, line: string, body?: object, headers: object = {}) {
-  const [method, path] = line.split(' ');
-  const options = {
-    method,
-    agent: false,
-    ca: readFileSync(cluster.caFile),
-    headers: { 'x-vault-token': cluster.rootToken, ...headers },
-  };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(`https://${node.ready.apiAddress}/v1/${path}`, options, resolve)
-      .on('error', reject)
-      .end(JSON.stringify(body));
-  });
-  return {
-    status: response.statusCode ?? 0,
-    headers: response.headers,
-    json: JSON.parse((await text(response)) || '{}'),
-  };
-}
+const send = (node: NodeProcess, line: string, body?: object, headers?: object) =>
+  sendOnce(cluster, node, line, body, headers);
 
 async function ok(...call: Parameters<typeof send>) {
   const response = await send(...call);

@@ -10,11 +10,16 @@ import type { ResponseNotes } from '../../vault/index.ts';
 import { mergeNotes } from './response-notes.ts';
 
 /** The lifetime of one call. Its signal fires when the client disconnects or the time is over. */
-export class CallScope implements Disposable {
+export class CallScope implements Disposable, ResponseNotes {
   readonly #cancel = new CancelSource();
   readonly #timer: Timer | undefined;
   #disposed = false;
-  #notes: ResponseNotes[] | undefined;
+  // The scope itself takes the notes of the first operation, so that a plain request allocates nothing for them.
+  stateAgeMs: number | undefined;
+  outage: boolean | undefined;
+  warning: string | undefined;
+  #hasOperation = false;
+  #laterNotes: ResponseNotes[] | undefined;
   #onEnd: ((reason: StrongroomError) => void) | undefined;
 
   /** @param timeoutMs the call's time limit. Without one, the call lasts until the client disconnects. */
@@ -36,13 +41,19 @@ export class CallScope implements Disposable {
 
   /** What the call's operations have noted for the response; undefined if nothing. */
   get notes(): ResponseNotes | undefined {
-    return this.#notes?.reduce<ResponseNotes | undefined>(mergeNotes, undefined);
+    const first = mergeNotes(undefined, this);
+    return this.#laterNotes?.reduce<ResponseNotes | undefined>(mergeNotes, first) ?? first;
   }
 
   /** Adds the notes of one operation, which the vault may fill in later. */
-  addNotes(notes: ResponseNotes = {}): ResponseNotes {
-    if (this.#notes === undefined) this.#notes = [notes];
-    else this.#notes.push(notes);
+  addNotes(known?: ResponseNotes): ResponseNotes {
+    if (known === undefined && !this.#hasOperation) {
+      this.#hasOperation = true;
+      return this;
+    }
+    const notes = known ?? {};
+    this.#laterNotes ??= [];
+    this.#laterNotes.push(notes);
     return notes;
   }
 

@@ -23,7 +23,7 @@ import {
   signNotices,
   spreadSealWrap,
 } from './leading.ts';
-import { reportLogins } from './login-reports.ts';
+import { noticeCuts, reportLogins } from './login-reports.ts';
 import {
   advertise,
   enterFounder,
@@ -80,6 +80,7 @@ export async function startBackgroundJobs(
     renewCertificate(foundation, service),
     requestHosts(foundation, service),
     gatherRuleUses(foundation, service),
+    noticeCuts(foundation, service),
     reportLogins(foundation, service),
     reportDeliveries(foundation, service),
     countLag(foundation, service),

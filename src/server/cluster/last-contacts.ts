@@ -44,3 +44,14 @@ export class LastContacts {
     await Promise.allSettled(due.map((node) => this.query(node, signal)));
   }
 }
+
+/** The leader according to the voters' last reports, because a replica takes no part in elections. */
+export function lastReportedLeader(
+  contacts: Pick<LastContacts, 'of'>,
+  members: readonly Member[],
+): number | undefined {
+  return members
+    .flatMap(({ node }) => contacts.of(node)?.report ?? [])
+    .filter(({ leader }) => leader !== 0)
+    .sort((a, b) => b.term - a.term)[0]?.leader;
+}

@@ -140,6 +140,8 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   /** A liveness check, which gets an empty response at once. */
   z.strictObject({ kind: z.literal('alive') }),
   z.strictObject({ kind: z.literal('report'), details: z.boolean().optional() }),
+  /** Queries the revision below which the node serves no state, even after a crash. */
+  z.strictObject({ kind: z.literal('confirm') }),
   z.strictObject({
     kind: z.literal('digests'),
     format: z.number(),
@@ -158,7 +160,11 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     deliveries: z.array(deliverySchema).max(DELIVERIES_AT_ONCE),
   }),
   /** Callers that this node has logged in, for the leader to store and count. */
-  z.strictObject({ kind: z.literal('logins'), reports: z.array(z.string()).max(LOGINS_AT_ONCE) }),
+  z.strictObject({
+    kind: z.literal('logins'),
+    reports: z.array(z.string()).max(LOGINS_AT_ONCE),
+    cut: z.strictObject({ fromMs: z.number(), untilMs: z.number() }).optional(),
+  }),
   /** Traces that the sender stores. The other node has parts that belong to them. */
   z.strictObject({
     kind: z.literal('keep-traces'),
@@ -244,3 +250,5 @@ function parseJson<T>(bytes: Uint8Array, schema: z.ZodType<T>, what: string): T 
     );
   }
 }
+
+export const confirmationSchema = z.object({ revision: z.number() });

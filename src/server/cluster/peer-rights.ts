@@ -46,6 +46,8 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   /** The right to receive a client's token, if its request goes to several nodes or to one that need not lead. */
   'client-token': unsealed,
   report: always,
+  /** The right to make a node sync its state, as its leader. */
+  confirm: rightOf('by-certificate', 'never'),
   /** The right to make a node compute digests of its state, as its leader. */
   digests: rightOf('by-certificate', 'never'),
   /** The right to submit heads of the member's own audit chains. */

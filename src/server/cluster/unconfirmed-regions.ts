@@ -10,7 +10,7 @@ export interface UnconfirmedRegionsOptions extends JobDeps {
   readonly isResponsible: () => boolean;
   readonly hasRule: () => boolean;
   readonly others: () => readonly { readonly node: number; readonly region: string }[];
-  /** Queries the revision that a node has applied. */
+  /** Queries the revision that a node has applied, and that no crash takes back. */
   readonly appliedAt: (node: number, signal: Cancellation) => Promise<number>;
 }
 

@@ -15,6 +15,7 @@ import type { BackupTurns } from '../backups/backup-turns.ts';
 import type { CaTrust } from '../cluster/ca-rotation.ts';
 import type { Members } from '../cluster/members.ts';
 import {
+  confirmationSchema,
   type contactsSchema,
   decodeNodeReport,
   encodeJson,
@@ -45,6 +46,7 @@ export interface PeerCaller {
 /** The handlers for requests of other nodes. The sender's certificate proves `from`. */
 export interface PeerHandlers {
   readonly report: () => NodeReport;
+  readonly confirm: () => Promise<number>;
   readonly digests: (request: PeerRequest & { kind: 'digests' }) => Promise<Digests>;
   readonly auditHead: (
     from: number,
@@ -52,7 +54,7 @@ export interface PeerHandlers {
   ) => Promise<void>;
   readonly ruleUses: (request: PeerRequest & { kind: 'rule-uses' }) => Promise<void>;
   readonly deliveries: (request: PeerRequest & { kind: 'deliveries' }) => Promise<void>;
-  readonly logins: (request: PeerRequest & { kind: 'logins' }) => Promise<void>;
+  readonly logins: (from: number, request: PeerRequest & { kind: 'logins' }) => Promise<void>;
   readonly storeTraces: (request: PeerRequest & { kind: 'keep-traces' }) => void;
   readonly showKeys: (
     from: number,
@@ -132,6 +134,11 @@ export class PeerCalls {
     return decodeResponse(request.operation, bytes);
   }
 
+  async confirm(node: number, signal: Cancellation): Promise<number> {
+    const bytes = await this.#send(node, { kind: 'confirm' }, signal);
+    return confirmationSchema.parse(JSON.parse(utf8Text(bytes))).revision;
+  }
+
   async report(node: number, signal: Cancellation): Promise<NodeReport> {
     const report = { kind: 'report' } as const;
     try {
@@ -180,6 +187,8 @@ export async function handlePeer(
       const { details, ...report } = handlers.report();
       return request.details === true ? { ...report, details } : report;
     }
+    case 'confirm':
+      return { revision: await handlers.confirm() };
     case 'digests':
       return handlers.digests(request);
     case 'audit-head':
@@ -192,7 +201,7 @@ export async function handlePeer(
       await handlers.deliveries(request);
       return {};
     case 'logins':
-      await handlers.logins(request);
+      await handlers.logins(from, request);
       return {};
     case 'keep-traces':
       handlers.storeTraces(request);

@@ -39,6 +39,7 @@ export async function openRebuildResponder(options: {
       ruleUses: refuse,
       deliveries: refuse,
       logins: refuse,
+      confirm: refuse,
       storeTraces: refuse,
       showKeys: refuse,
       authority: refuse,

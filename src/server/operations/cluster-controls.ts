@@ -10,7 +10,7 @@ import { type ClusterControls, permits } from '../../vault/index.ts';
 import type { Admission } from '../cluster/admission.ts';
 import { allowedFormat, finishUpgrade } from '../cluster/formats-in-use.ts';
 import { grantedHostsRecord } from '../cluster/host-rights.ts';
-import type { LastContacts } from '../cluster/last-contacts.ts';
+import { type LastContacts, lastReportedLeader } from '../cluster/last-contacts.ts';
 import type { Member } from '../cluster/member.ts';
 import { encodeMember, type Members, memberRecord } from '../cluster/members.ts';
 import type { MembershipKeeper } from '../cluster/membership-keeper.ts';
@@ -241,17 +241,12 @@ function encodePreference(
   return utf8Bytes(JSON.stringify({ region, holdDownMs }));
 }
 
-/** The leader according to the voters' last reports, because a replica takes no part in elections. 0: none. */
+/** The leader that a replica names. 0: none. */
 async function reportedLeader(deps: ClusterControlsDeps, signal: Cancellation): Promise<number> {
-  const newest = () =>
-    deps.members
-      .all()
-      .flatMap(({ node }) => deps.contacts.of(node)?.report ?? [])
-      .filter(({ leader }) => leader !== 0)
-      .sort((a, b) => b.term - a.term)[0];
+  const newest = () => lastReportedLeader(deps.contacts, deps.members.all());
   // A replica that has just started has no reports yet.
   if (newest() === undefined) await deps.reports(signal);
-  return newest()?.leader ?? 0;
+  return newest() ?? 0;
 }
 
 function requireMember(deps: ClusterControlsDeps, node: number): Member {

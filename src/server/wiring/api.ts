@@ -15,6 +15,7 @@ import { archived } from '../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../backups/snapshots/snapshot-file.ts';
 import { type RestoreFacts, SnapshotKeeper } from '../backups/snapshots/snapshot-keeper.ts';
 import type { Feature } from '../cluster/formats-in-use.ts';
+import { type LastContacts, lastReportedLeader } from '../cluster/last-contacts.ts';
 import { type NodeConfig, readNamedFile } from '../config/index.ts';
 import { restorePermit } from '../dual-control/restore-permit.ts';
 import { OutageGuard } from '../forwarding/outage-guard.ts';
@@ -86,6 +87,7 @@ export function openApi(
   deps: {
     readonly vault: RunningVault;
     readonly gate: Gate;
+    readonly contacts: LastContacts;
     readonly isControlKey: (text: string) => boolean;
     readonly foreignSeals: ForeignSeals;
     readonly prepareFormat: (feature: Feature, signal: Cancellation) => Promise<void>;
@@ -184,17 +186,24 @@ export function openApi(
   };
   const facts = () => {
     const members = foundation.members.all();
-    const leader = members.find((member) => member.node === participation.leader());
+    const isReplica = participation.raft === undefined;
+    const leading =
+      isReplica && !participation.stateAge().inOutage
+        ? lastReportedLeader(deps.contacts, members)
+        : participation.leader();
+    const leader = members.find(({ node }) => node === leading);
     const self = members.find(({ node }) => node === identity.node);
     const { commit, applied } = participation.position();
     const scheme = deps.identity === undefined ? 'http' : 'https';
+    const leaderAddress = leader && `${scheme}://${leader.apiAddress}`;
     const others = members.filter((member) => member !== self).map(({ apiAddress }) => apiAddress);
     return {
       clusterId: identity.clusterId,
       isLeader: participation.isLeader(),
-      isReplica: participation.raft === undefined,
+      isReplica,
       isAlone: config.standalone,
-      leaderAddress: leader === undefined ? undefined : `${scheme}://${leader.apiAddress}`,
+      leaderAddress: isReplica ? undefined : leaderAddress,
+      reportedLeaderAddress: leaderAddress,
       leaderPeerAddress: leader === undefined ? undefined : `https://${leader.peerAddress}`,
       leadsSinceMs,
       committed: commit,

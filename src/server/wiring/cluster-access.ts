@@ -1,6 +1,6 @@
 import { StrongroomError, withTimeout } from '../../lib/index.ts';
 import type { RunningVault, VaultBackend } from '../../vault/index.ts';
-import { CONSISTENCY, KEY_RECORDS } from '../cluster/formats-in-use.ts';
+import { KEY_RECORDS } from '../cluster/formats-in-use.ts';
 import { forwardToLeader } from '../forwarding/forward-to-leader.ts';
 import { OutageGuard } from '../forwarding/outage-guard.ts';
 import type { PeerCalls } from '../forwarding/peer-exchange.ts';
@@ -36,7 +36,6 @@ export function clusterAccessOf(
     node: identity.node,
     region: identity.region,
     stateAge: () => participation.stateAge(),
-    usesConsistency: () => records.get(CONSISTENCY.record) !== undefined,
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
       guard.requireLeader(request.operation);

@@ -135,10 +135,19 @@ function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
       if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
       await vault.ruleUses.store(uses, AbortSignal.timeout(WRITE_MS));
     },
-    async logins({ reports }) {
+    async confirm() {
+      const { store } = foundation;
+      const { index } = store.applied();
+      // A replica has no log, and may restart without the others. A restarted voter needs a majority first.
+      if (foundation.participation.raft === undefined) await store.persist(index);
+      return index;
+    },
+    async logins(from, { reports, cut }) {
       const vault = deps.vault();
       if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      await vault.loginReports.store(reports, AbortSignal.timeout(WRITE_MS));
+      const limit = AbortSignal.timeout(WRITE_MS);
+      await vault.loginReports.store(reports, limit);
+      if (cut !== undefined) await vault.loginReports.storeCut(from, cut, limit);
     },
     async deliveries({ deliveries }) {
       const stored = deps.deliveries();

@@ -13,7 +13,7 @@ const AGE_LOOK_MS = 500;
 
 interface LocalReadDeps {
   readonly keyring: KeyringKeeper;
-  readonly calls: Pick<PeerCalls, 'report'>;
+  readonly calls: Pick<PeerCalls, 'confirm'>;
   readonly vault: () => RunningVault | undefined;
 }
 
@@ -33,7 +33,7 @@ export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, clos
     isResponsible: () => isUsed && participation.isLeader(),
     hasRule: () => guard.hasRule,
     others: () => members.all().filter(({ node }) => node !== identity.node),
-    appliedAt: async (node, signal) => (await deps.calls.report(node, signal)).applied,
+    appliedAt: (node, signal) => deps.calls.confirm(node, signal),
   });
   if (participation.raft === undefined) closers.own('age record', recordAge(foundation, deps));
   return { regions: closers.own('unconfirmed regions', regions) };

@@ -355,6 +355,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   certificate?.identity.replaceAside(toNodes(foundation.peers.tls()));
   const clientCa = await clientCaOf(config);
   const { api, snapshots, facts } = openApi(foundation, {
+    contacts,
     vault,
     gate,
     isControlKey: (text) => controlKey.matches(text),

@@ -27,7 +27,7 @@ class NeedsWrite extends Error {}
 /** A worker's access to the cluster: it only reads. `workerVault` passes on the requests that fail here. */
 export function workerAccess(
   node: number,
-  state: Pick<ClusterAccess, 'freshen' | 'stateAge' | 'followMain' | 'usesConsistency' | 'region'>,
+  state: Pick<ClusterAccess, 'freshen' | 'stateAge' | 'followMain' | 'region'>,
 ): ClusterAccess {
   return {
     node,

@@ -22,7 +22,6 @@ import { ConsistencyGate, Freshness, ReplicaFollower } from '../../replication/i
 import { noHsms, type RunningVault } from '../../vault/index.ts';
 import { reportRuleUses } from '../background-jobs/rule-uses.ts';
 import { ClusterClock } from '../clock/cluster-clock.ts';
-import { CONSISTENCY } from '../cluster/formats-in-use.ts';
 import { SystemRecords } from '../cluster/system-records.ts';
 import { openState } from '../integrity/open-state.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
@@ -159,7 +158,6 @@ export class Worker {
         freshen: (wanted, signal) => consistency.ready(wanted, signal),
         followMain,
         stateAge,
-        usesConsistency: () => records.get(CONSISTENCY.record) !== undefined,
         region: start.region,
       }),
       // The operations that need these run in the main process.

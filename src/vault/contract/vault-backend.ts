@@ -30,8 +30,6 @@ export interface VaultBackend {
   stateAge(): StateAge;
   /** In a worker: waits until its copy has what the main process has now, and updates `stateAge`. */
   followMain?(signal: Cancellation): Promise<void>;
-  /** Whether the consistency setting was ever used, so that no node of an earlier release can be in the cluster. */
-  usesConsistency?(): boolean;
   /** Before the setting's first use. @throws StrongroomError `cluster.change-refused` */
   prepareConsistency?(signal: Cancellation): Promise<void>;
   /** On the leader: finds the regions that may serve state from before the present revision. */

@@ -39,8 +39,9 @@ export function effectiveRule(
   record: ConsistencyRecord | undefined,
   mount?: string,
 ): Required<ConsistencyRule> {
-  const { namespace: _, ...override } = record?.mounts[mount ?? ''] ?? {};
-  return { ...DEFAULT_RULE, ...record?.cluster, ...override };
+  if (record === undefined) return DEFAULT_RULE;
+  const { namespace: _, ...override } = record.mounts[mount ?? ''] ?? {};
+  return { ...DEFAULT_RULE, ...record.cluster, ...override };
 }
 
 /** Keeps the rule of a mount that gets another uuid, or removes it with the mount. Both are given in hex. */

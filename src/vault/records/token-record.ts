@@ -47,7 +47,7 @@ export interface TokenRecord {
   readonly entityId?: string;
   /** Set for a batch token whose login found facts that its node couldn't store. */
   readonly carried?: CarriedIdentity;
-  /** Set for a batch token that was issued during an outage. */
+  /** Set for a batch token that was, or may have been, issued during an outage. */
   readonly outage?: OutageStamp;
   /** Set for a signed token of an OAuth issuer, which is verified instead of being stored. */
   readonly signed?: SignedToken;
@@ -79,6 +79,8 @@ export interface OutageStamp {
   readonly isListed: boolean;
   readonly reads: readonly LoginRead[];
   readonly digest: string;
+  /** The issuing node, if it seemed connected. The stamp then counts only if it reports that it was already cut off. */
+  readonly onlyIfCutOff?: number;
 }
 
 /** The claims of a verified token from an OAuth issuer. */

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { hex, type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
 import type { Admitted } from '../contract/vault.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
@@ -89,8 +90,7 @@ export class LocalLogins {
     try {
       return await this.#run(login);
     } catch (error) {
-      // Logins that name no role may lead to different ones.
-      if (error instanceof StoresTokens && login.role !== '')
+      if (error instanceof StoresTokens)
         this.#atLeader.set(keyOf(login), this.#deps.clock.monotonicMs() + LEADER_MS);
       isRefused = error instanceof StrongroomError && error.traits.retry === 'never';
       throw error;
@@ -101,11 +101,15 @@ export class LocalLogins {
 
   async #run(login: LocalLogin): Promise<Payload> {
     const { request, namespace, admitted } = login;
-    const { backend, authenticator } = this.#deps;
+    const { backend, authenticator, freshness } = this.#deps;
+    // A cut is only noticed after some seconds.
+    const mayBeCutOff =
+      admitted.inOutage ||
+      (admitted.ageMs !== undefined && freshness.ruleOf(login.mount).outageMs > 0);
     const { reports } = authenticator.local;
     let record: TokenRecord | undefined;
     const issuing: Issuing = (storage, issuer) => {
-      const reads = admitted.inOutage && issuer.hasRule ? new LoginReads(storage) : undefined;
+      const reads = mayBeCutOff && issuer.hasRule ? new LoginReads(storage) : undefined;
       return {
         storage: reads?.storage ?? storage,
         issueToken: (grant) => {
@@ -143,14 +147,15 @@ export class LocalLogins {
     const { freshness, backend } = this.#deps;
     const rule = freshness.ruleOf(mount);
     const leftMs = Math.max(rule.stalenessMs, rule.outageMs) - backend.stateAge().ageMs;
-    const listed = leftMs >= TTL_MS_MIN && isListed(rule.outageRoles, role);
+    const listed = admitted.inOutage && leftMs >= TTL_MS_MIN && isListed(rule.outageRoles, role);
     if (!listed && admitted.usesOutageLimit)
       throw new NeedsLeader('The role is not among the outage roles, or the limit has passed');
     const isIncidental = run.kind === 'login' ? run.isIncidental : undefined;
     const reads = recorded.records((read) => isIncidental?.(read, role) !== true);
     if (reads === undefined) throw new NeedsLeader('The login could not be checked again later');
+    const stamp = { role, isListed: listed, reads, digest: digestOfReads(storage, mount, reads) };
     return {
-      stamp: { role, isListed: listed, reads, digest: digestOfReads(storage, mount, reads) },
+      stamp: admitted.inOutage ? stamp : { ...stamp, onlyIfCutOff: backend.node ?? 0 },
       ttlMsMax: Math.floor(Math.min(rule.outageTokenTtlMs, leftMs)),
     };
   }
@@ -161,6 +166,8 @@ export class LocalLogins {
   }
 }
 
-function keyOf({ mount, role }: LocalLogin): string {
-  return `${hex(mount.uuid)} ${role}`;
+/** Logins that name no role may lead to different ones, so they are told apart by their certificate or address. */
+function keyOf({ mount, role, request }: LocalLogin): string {
+  const client = request.clientCertificates?.[0] ?? request.remoteAddress;
+  return `${hex(mount.uuid)} ${role || hash('sha256', client)}`;
 }

@@ -12,6 +12,7 @@ import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
 import { runAudited } from './run-audited.ts';
 
+const LINEARIZABLE: Consistency = { kind: 'linearizable' };
 const EVENTUAL: Consistency = { kind: 'eventual' };
 /** Joins, unseals and recoveries never wait for the voters to judge the time, because they bring voters back. */
 const REPAIRS = /^(cluster|seal|recovery)\./;
@@ -80,12 +81,31 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
       ? checked.then((allowed) => runChecked(request, allowed))
       : runChecked(request, checked);
   };
+  if (run.kind === 'node' && run.answersWhenCutOff === true && operation.capability === 'none')
+    return learningOfToken(deps, checkAndRun);
   // Any local state will do for the leader, and for operations that must answer when the node is cut off.
   if (run.kind !== 'node' || run.at === 'leader' || run.answersWhenCutOff === true)
     return checkAndRun;
   return async (request, payload) => {
     await deps.backend.freshen(request.consistency ?? EVENTUAL, request.signal);
     return await checkAndRun(request, payload);
+  };
+}
+
+/** For an operation that any valid token may call: only a token that may have just been issued needs the leader. */
+function learningOfToken(
+  { authenticator, backend, clock }: RequestDeps,
+  run: RunRequest,
+): RunRequest {
+  return async (request, payload) => {
+    const { token, signal } = request;
+    if (
+      token &&
+      authenticator.find(token, clock.wallMs()) === undefined &&
+      !backend.stateAge().inOutage
+    )
+      await backend.freshen(LINEARIZABLE, signal);
+    return await run(request, payload);
   };
 }
 

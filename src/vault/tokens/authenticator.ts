@@ -310,7 +310,8 @@ export class Authenticator {
 
   /** The identity behind a token, if it has one, or why the token is refused. */
   #ownerOf(record: TokenRecord, namespace: NamespaceRef): ReturnType<LocalTokens['check']> {
-    const { entityId, carried, outage } = record;
+    const { entityId, carried } = record;
+    const outage = record.outage && this.local.tokens.stampOf(record);
     const stored = entityId === undefined ? undefined : this.#identities.find(namespace, entityId);
     const isMissing = entityId !== undefined && stored === undefined;
     if (outage === undefined && !isMissing) return stored;

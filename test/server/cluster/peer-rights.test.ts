@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Member } from '../../../src/server/cluster/member.ts';
 import { hasRight, type PeerAccess, peerRights } from '../../../src/server/cluster/peer-rights.ts';
 
-const inRaft = ['raft', 'feed-others', 'digests'];
+const inRaft = ['raft', 'feed-others', 'confirm', 'digests'];
 
 /** Methods that a stolen disk of this kind of node gives access to. Anybody who adds one has to explain it here. */
 const byDisk = {
@@ -42,7 +42,7 @@ test.each(kinds)('the disk of a %s is enough for what it needs while it is seale
 
 test.each(kinds)('a %s that is unsealed does the work of its role', (kind) => {
   const refused = all.filter((access) => !hasRight({ kind }, access, true));
-  expect(refused).toEqual(kind === 'replica' ? ['raft', 'digests', 'try-envelope'] : []);
+  expect(refused).toEqual(kind === 'replica' ? ['raft', 'confirm', 'digests', 'try-envelope'] : []);
 });
 
 test('a node that is not a member may do nothing, whatever it presents', () => {

@@ -121,6 +121,13 @@ test('a refusal is rechecked and audited once, and a missing secret is not reche
   expect(proofs).toBe(1);
 });
 
+test('discovery needs a proof only before it refuses a token', async () => {
+  await v.call('cluster.discover');
+  expect(proofs).toBe(0);
+  expect(await v.codeOf('cluster.discover', {}, { token: 'new' })).toBe('auth.permission-denied');
+  expect(proofs).toBe(1);
+});
+
 test('during an election, reads continue, and no refusal is final', async () => {
   const token = await v.tokenWith('path "secret/data/app" { capabilities = ["read"] }');
   v.set.cutOff = true;

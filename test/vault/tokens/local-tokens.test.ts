@@ -141,6 +141,27 @@ describe('a login during an outage', () => {
     expect(JSON.stringify([counted.json, wrong.json])).not.toMatch(/secret id|uses/);
   });
 
+  it('is checked again if it came before the node noticed the cut, but not if it came earlier', async () => {
+    const { clock, vault } = http.vault;
+    const reportCut = () => {
+      vault.loginReports.addCut({ fromMs: clock.nowMs - 3_000, untilMs: clock.nowMs });
+      return report();
+    };
+    await role({ token_period: 0, token_type: 'batch' });
+    const connected = (await login(100)).json.auth.client_token;
+    clock.nowMs += 10_000;
+    const unnoticed = (await login(2_000)).json.auth.client_token;
+    await reportCut();
+    expect(validity(unnoticed)).toEqual([true, true]);
+    await post(`${at}/role/web/secret-id/destroy`, { secret_id: secretId });
+    // More cuts than are stored separately.
+    for (let cuts = 0; cuts < 70; cuts++) {
+      expect([connected, unnoticed].flatMap(validity)).toEqual([true, true, false, false]);
+      clock.nowMs += 5_000;
+      await reportCut();
+    }
+  });
+
   it('works for an unlisted batch role only within the staleness, and is checked again', async () => {
     await role({ token_period: 0, token_type: 'batch' });
     await allow();
@@ -243,6 +264,23 @@ describe('a first-time caller at a replica', () => {
     expect(await mayRead(before.client_token, 'ops')).toBe(true);
     expect(await mayRead(after.client_token, 'ops')).toBe(false);
     expect(await mayRead(after.client_token, before.entity_id)).toBe(true);
+  });
+
+  it('loses a group from an outage once a later login at the leader lacks it', async () => {
+    const { client_token: token } = await login({ groups: ['ops'] }, 60_000);
+    await report();
+    expect(await mayRead(token, 'ops')).toBe(true);
+    http.vault.clock.nowMs += 1_000;
+    await atLeader();
+    expect(await mayRead(token, 'ops')).toBe(false);
+  });
+
+  it('is stored with the groups of their latest login', async () => {
+    await login({ groups: ['ops'] });
+    http.vault.clock.nowMs += 1_000;
+    const { client_token: token } = await login();
+    await report();
+    expect(await mayRead(token, 'ops')).toBe(false);
   });
 
   it('needs no leader in the next month, and is counted afterwards', async () => {

@@ -17,6 +17,8 @@ export interface NodeFacts {
   readonly isReplica: boolean;
   /** Where clients reach the leader; undefined while nobody knows one. */
   readonly leaderAddress: string | undefined;
+  /** A replica only has this from the voters' reports, which may be too old for a redirect. */
+  readonly reportedLeaderAddress?: string | undefined;
   /** The address at which other nodes reach the leader. */
   readonly leaderPeerAddress?: string | undefined;
   /** Whether the node is meant to run without others. */
@@ -147,7 +149,8 @@ function clusterOf({ clusterId }: SealStatus) {
 }
 
 function leaderOf(facts: NodeFacts): JsonObject {
-  const { isLeader, isReplica, leaderAddress = '', committed, applied } = facts;
+  const { isLeader, isReplica, committed, applied } = facts;
+  const leaderAddress = facts.leaderAddress ?? facts.reportedLeaderAddress ?? '';
   return {
     ha_enabled: facts.isAlone !== true,
     is_self: isLeader,

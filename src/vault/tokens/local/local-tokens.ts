@@ -2,19 +2,25 @@ import { type Random, StrongroomError } from '../../../lib/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { activePerson } from '../../identity/active-person.ts';
 import { storeCarried } from '../../identity/carried-identity.ts';
+import { readEntity } from '../../identity/entities.ts';
 import { wantedFactors } from '../../identity/factors/waiting-login.ts';
+import { groupIdOfAlias } from '../../identity/groups.ts';
 import { aliasMountOf } from '../../identity/identity-records.ts';
-import { learnOfRenewal } from '../../identity/login-entity.ts';
+import { type LoginScope, learnOfRenewal } from '../../identity/login-entity.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import type { TokenRecord } from '../../records/token-record.ts';
+import type { CarriedIdentity, OutageStamp, TokenRecord } from '../../records/token-record.ts';
+import type { RecordCache } from '../../storage/record-cache.ts';
+import type { StorageView } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { digestOfReads } from './login-reads.ts';
+import { wasCutOff } from './unnoticed-cuts.ts';
 
 interface LocalTokenDeps {
   readonly backend: Pick<VaultBackend, 'store'>;
+  readonly records: RecordCache;
   readonly storage: StorageAccess;
   readonly mounts: MountTable;
   readonly random: Random;
@@ -34,6 +40,18 @@ export class LocalTokens {
     this.#deps = deps;
   }
 
+  /** A token's stamp, if it is known to be from an outage. */
+  stampOf({ outage, createdAtMs }: TokenRecord): OutageStamp | undefined {
+    if (outage?.onlyIfCutOff === undefined) return outage;
+    try {
+      return wasCutOff(this.#deps.records, outage.onlyIfCutOff, createdAtMs) ? outage : undefined;
+    } catch (error) {
+      // A damaged record rules out no cut.
+      if (error instanceof StrongroomError) return outage;
+      throw error;
+    }
+  }
+
   check(record: TokenRecord, namespace: NamespaceRef): Verdict {
     const { revision } = this.#deps.backend.store;
     const known = this.#verdicts.get(record);
@@ -50,7 +68,8 @@ export class LocalTokens {
   }
 
   #judge(record: TokenRecord, namespace: NamespaceRef): Verdict {
-    const { entityId, carried, outage, createdAtMs: nowMs } = record;
+    const { entityId, carried, createdAtMs: nowMs } = record;
+    const outage = this.stampOf(record);
     const { storage, mounts, random, outageRoles } = this.#deps;
     const mount = issuingMount(mounts, namespace, record);
     if (mount === undefined) return 'login-withdrawn';
@@ -59,7 +78,13 @@ export class LocalTokens {
     using scratch = storage.transaction();
     if (entityId !== undefined && carried !== undefined) {
       storeCarried(scratch, scope, entityId, carried);
-      if (outage?.isListed === true) learnOfRenewal(scratch, scope, entityId, carried);
+      if (outage?.isListed === true)
+        learnOfRenewal(
+          scratch,
+          scope,
+          entityId,
+          withoutLostGroups(scratch, scope, entityId, carried),
+        );
     }
     const identity =
       entityId === undefined ? undefined : activePerson(scratch, namespace.uuid, entityId);
@@ -71,6 +96,22 @@ export class LocalTokens {
       wantedFactors(scratch, namespace.uuid, scope.mount, identity).length === 0;
     return isAllowed ? identity : 'login-withdrawn';
   }
+}
+
+/** A later login at the leader takes groups away from all of a caller's tokens, so also from those that carry them. */
+function withoutLostGroups(
+  storage: StorageView,
+  { namespace, mount, nowMs: loginAtMs }: LoginScope,
+  entityId: string,
+  carried: CarriedIdentity,
+): CarriedIdentity {
+  const entity = readEntity(storage, namespace, entityId);
+  if (entity === undefined || entity.updatedAtMs <= loginAtMs) return carried;
+  const stored = new Set(entity.groups.map(({ group }) => group));
+  const groups = carried.groups.filter((name) =>
+    stored.has(groupIdOfAlias(storage, namespace, mount.uuid, name) ?? ''),
+  );
+  return { ...carried, groups };
 }
 
 export function isListed(outageRoles: readonly string[], role: string): boolean {

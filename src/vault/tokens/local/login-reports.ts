@@ -10,6 +10,7 @@ import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import { openBatchToken, sealBatchToken } from '../batch-token.ts';
 import { clientIdOf, countClient, monthOf } from '../client-records.ts';
 import { issuingMount } from './local-tokens.ts';
+import { joinCuts, storeCut, type UnnoticedCut } from './unnoticed-cuts.ts';
 
 const QUEUED_MAX = 10_000;
 
@@ -25,8 +26,8 @@ interface LoginReportDeps {
 }
 
 interface LeaderLink {
-  /** Has the leader `store` these reports. */
-  send(reports: string[]): Promise<unknown>;
+  /** Has the leader `store` these reports, and `storeCut` the cut. */
+  send(reports: string[], cut?: UnnoticedCut): Promise<unknown>;
   /** Requests a `flush`. */
   wake(): void;
 }
@@ -38,7 +39,8 @@ interface LeaderLink {
  */
 export class LoginReports {
   readonly #deps: LoginReportDeps;
-  readonly #queued = new Map<string, string>();
+  readonly #queued = new Map<string, { readonly report: string; readonly atMs: number }>();
+  #cut: UnnoticedCut | undefined;
   /** Only the main process of a node has one. */
   link: LeaderLink | undefined;
 
@@ -47,20 +49,32 @@ export class LoginReports {
   }
 
   add(login: Login): void {
-    if (this.link === undefined || this.#queued.size >= QUEUED_MAX) return;
+    if (this.link === undefined) return;
     const { record } = login;
     const key = `${record.issuer?.mount} ${clientIdOf(record)} ${monthOf(record.createdAtMs)}`;
-    if (this.#queued.has(key)) return;
-    this.#queued.set(key, this.#reportOf(login));
-    if (this.#queued.size === 1) this.link.wake();
+    const { size } = this.#queued;
+    const queued = this.#queued.get(key);
+    // As at the leader, the latest login decides a new entity's groups.
+    if (queued === undefined ? size >= QUEUED_MAX : queued.atMs >= record.createdAtMs) return;
+    this.#queued.set(key, { report: this.#reportOf(login), atMs: record.createdAtMs });
+    if (size === 0) this.link.wake();
+  }
+
+  /** Has the tokens that this node issued before it noticed an outage checked like those from the outage. */
+  addCut(cut: UnnoticedCut): void {
+    this.#cut = joinCuts(this.#cut ?? cut, cut);
+    this.link?.wake();
   }
 
   /** Sends the oldest reports. They stay queued if that fails. @returns whether more are queued. */
   async flush(reportsMax: number): Promise<boolean> {
     const oldest = [...this.#queued].slice(0, reportsMax);
-    if (oldest.length > 0) await this.link?.send(oldest.map(([, report]) => report));
+    const reports = oldest.map(([, { report }]) => report);
+    const cut = this.#cut;
+    if (reports.length > 0 || cut !== undefined) await this.link?.send(reports, cut);
+    if (this.#cut === cut) this.#cut = undefined;
     for (const [key] of oldest) this.#queued.delete(key);
-    return this.#queued.size > 0;
+    return this.#queued.size > 0 || this.#cut !== undefined;
   }
 
   /** Reports one login, and waits until this node has the result. @throws StrongroomError */
@@ -77,13 +91,16 @@ export class LoginReports {
   /** Stores reports, on the leader. @throws StrongroomError if they should be sent again. */
   async store(reports: readonly string[], signal: Cancellation): Promise<void> {
     const storing = reports.map((report) =>
-      this.#storeOne(report, signal).catch((error: unknown) => {
-        // A damaged record must not hold up the reports of other callers.
-        const isFinal = error instanceof StrongroomError && error.traits.retry === 'never';
-        if (signal.aborted || !(isFinal || hasCode(error, 'barrier.tampered'))) throw error;
-      }),
+      this.#storeOne(report, signal).catch((error: unknown) => throwIfTemporary(error, signal)),
     );
     await Promise.all(storing);
+  }
+
+  /** Stores the cut that a node reports, on the leader. @throws StrongroomError if it should be sent again. */
+  async storeCut(node: number, cut: UnnoticedCut, signal: Cancellation): Promise<void> {
+    await this.#deps.runner
+      .run((storage) => storeCut(storage, node, cut), { signal })
+      .catch((error: unknown) => throwIfTemporary(error, signal));
   }
 
   async #storeOne(report: string, signal: Cancellation): Promise<void> {
@@ -110,4 +127,10 @@ export class LoginReports {
     const { records, random } = this.#deps;
     return sealBatchToken(records.barrier(), random, namespace.uuid, { ...record, expiresAtMs: 1 });
   }
+}
+
+/** A damaged record must not hold up the reports of other callers. */
+function throwIfTemporary(error: unknown, signal: Cancellation): void {
+  const isFinal = error instanceof StrongroomError && error.traits.retry === 'never';
+  if (signal.aborted || !(isFinal || hasCode(error, 'barrier.tampered'))) throw error;
 }
