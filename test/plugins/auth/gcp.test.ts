@@ -540,8 +540,8 @@ it('other servers can be named, but not by a tenant of the vault', async () => {
 
 it('a token from an outage is valid until its role changes', async () => {
   const write = (ttl: string) =>
-    role('far', { type: 'iam', bound_service_accounts: WEB, token_ttl: ttl });
+    role('out', { type: 'iam', bound_service_accounts: WEB, token_ttl: ttl });
   await write('1h');
-  const enter = () => login('far', cloud.identity(WEB, 'https://x/vault/far'));
-  expect(await outageTokenLife(http.vault, 'far', enter, () => write('2h'))).toEqual([true, false]);
+  const enter = () => login('out', cloud.identity(WEB, 'https://x/vault/out'));
+  expect(await outageTokenLife(http.vault, 'out', enter, () => write('2h'))).toEqual([true, false]);
 });
