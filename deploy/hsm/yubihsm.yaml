@@ -7,6 +7,6 @@ seal:
       token: YubiHSM
       pinFile: /etc/strongroom/hsm-pin
       rsaBits: 2048
-      timeouts: { callMs: 10000, generateMs: 300000 }
+      timeouts: { callMs: 10000 }
       environment:
         YUBIHSM_PKCS11_CONF: /etc/strongroom/yubihsm_pkcs11.conf

@@ -8,6 +8,7 @@ import {
   type Timer,
 } from '../lib/index.ts';
 import type { HsmCalls, HsmMethod, HsmReply, HsmRequest, HsmResult } from './process/protocol.ts';
+import { StartOutput } from './start-output.ts';
 
 /** The most calls that may wait for one HSM process. One HSM call takes well under a millisecond. */
 const PENDING_MAX = 256;
@@ -20,8 +21,6 @@ const PATHS = ['GOOGLE_APPLICATION_CREDENTIALS', 'NFAST_NFKM_TOKENSFILE'];
 
 /** The HSM process needs a thread for each parallel operation of a token. */
 const THREADS = '8';
-
-const OUTPUT_CHARS_MAX = 2000;
 
 interface Pending {
   readonly resolve: (result: unknown) => void;
@@ -43,8 +42,8 @@ export class HsmProcess {
   #outgoing: HsmRequest[] = [];
   #answeredAtMs = 0;
   #retired = false;
-  /** The end of the module's output; undefined once a call may have carried a secret, because some print arguments. */
-  #output: string | undefined = '';
+  /** Undefined once a call may have carried a secret, because some modules print arguments. */
+  #output: StartOutput | undefined;
   #ended: StrongroomError | undefined;
 
   /**
@@ -59,23 +58,27 @@ export class HsmProcess {
   ) {
     this.#clock = clock;
     this.#token = token;
+    const env = {
+      ...passedOn(process.env, [...PATHS, ...passed]),
+      UV_THREADPOOL_SIZE: THREADS,
+      ...environment,
+    };
+    const isSecret = (name: string) => WITHHELD.test(name) && !PATHS.includes(name);
+    this.#output = new StartOutput(
+      Object.entries(env).flatMap(([name, value]) => (isSecret(name) ? [value] : [])),
+    );
     this.#child = forkProgram('hsm/agent-main', {
       execArgv: [],
-      env: {
-        ...passedOn(process.env, [...PATHS, ...passed]),
-        UV_THREADPOOL_SIZE: THREADS,
-        ...environment,
-        // This process holds the PIN, so Node must load nothing else into it.
-        NODE_OPTIONS: undefined,
-      },
+      // This process holds the PIN, so Node must load nothing else into it.
+      env: { ...env, NODE_OPTIONS: undefined },
       serialization: 'advanced',
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('error', () => {});
       stream?.on('data', (chunk: Buffer) => {
-        if (this.#output === undefined) chunk.fill(0);
-        else this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_CHARS_MAX);
+        this.#output?.add(chunk);
+        chunk.fill(0);
       });
     }
     this.#child.on('message', (replies) => {
@@ -96,7 +99,7 @@ export class HsmProcess {
   async startOutput(): Promise<string> {
     // The output has its own pipes, which may be read after the response.
     await new Promise((resolve) => setImmediate(resolve));
-    return this.#output?.trim() ?? '';
+    return this.#output?.text() ?? '';
   }
 
   get alive(): boolean {

@@ -17,6 +17,10 @@ test.each(samples('.yaml'))('a node accepts the slot in %s, and the manual lists
   expect(text('docs/guides/operations/hsm-devices.md')).toContain(`deploy/hsm/${name}`);
 });
 
+test.each(samples('.conf'))('the manual links the drop-in %s', (name) => {
+  expect(text('docs/guides/operations/hsm-devices.md')).toContain(`deploy/hsm/${name}`);
+});
+
 test.skipIf(!hasSystemd)('systemd accepts the unit with each drop-in', () => {
   const folder = temporaryFolder();
   const unit = text('deploy/systemd/strongroom.service').replaceAll(

@@ -12,7 +12,8 @@
  *            longest PIN (nethsm-pkcs11 2.2.0: backend/login.rs, backend/key.rs, backend/db/object.rs)
  *   nitrokey Nitrokey HSM: no C_GenerateKey, GCM or Ed25519, and C_WrapKey refuses the wrapping key's type
  *            (OpenSC, pkcs11-object.c)
- *   yubihsm  no GCM or C_SetPIN, and Ed25519 only by its name (yubihsm-shell: util_pkcs11.c, yubihsm_pkcs11.c)
+ *   yubihsm  no GCM or C_SetPIN, no standard AES wrapping, and Ed25519 only by its name (yubihsm-shell:
+ *            util_pkcs11.c, yubihsm_pkcs11.c)
  *   luna     Luna 7 in FIPS mode with a PED: GCM takes no vector and appends one of 16 bytes (Thales,
  *            "CKM_AES_GCM" and "Activation"; rust-cryptoki issue 247). The return value is a guess
  *   lunacloud  Luna Cloud HSM: secret keys need CKA_PRIVATE and CKA_SENSITIVE (Thales, "Key Attribute Defaults")
@@ -262,6 +263,7 @@ static word device_GenerateKeyPair(word session, word how, word open, word open_
 
 static word device_WrapKey(word session, word how, word wrapper, word key, word out, word length) {
   if (is("nitrokey")) return KEY_TYPE_INCONSISTENT;
+  if (is("yubihsm")) return MECHANISM_INVALID;
   if (is("tpm") || is("nethsm")) return NOT_SUPPORTED;
   return real.functions[60](session, how, wrapper, key, out, length);
 }

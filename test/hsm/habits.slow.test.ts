@@ -28,6 +28,7 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('the habits of devices'
 
   it.each([
     ['nitrokey', ['wrap it under another key']],
+    ['yubihsm', ['wrap it under another key']],
     ['lunacloud', []],
   ] as const)('the probe of %s names what it could not try', async (device, untried) => {
     await using token = open({ ...(await played(device)).address, rsaBits: 2048 });
@@ -52,6 +53,42 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('the habits of devices'
       code: 'hsm.generation-interrupted',
       traits: { retry: 'never' },
     });
+  });
+
+  it('a quick retry after an interrupted generation leaves no second key', async () => {
+    const module = await played();
+    const pin = pinFromFile(hsm.pinFile());
+    await using seal = nodeSeal(new MemorySealRecords(), [
+      { kind: 'pkcs11', name: 'hsm', token: module.address, pin },
+    ]);
+    module.fail('C_GenerateKey', 0x30);
+    const init = () => seal.initialize({ shares: 0, threshold: 0 }).catch(String);
+    expect(await init()).toContain('may remain');
+    await expect.poll(init, { timeout: 30_000 }).toContain('try again in a minute');
+    await using token = open(module.address);
+    expect((await token.inventory()).objects).toHaveLength(1);
+  });
+
+  it('a full token does not pass the probe', async () => {
+    const module = await played();
+    await using token = open(module.address);
+    const kek = await token.generateKek('kek');
+    module.fail('C_GenerateKey', 0x31);
+    await expect(token.probeKek(kek)).rejects.toThrow('DEVICE_MEMORY');
+  });
+
+  it('no IV repeats after a token has stopped choosing them', async () => {
+    const plain = await hsm.makeToken('alpha');
+    await using fips = open(new FaultyModule(plain, hsm.directory, 'luna').address);
+    const kek = await fips.generateKek('kek');
+    const [secret, context] = [utf8Bytes('secret'), utf8Bytes('context')];
+    await using token = open(plain);
+    const wrapped = await Promise.all(
+      [fips, token, token].map((by) => by.wrap(kek, secret, context)),
+    );
+    expect(wrapped[1]).not.toEqual(wrapped[2]);
+    for (const bytes of wrapped)
+      expect([...(await token.unwrap(kek, bytes, context))]).toEqual([...secret]);
   });
 
   it('a login that waits at a PED says how to avoid that', async () => {

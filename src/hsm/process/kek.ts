@@ -136,9 +136,34 @@ export function wrapAes(
   secret: Uint8Array,
   context: Uint8Array,
 ): Uint8Array {
-  const iv = kek.canary === undefined ? freshIv() : FINGERPRINT_IV;
-  const sealed = encryptGcm(cryptoki, session, key, iv, sha256(context), secret);
+  const sealed = encryptWithNewIv(cryptoki, session, key, kek, sha256(context), secret);
   return kek.canary === undefined ? concatBytes(sealed.iv, sealed.ciphertext) : packed(sealed);
+}
+
+/** Encrypts with an unused vector, also if the token has stopped choosing them, as a Luna does outside FIPS mode. */
+export function encryptWithNewIv(
+  cryptoki: Cryptoki,
+  session: Handle,
+  key: Handle,
+  kek: KekInfo,
+  aad: Uint8Array,
+  data: Uint8Array,
+): GcmSealed {
+  const choosesIv = kek.canary !== undefined && !isZero(sealFingerprint(cryptoki, session, key).iv);
+  const sealed = encryptGcm(
+    cryptoki,
+    session,
+    key,
+    choosesIv ? FINGERPRINT_IV : freshIv(),
+    aad,
+    data,
+  );
+  if (!isZero(sealed.iv)) return sealed;
+  sealed.ciphertext.fill(0);
+  throw new StrongroomError(
+    'hsm.policy-violation',
+    `Cannot encrypt with key "${kek.label}": the token used an IV of zeros`,
+  );
 }
 
 export function unwrapAes(

@@ -7,8 +7,9 @@ import {
   type Handle,
   responseOf,
 } from './cryptoki.ts';
-import { decryptGcm, encryptGcm, GCM_IV_BYTES } from './gcm.ts';
-import { openCanary } from './kek.ts';
+import { decryptGcm } from './gcm.ts';
+import { attributesOfKey } from './inventory.ts';
+import { encryptWithNewIv, openCanary } from './kek.ts';
 import { CKR, returnValue } from './return-values.ts';
 
 interface Probed {
@@ -148,6 +149,13 @@ const NEVER_WRAPPED: readonly number[] = [
   CKR.FUNCTION_NOT_SUPPORTED,
 ];
 
+/** A full or failing token may well wrap the key later, so these do not excuse a trial. */
+const TRANSIENT_FAILURES: readonly number[] = [
+  CKR.HOST_MEMORY,
+  CKR.DEVICE_ERROR,
+  CKR.DEVICE_MEMORY,
+];
+
 /**
  * Tries to wrap the key. Other refusals than `NEVER_WRAPPED` prove something only if the same call wraps an extractable
  * key, because an unsupported mechanism or an unfit wrapping key refuses every key.
@@ -156,8 +164,13 @@ function wrappingRefused(probed: Probed): ProbeFinding {
   const { cryptoki, slot, key } = probed;
   const check = 'wrap it under another key';
   return cryptoki.withSession(slot, true, (session): ProbeFinding => {
-    const wrapper = helperKey(cryptoki, session, pkcs11.CKA_WRAP);
-    const control = helperKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
+    const helpers = [pkcs11.CKA_WRAP, pkcs11.CKA_EXTRACTABLE].map((may) =>
+      helperKey(cryptoki, session, may),
+    );
+    const [wrapper, control] = helpers.map((made) =>
+      made instanceof CryptokiError ? undefined : made,
+    );
+    const failures = helpers.filter((made) => made instanceof CryptokiError);
     const buffer = Buffer.alloc(4096);
     const wrap = (mechanism: number, wrapped: Handle): number =>
       responseOf(() =>
@@ -172,11 +185,16 @@ function wrappingRefused(probed: Probed): ProbeFinding {
         const response = wrap(mechanism, key);
         if (response === CKR.OK) return { check, answer: 'allowed', passed: false };
         name = returnValue(response).name;
+        failures.push(new CryptokiError('C_WrapKey', response));
         const wrapsOthers = control !== undefined && wrap(mechanism, control) === CKR.OK;
         if (wrapsOthers || NEVER_WRAPPED.includes(response)) refusal = name;
       }
       requireAlive(probed);
       if (refusal !== undefined) return { check, answer: refusal, passed: true };
+      const transient = failures.find(({ code }) => TRANSIENT_FAILURES.includes(code));
+      if (transient !== undefined) throw transient;
+      if (attributesOfKey(cryptoki, session, key)['extractable'] === true)
+        return { check, answer: 'allowed by its attributes', passed: false };
       return { check, answer: `could not be tried (${name})`, passed: true, isUntried: true };
     } finally {
       buffer.fill(0);
@@ -187,8 +205,8 @@ function wrappingRefused(probed: Probed): ProbeFinding {
   });
 }
 
-/** Creates a key for this session with one permitted use; undefined if the token refuses, as smart cards and TPMs do. */
-function helperKey(cryptoki: Cryptoki, session: Handle, may: number): Handle | undefined {
+/** Creates a key for this session with one permitted use, or returns the refusal, as of smart cards and TPMs. */
+function helperKey(cryptoki: Cryptoki, session: Handle, may: number): Handle | CryptokiError {
   const template: readonly Attribute[] = [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
@@ -205,7 +223,7 @@ function helperKey(cryptoki: Cryptoki, session: Handle, may: number): Handle | u
       m.C_GenerateKey(session, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...template]),
     );
   } catch (error) {
-    if (error instanceof CryptokiError) return undefined;
+    if (error instanceof CryptokiError) return error;
     throw error;
   }
 }
@@ -227,10 +245,8 @@ function hasMechanismList({ cryptoki, slot, key }: Probed): boolean {
 
 function wrongAadRefused(probed: Probed, kek: KekInfo): ProbeFinding {
   const { cryptoki, slot, key } = probed;
-  // The probe uses an initialisation vector of its own, and never that of the fingerprint.
-  const iv = new Uint8Array(GCM_IV_BYTES).fill(kek.canary === undefined ? 0xff : 0);
   const sealed = cryptoki.withSession(slot, false, (session) =>
-    encryptGcm(cryptoki, session, key, iv, Uint8Array.of(1), new Uint8Array(16)),
+    encryptWithNewIv(cryptoki, session, key, kek, Uint8Array.of(1), new Uint8Array(16)),
   );
   return refused(probed, 'decrypt with another AAD', (session) => {
     decryptGcm(cryptoki, session, key, sealed, Uint8Array.of(2));

@@ -15,6 +15,8 @@ import type { ExpectedKek, KekFacts, SlotKey } from './slot-key.ts';
 
 /** How many labels left by aborted ceremonies are skipped. */
 const GENERATIONS_TRIED_MAX = 64;
+/** How long no key is generated after an interruption has left one, because Vault's clients retry by themselves. */
+const RETRY_PAUSE_MS = 60_000;
 
 /** A key that lives in a PKCS#11 token and never leaves it. */
 export class Pkcs11Slot implements SlotKey {
@@ -25,6 +27,8 @@ export class Pkcs11Slot implements SlotKey {
   readonly #nodeId: number | undefined;
   readonly #token: Token;
   readonly #log: TokenOptions['log'];
+  readonly #clock: TokenOptions['clock'];
+  #interrupted: { readonly label: string; readonly atMs: number } | undefined;
   #next: ExpectedKek = {};
   #postponed: KekFacts | undefined;
   /** Labels of the keys that were created here. A key that people brought is theirs to destroy. */
@@ -41,6 +45,7 @@ export class Pkcs11Slot implements SlotKey {
     this.#clusterId = clusterId;
     this.#nodeId = nodeId;
     this.#log = options.log;
+    this.#clock = options.clock;
     this.#token = superviseToken(config.token, config.pin, { ...options, guard });
   }
 
@@ -101,9 +106,25 @@ export class Pkcs11Slot implements SlotKey {
         }
         return factsOf(kek, kekGeneration);
       } catch (error) {
-        if (!hasCode(error, 'hsm.key-exists') || tried === GENERATIONS_TRIED_MAX) throw error;
+        if (!hasCode(error, 'hsm.key-exists') || tried === GENERATIONS_TRIED_MAX) {
+          if (hasCode(error, 'hsm.generation-interrupted'))
+            this.#interrupted = { label, atMs: this.#clock.monotonicMs() };
+          throw error;
+        }
+        this.#refuseQuickRetry(label);
       }
     }
+  }
+
+  /** The remaining key is neither used nor destroyed, because another leader may have created it. */
+  #refuseQuickRetry(label: string): void {
+    const last = this.#interrupted;
+    if (last?.label !== label || this.#clock.monotonicMs() - last.atMs >= RETRY_PAUSE_MS) return;
+    throw new StrongroomError(
+      'hsm.generation-interrupted',
+      `The generation of key "${label}" was just interrupted, and each retry could leave another key in the token: check the device, rsaBits and timeouts, and try again in a minute`,
+      { details: { slot: this.name, key: label } },
+    );
   }
 
   /** Finds the key that a ceremony has brought into the token, under the label of a future generation. */

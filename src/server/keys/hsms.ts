@@ -37,6 +37,7 @@ interface Hsm {
  */
 export class Hsms implements HsmKeys, AsyncDisposable {
   readonly #hsms: ReadonlyMap<string, Hsm>;
+  readonly #generations = new Map<string, Promise<HsmKeyPair>>();
   readonly #isKek: ((fingerprint: string) => boolean) | undefined;
 
   constructor(
@@ -74,8 +75,18 @@ export class Hsms implements HsmKeys, AsyncDisposable {
     return await fresh.findKeyPair(named);
   }
 
-  /** Generates a key in the HSM. Uses a separate login, because this can block one for up to a minute. */
-  async generate(hsm: string, label: string, type: KeyPairType, use: 'sign' | 'decrypt') {
+  /** A generation can outlast its request. A retry waits for it, because tokens accept two keys with one label. */
+  generate(hsm: string, label: string, type: KeyPairType, use: 'sign' | 'decrypt') {
+    const id = JSON.stringify([hsm, label, type, use]);
+    const running =
+      this.#generations.get(id) ??
+      this.#generate(hsm, label, type, use).finally(() => this.#generations.delete(id));
+    this.#generations.set(id, running);
+    return running;
+  }
+
+  /** Uses a separate login, because this can block one for minutes. */
+  async #generate(hsm: string, label: string, type: KeyPairType, use: 'sign' | 'decrypt') {
     const { address, pin, options } = this.#require(hsm);
     await using token = await openToken(address, pin, options);
     return await token.generateKeyPair(label, type, use);

@@ -16,8 +16,8 @@ const pages = [
   'docs/guides/operations/second-site.md',
 ];
 
-/** Names that look like settings but aren't: of Kubernetes, the log, or the details of an error. */
-const others = ['fsGroup', 'newSlots', 'isFinal'];
+/** Names that look like settings but aren't: of a device, Kubernetes, the log, or the details of an error. */
+const others = ['fsGroup', 'newSlots', 'isFinal', 'nShield'];
 
 /** Names with a capital letter inside, which English words don't have. */
 const NAME = /(?<![\w.$/-])[a-z]+(?:[A-Z][a-z]+)+(?![\w(])/g;

@@ -16,7 +16,9 @@ test.skipIf(!softHsmInstalled || !compilerInstalled)(
       { ...options, askPin: async () => undefined, guardOf: () => guard },
     );
     expect(await hsms.find('hsm', { label: 'late' })).toBeUndefined();
-    const made = await hsms.generate('hsm', 'late', 'ecdsa-p256', 'sign');
+    const generate = () => hsms.generate('hsm', 'late', 'ecdsa-p256', 'sign');
+    const [made, retried] = await Promise.all([generate(), generate()]);
+    expect(retried).toEqual(made);
     played.hideKeys();
     expect(await hsms.find('hsm', { label: 'late' })).toEqual(made);
   },
