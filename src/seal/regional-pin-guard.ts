@@ -6,7 +6,7 @@
  *
  * An attempt is on disk before the login, so a crash cannot hide it. A replica with a lost disk knows no accepted PIN,
  * and presents none; only the token's counter then shows its earlier refusal. No leader and no clock takes part, and a
- * restore changes neither this file nor the cluster's record of logins.
+ * restore forgets no failed attempt, here or in the cluster's record of logins.
  */
 import type { TokenFacts } from '../hsm/index.ts';
 import { hasCode, KeyedMutex, StrongroomError } from '../lib/index.ts';

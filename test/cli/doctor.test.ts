@@ -97,6 +97,18 @@ it('suggests local reads for a remote region, without failing', async () => {
   expect(await withLimit(5_000)).toMatchObject({ status: 0, results: { 'local-reads': 'ok' } });
 });
 
+it('advises on roles and a shared HSM only with an outage limit', async () => {
+  const regions = [{ name: 'west', serves: 'all', outageLeftMs: 5_000, sharesHsmWith: ['east'] }];
+  const advice = async (rule: Payload) =>
+    Object.keys(
+      (await doctor({ 'cluster.status': { members, regions }, 'consistency.get': rule })).troubles,
+    );
+  const mounts = [{ mount: 'team/auth/approle', outageMs: 5_000, outageRoles: ['shop'] }];
+  expect(await advice({ stalenessMs: 5_000 })).toEqual([]);
+  expect(await advice({ outageMs: 5_000 })).toEqual(['outage-roles', 'regional-hsms']);
+  expect(await advice({ mounts })).toEqual(['regional-hsms']);
+});
+
 it('sends a cut-off node no request that would wait for the leader', async () => {
   const cutOff = { node: 4, members: [{ node: 4, name: 'd', role: 'replica', outage: true }] };
   const { calls, status } = await run(['doctor'], { ...sound, 'cluster.status': cutOff });

@@ -79,6 +79,7 @@ test.skipIf(!softHsmInstalled || !pkcs11ToolInstalled)(
     await poll(regions).toMatch(/^west +reads and writes/m);
     await (await cluster.client()).call('consistency.set', { outageMs: 3_600_000 });
     for (const node of [2, 3]) await poll(() => attempts(node)).toContain('idle');
+    await poll(() => west('doctor')).toContain('Region west reports the same HSM token as');
 
     await cluster.node(1).signal('SIGSTOP');
     await poll(regions).toMatch(/^west +allowed mounts for up to 5\dm/m);
@@ -110,5 +111,8 @@ test.skipIf(!softHsmInstalled || !pkcs11ToolInstalled)(
     await poll(() => attempts(3)).not.toContain('refusedTag');
     hsm.pinFile('161803');
     await poll(status).toMatch(/^3 +unsealed +yes/m);
+
+    await (await cluster.client()).call('consistency.set', { outageMs: 0, stalenessMs: 5_000 });
+    for (const node of [2, 3]) await poll(() => attempts(node)).not.toContain('acceptedTag');
   },
 );

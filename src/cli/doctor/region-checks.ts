@@ -1,4 +1,19 @@
 import type { Check } from './check.ts';
+import type { Facts } from './facts.ts';
+
+async function outageRules(facts: Facts) {
+  const { regions } = await facts.query('cluster.status', {});
+  if (!regions.some(({ outageLeftMs }) => outageLeftMs > 0)) return [];
+  const { mounts, ...cluster } = await facts.query('consistency.get', {});
+  return [{ ...cluster, mount: '' }, ...mounts].filter(({ outageMs }) => outageMs > 0);
+}
+
+const outageAdvice = {
+  fromDay: 0,
+  isOfCluster: true,
+  isAdvice: true,
+  applies: async (facts: Facts) => (await outageRules(facts)).length > 0,
+} as const;
 
 export const regionChecks: readonly Check[] = [
   {
@@ -25,6 +40,43 @@ export const regionChecks: readonly Check[] = [
           mend: 'strongroom operator consistency set --staleness 5s --outage 24h',
         },
       ];
+    },
+  },
+  {
+    ...outageAdvice,
+    id: 'outage-roles',
+    subject: 'logins during an outage',
+    about: 'The outage limit names roles that may log in',
+    problem: 'No role is listed for logins during an outage',
+    why: 'Running programs continue in a cut-off region, but one that restarts may get no token',
+    async look(facts) {
+      const logins = (await outageRules(facts)).filter(({ mount }) =>
+        /^$|(?:^|\/)auth\//.test(mount),
+      );
+      if (logins.some(({ outageRoles }) => outageRoles.length > 0)) return [];
+      return [
+        {
+          found: 'No auth method has both an outage limit and outage roles',
+          mend: 'strongroom operator consistency set --mount auth/METHOD --outage 24h --outage-roles NAMES',
+        },
+      ];
+    },
+  },
+  {
+    ...outageAdvice,
+    id: 'regional-hsms',
+    subject: 'the HSMs of regions',
+    about: 'No replica reports the HSM token of another region',
+    problem: 'Regions share an HSM token',
+    why: 'A cut-off region may not reach it. If it does, each region can spend one try on a changed PIN, which may lock the token',
+    async look(facts) {
+      const { regions } = await facts.query('cluster.status', {});
+      return regions
+        .filter(({ sharesHsmWith }) => sharesHsmWith.length > 0)
+        .map(({ name, sharesHsmWith }) => ({
+          found: `Region ${name} reports the same HSM token as ${sharesHsmWith.join(', ')}`,
+          mend: 'give each region its own token or partition',
+        }));
     },
   },
   {

@@ -78,7 +78,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         commit,
         node: deps.self.node,
         members,
-        regions: describeRegions(members),
+        regions: describeRegions(members, reports),
         preferredRegion: preference?.region ?? '',
         holdDownMs: preference?.holdDownMs ?? 0,
       };

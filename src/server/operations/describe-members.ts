@@ -48,16 +48,26 @@ export function describeMember(
 }
 
 /** The regions in the order of their first members. */
-export function describeRegions(members: readonly DescribedMember[]) {
+export function describeRegions(
+  members: readonly DescribedMember[],
+  reports: ReadonlyMap<number, NodeReport | undefined>,
+) {
+  const tokensOf = ({ node }: DescribedMember) =>
+    Object.keys(reports.get(node)?.details.pinAttempts ?? {});
   return [...new Set(members.map(({ region }) => region))].map((name) => {
     const local = members.filter(({ region }) => region === name);
     const serves = BEST_FIRST.find((level) => local.some((one) => one.serves === level));
     const best = local.filter((member) => member.serves === serves);
+    const tokens = new Set(local.filter(({ kind }) => kind === 'replica').flatMap(tokensOf));
+    const sharing = members.filter(
+      (one) => one.region !== name && tokensOf(one).some((id) => tokens.has(id)),
+    );
     return {
       name,
       serves: serves ?? 'nothing',
       outageLeftMs: Math.max(0, ...best.map(({ outageLeftMs }) => outageLeftMs)),
       tree: treeOf(local),
+      sharesHsmWith: [...new Set(sharing.map(({ region }) => region))],
     };
   });
 }

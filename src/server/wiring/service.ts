@@ -154,7 +154,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       throw new StrongroomError('node.stopping', 'The node is starting');
     return late.exchange.calls.report(node, signal);
   });
-  const regionalPins = await openRegionalPins(foundation, contacts, closers);
+  const outageMs = () => keyring.barrier() && vaultOf()?.ageLimits().outageMs;
+  const regionalPins = await openRegionalPins(foundation, contacts, outageMs, closers);
   const seal = openSeal(
     foundation,
     { keyring, records: sealRecords, pinGuard, regionalPins, late },

@@ -60,6 +60,10 @@ const region = message('ClusterRegion', {
   name: { type: 'string', about: 'Its name' },
   ...serving,
   tree: { type: { list: { message: treeNode } }, about: 'Its nodes, each after its source' },
+  sharesHsmWith: {
+    type: { list: 'string' },
+    about: 'Other regions that report an HSM token of its read replicas',
+  },
 });
 
 export const clusterStatusRequest = {} as const satisfies MessageSpec;
