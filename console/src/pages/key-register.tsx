@@ -105,7 +105,7 @@ const columns: readonly Column<Key>[] = [
       twoLines(algorithm, strengthBits > 0 ? `${strengthBits}-bit strength` : 'Unknown strength'),
   },
   { title: 'Place', show: ({ place }) => place },
-  { title: 'Since', show: ({ createdAtMs }) => timeOr(createdAtMs, 'Unknown') },
+  { title: 'Introduced', show: ({ createdAtMs }) => timeOr(createdAtMs, 'Unknown') },
   { title: 'Next rotation', show: ({ rotatesAtMs }) => timeOr(rotatesAtMs, 'None') },
   { title: 'Expires', show: ({ endsAtMs }) => timeOr(endsAtMs, 'Never') },
   {
