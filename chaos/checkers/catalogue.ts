@@ -19,6 +19,7 @@ import { sessionGuarantees } from './session-guarantees.ts';
 import { setElements } from './set-elements.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 import { watchComplete } from './watch-complete.ts';
+import { withinLimits } from './within-limits.ts';
 
 /** All checkers. `docs/contributing/chaos-development.md` says how to add one. */
 export const checkers: readonly Checker[] = [
@@ -26,6 +27,7 @@ export const checkers: readonly Checker[] = [
   setElements,
   listAppend,
   sessionGuarantees,
+  withinLimits,
   watchComplete,
   tokenLifetimes,
   exactlyOnce,

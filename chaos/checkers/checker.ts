@@ -16,6 +16,12 @@ export interface InjectedFault {
   readonly nodes: readonly string[];
   /** Whether the fault had an effect on a node. Absent if that is unknown. */
   readonly felt?: boolean;
+  readonly fault?: string;
+  readonly parameters?: unknown;
+  /** It was in effect between these times, unless it has an error. */
+  readonly effectiveAt?: number;
+  readonly healedAt?: number;
+  readonly error?: string;
 }
 
 /** Input of a checker: everything that was recorded, and the healed cluster, which still runs. */

@@ -33,6 +33,7 @@ export const capabilities = {
   'membership.roles': 'make voters learners and voters again',
   'membership.recover': 'go on without voters that are gone for good',
   'cluster.admin': 'call administrative operations of the API',
+  'cluster.consistency': 'allow local reads and outages, and leave them allowed',
   'cluster.seal': 'seal, unseal and rotate keys through the API',
   'cluster.snapshot': 'save snapshots through the API',
   'cluster.load': 'load the API beside the workloads',

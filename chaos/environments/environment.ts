@@ -14,7 +14,7 @@ export type VaultClient = Pick<StrongroomClient, 'call' | 'watch' | 'close'> &
 export interface VaultClientOptions {
   /** The node that gets the first request. */
   readonly prefer?: string;
-  /** Reads that may be stale go to a replica in this region. */
+  /** Calls go to a node in this region, unless they ask for linearizable state. */
   readonly region?: string;
   /** The client's token. The default is one that may do everything that the workloads do. */
   readonly token?: string;
@@ -28,6 +28,8 @@ export interface Cluster extends AsyncDisposable {
   readonly controls: FaultControls;
   /** Returns a client, which is closed with the cluster. */
   client(options?: VaultClientOptions): Promise<VaultClient>;
+  /** Returns the CAs that clients trust, as PEM. */
+  trusted?(): Promise<string>;
   /** Lets later clients and joining nodes trust these CAs, too. */
   trust?(pem: string): Promise<void>;
   /** Queries every node, with a timeout. A node that does not respond counts as down and never causes an error. */

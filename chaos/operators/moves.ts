@@ -7,6 +7,8 @@ import type { ClusterShape } from '../scenario/scenario.ts';
 import type { Selector } from '../scenario/selector.ts';
 import type { Call } from './record-kinds.ts';
 import { pick, repeat, type SearchRun, withClient } from './search-run.ts';
+import { resetRule, setRule } from './settings.ts';
+import type { TrackedData } from './tracked-data.ts';
 
 const FAULT_MS = { min: 500, spread: 5_000 };
 const HOUR_MS = 3_600_000;
@@ -15,6 +17,7 @@ export interface Turn extends SearchRun {
   /** Unique in the run. */
   readonly id: string;
   readonly random: Random;
+  readonly data: TrackedData;
   /** The cluster at the start of the round. During a restore, nodes don't report who leads. */
   readonly seen: Observation;
   readonly save: () => Promise<void>;
@@ -40,6 +43,8 @@ export interface Move {
   readonly announces?: string;
   /** Whether it waits for such a state of another move. The default is one time in three. */
   readonly waitsForRare?: boolean;
+  /** Whether it changes a setting. Such moves are added to a round, so they displace no other. */
+  readonly isSetting?: boolean;
   readonly fits?: (shape: ClusterShape) => boolean;
   readonly play: (turn: Turn) => Promise<unknown>;
 }
@@ -121,7 +126,27 @@ export const moves: readonly Move[] = [
   fault('fsync-slow', 2, [{ kind: 'all' }, { kind: 'leader' }], [{ by: '100ms' }, { by: '250ms' }]),
   { ...fault('delay', 2, ANY, [{ by: '40ms' }, { by: '150ms' }]), fits: hasPeers },
   { ...fault('hsm-unreachable', 2, ANY, [{ refuse: true }]), fits: hasHsm },
+  setting('set-consistency', 5, (call, { data, random }) => setRule(call, data, random)),
+  setting('reset-consistency', 2, (call, { data, random }) => resetRule(call, data, random)),
+  // During a switch of regions, a new preference would rightly take leadership back.
+  { ...setting('prefer-region', 3, preferRegion), fits: hasPeers, claims: MEMBERS },
 ];
+
+/** @param change returns a line for the story. */
+function setting(
+  name: string,
+  weight: number,
+  change: (call: Call, turn: Turn) => Promise<string>,
+): Move {
+  const move = request(name, weight, async (call, turn) => turn.note(await change(call, turn)));
+  return { ...move, isSetting: true, waitsForRare: false };
+}
+
+async function preferRegion(call: Call, { cluster, random }: Turn): Promise<string> {
+  const region = pick(random, ['', ...cluster.nodes.map((node) => node.region)]);
+  await call('cluster.preferRegion', region === '' ? {} : { region, holdDownMs: 1_000 });
+  return `the preferred region is "${region}"`;
+}
 
 function request(
   name: string,

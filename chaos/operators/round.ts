@@ -34,6 +34,8 @@ export interface RoundDeps extends SearchRun {
   readonly kinds: readonly RecordKind[];
   /** Snapshots from before this revision lack the mounts that clients use. */
   readonly preparedAt: number;
+  /** Whether moves may allow local reads, so that a default read need not be linearizable. */
+  readonly changesSettings: boolean;
   /** Collects the name of each move that ended without an error. */
   readonly completed: string[];
   readonly fail: Turn['fail'];
@@ -212,9 +214,9 @@ export class Round {
 
   /** Checks linearizability, which holds as long as no write is undone on purpose. */
   async #runRegisters(until: AbortSignal): Promise<void> {
-    const { cluster } = this.#deps;
+    const { cluster, changesSettings: strict } = this.#deps;
     const workload = workloadNamed('register');
-    const parameters = workload.parameters.parse({ clients: 2, keys: 2, pause: '100ms' });
+    const parameters = workload.parameters.parse({ clients: 2, keys: 2, pause: '100ms', strict });
     const label = `register-${this.#name}`;
     const history = new History(cluster.clock, cluster.clock.monotonicMs());
     const work = { cluster, parameters, label, history, random: this.#ownRandom(), signal: until };

@@ -13,7 +13,8 @@ import { encodeJson } from '../workloads/actor.ts';
 import { type Move, moves } from './moves.ts';
 import { plainSecrets, recordKinds } from './record-kinds.ts';
 import { checkNode, Round, type RoundDeps, runChecker } from './round.ts';
-import { pick, repeat, type SearchRun, Violation, withClient } from './search-run.ts';
+import { callOf, pick, repeat, type SearchRun, Violation, withClient } from './search-run.ts';
+import { trackRules } from './settings.ts';
 import { Snapshots } from './snapshots.ts';
 import { TrackedData } from './tracked-data.ts';
 
@@ -87,17 +88,25 @@ export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
   note(about);
   const cluster = await environment.start(shape, { healPlan, seed, workers, needs, signal });
   try {
-    const deps = await prepare({ cluster, signal, note }, shape, random, (error) =>
-      failed.abort(error),
+    // Even seeds keep the default settings, and prove that plain reads are linearizable with them.
+    const changesSettings = seed % 2 === 1 || focus.some((move) => move.isSetting);
+    const run = { cluster, signal, note, changesSettings };
+    const deps = await prepare(run, shape, random, (error) => failed.abort(error));
+    const settingsRandom = new SeededRandom(seed + 1);
+    const usable = moves.filter(fits);
+    const urn = urnOf(
+      usable.filter((move) => !move.isSetting),
+      random,
     );
-    // Each seed prefers other moves (swarm testing).
-    const urn = moves
-      .filter(fits)
-      .flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
-    for (let round = 1; round <= options.rounds; round++)
-      await new Round(deps, String(round), random.below(2 ** 32)).play(
-        drawMoves(urn, focus.filter(fits), random),
-      );
+    const settings = urnOf(
+      usable.filter((move) => move.isSetting),
+      settingsRandom,
+    );
+    for (let round = 1; round <= options.rounds; round++) {
+      const next = new Round(deps, String(round), random.below(2 ** 32));
+      const drawn = drawMoves(urn, focus.filter(fits), random);
+      await next.play(changesSettings ? withMove(drawn, pick(settingsRandom, settings)) : drawn);
+    }
     await checkEnd(deps);
     return {
       kind: 'passed',
@@ -133,23 +142,32 @@ function shapeOf(seed: number, random: Random): ClusterShape {
   };
 }
 
+/** Each seed prefers other moves (swarm testing). */
+function urnOf(some: readonly Move[], random: Random): readonly Move[] {
+  return some.flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
+}
+
 function drawMoves(urn: readonly Move[], focus: readonly Move[], random: Random): readonly Move[] {
-  const drawn = focus.length === 0 ? [] : [pick(random, focus)];
-  for (let left = DRAWS.min + random.below(DRAWS.spread); left > 0; left--) {
-    const move = pick(random, urn);
-    const claimed = drawn.flatMap(({ claims = [] }) => claims);
-    if (!claimed.some((claim) => move.claims?.includes(claim))) drawn.push(move);
-  }
+  let drawn: readonly Move[] = focus.length === 0 ? [] : [pick(random, focus)];
+  for (let left = DRAWS.min + random.below(DRAWS.spread); left > 0; left--)
+    drawn = withMove(drawn, pick(random, urn));
   return drawn;
 }
 
+/** Adds a move, unless it shares a claim with another. */
+function withMove(drawn: readonly Move[], move: Move): readonly Move[] {
+  const claimed = drawn.flatMap(({ claims = [] }) => claims);
+  return claimed.some((claim) => move.claims?.includes(claim)) ? drawn : [...drawn, move];
+}
+
 async function prepare(
-  run: SearchRun,
+  run: SearchRun & Pick<RoundDeps, 'changesSettings'>,
   { seal }: ClusterShape,
   random: Random,
   fail: RoundDeps['fail'],
 ): Promise<RoundDeps> {
   const data = new TrackedData();
+  trackRules(data);
   const snapshots = new Snapshots(run);
   const kinds = recordKinds.filter(
     (kind) =>
@@ -200,7 +218,11 @@ async function checkEnd(deps: RoundDeps): Promise<void> {
     note(`${name} of revision ${revision} is restored`);
     await repeat(deps, `restore ${name}`, async () => {
       await snapshots.restore(snapshot, { reviveTokens: true });
-      await withClient(deps, (call) => data.check(call, revision, name));
+      // The snapshot may allow local reads, which need not see the restore yet.
+      const strict = { consistency: { kind: 'linearizable' } } as const;
+      await withClient(deps, (_, client) =>
+        data.check(callOf(deps, client, strict), revision, name),
+      );
     });
   }
   const broken = cluster.broken?.();

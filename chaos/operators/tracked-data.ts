@@ -8,7 +8,7 @@ const READS_AT_ONCE = 16;
 const VALUE_MAX = 500;
 
 interface Item extends Tracked {
-  readonly kind: RecordKind;
+  readonly kind: Pick<RecordKind, 'read' | 'isSwept'>;
   readonly id: string;
 }
 
@@ -19,6 +19,11 @@ export class TrackedData {
   /** The records that no client is changing, and that none has tried to remove since they were last read. */
   readonly #free = new Set<Item>();
   #count = 0;
+
+  /** Includes a setting in the checks. Moves record its changes in the ledger themselves. */
+  trackSetting(name: string, readValue: RecordKind['read']): void {
+    this.#items.push({ name, id: name, kind: { read: readValue }, isRevocable: false });
+  }
 
   async create(call: Call, kind: RecordKind): Promise<void> {
     const name = `${kind.name}-${++this.#count}`;

@@ -3,6 +3,7 @@ import { certificates } from './certificates.ts';
 import { databaseLogins } from './database-logins.ts';
 import { keepsakes } from './keepsakes.ts';
 import { list } from './list.ts';
+import { localReads } from './local-reads.ts';
 import { logins } from './logins.ts';
 import { plugins } from './plugins.ts';
 import { register } from './register.ts';
@@ -21,6 +22,7 @@ export const workloads: readonly Workload[] = [
   set,
   list,
   session,
+  localReads,
   watch,
   tokens,
   once,

@@ -17,6 +17,8 @@ const parameters = z.strictObject({
   cas: ratio().default(0.25),
   /** Share of the reads that go to one specific node, which may be a replica. */
   anywhere: ratio().default(0),
+  /** Whether reads ask for linearizable state, which they must if the operator allows local reads. */
+  strict: z.boolean().default(false),
   /** Timeout of a read that goes to one specific node. */
   probe: duration().default(1_000),
   /** Pause between two operations of a client. It limits the history, because the check takes more than linear time. */
@@ -40,9 +42,13 @@ export const register = defineWorkload<Parameters>({
   conclude: (work) =>
     concludeAs(work, async (actor) => {
       for (let key = 0; key < work.parameters.keys; key++)
-        await record(actor, { kind: 'get', key: `${work.label}-${key}` });
+        await record(actor, { kind: 'get', key: `${work.label}-${key}` }, levelOf(work.parameters));
     }),
 });
+
+function levelOf({ strict }: Parameters): Pick<CallOptions, 'consistency'> {
+  return strict ? { consistency: { kind: 'linearizable' } } : {};
+}
 
 function stepOf({ label, parameters: wanted }: Work<Parameters>, addresses: readonly string[]) {
   /** The latest version of each key that each client saw, which its compare-and-sets expect. */
@@ -57,7 +63,7 @@ function stepOf({ label, parameters: wanted }: Work<Parameters>, addresses: read
     const named = isNamed
       ? { address: addresses[random.below(addresses.length)], timeoutMs: wanted.probe }
       : {};
-    const output = await record(actor, input, named);
+    const output = await record(actor, input, { ...named, ...levelOf(wanted) });
     if (output !== undefined && 'version' in output) versions.set(seen, output.version);
   };
 }
@@ -79,7 +85,7 @@ function chooseInput(
 function record(
   actor: Actor,
   input: SecretInput,
-  named: Pick<CallOptions, 'address' | 'timeoutMs'> = {},
+  named: Pick<CallOptions, 'address' | 'timeoutMs' | 'consistency'>,
 ): Promise<SecretOutput | undefined> {
   return actor.act({
     effect: input.kind === 'put' ? 'write' : 'read',

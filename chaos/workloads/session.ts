@@ -89,7 +89,9 @@ function write(actor: Actor, key: string): Promise<SessionOutput | undefined> {
     effect: 'write',
     input: { kind: 'write', key },
     call: async (options): Promise<SessionOutput> => {
-      const { version, revision } = await actor.client.call('kv.put', request, options);
+      // This bypasses the region's replica, which would apply the write first, so that no read could find it behind.
+      const atVoter = { ...options, consistency: { kind: 'linearizable' } } as const;
+      const { version, revision } = await actor.client.call('kv.put', request, atVoter);
       return { version: version?.version ?? 0, revision };
     },
   });

@@ -8,13 +8,18 @@ import type { Target } from './target.ts';
 
 const CALL_MS = 10_000;
 
-/** Sends cluster-wide operations outside the run's namespace. */
+/**
+ * Sends cluster-wide operations outside the run's namespace. Other calls are linearizable unless they say otherwise,
+ * because the checks rely on that, and the cluster's operator may have allowed local reads.
+ */
 export function withinNamespace(client: StrongroomClient): VaultClient {
   const call: VaultClient['call'] = (operation, payload, options) =>
     client.call(
       operation,
       payload,
-      /^(?:cluster|seal|audit)\./.test(operation) ? { ...options, namespace: '' } : options,
+      /^(?:cluster|seal|audit)\./.test(operation)
+        ? { ...options, namespace: '' }
+        : { ...options, consistency: options?.consistency ?? { kind: 'linearizable' } },
     );
   return {
     call,

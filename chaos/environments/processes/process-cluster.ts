@@ -89,6 +89,10 @@ export class ProcessCluster implements Cluster {
     });
   }
 
+  trusted(): Promise<string> {
+    return readFile(this.#local.caFile, 'utf8');
+  }
+
   async trust(pem: string): Promise<void> {
     await appendFile(this.#local.caFile, pem);
     this.#observer = undefined;

@@ -43,6 +43,7 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
   'membership.recover',
   'backups.store',
   'cluster.admin',
+  'cluster.consistency',
   'cluster.seal',
   'cluster.snapshot',
   'cluster.load',

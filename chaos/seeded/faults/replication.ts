@@ -45,6 +45,30 @@ export const replicationFaults: readonly SeededFault[] = [
     trials: [trial('far-replica', 'session-guarantees')],
   },
   {
+    name: 'outage-limit-ignored',
+    what: "a cut-off replica serves secrets and accepts revoked tokens after a mount's limit",
+    patches: [
+      {
+        file: 'vault/request/required-freshness',
+        search: 'Math.max(rule.stalenessMs, rule.outageMs)',
+        replacement: 'Math.max(rule.stalenessMs, 10 * rule.outageMs)',
+      },
+    ],
+    trials: [trial('outage', 'within-limits')],
+  },
+  {
+    name: 'downtime-not-counted',
+    what: 'a replica that restarts in an outage reports too low an age',
+    patches: [
+      {
+        file: 'server/participation/age-record',
+        search: 'record.ageMs + Math.max(0, downMs)',
+        replacement: 'record.ageMs',
+      },
+    ],
+    trials: [trial('outage', 'within-limits')],
+  },
+  {
     name: 'replica-skips-an-entry',
     what: 'a replica passes over a change now and then, and does not compare its state',
     patches: [

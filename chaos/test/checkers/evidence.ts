@@ -1,4 +1,4 @@
-import type { Checker, Judgement } from '../../checkers/checker.ts';
+import type { Checker, Evidence, Judgement } from '../../checkers/checker.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { observationOf } from '../../environments/observation.ts';
 import type { Entry } from '../../history/history.ts';
@@ -8,6 +8,7 @@ export function judge(
   checker: Checker,
   entries: readonly Entry[],
   parameters: unknown = {},
+  more: Partial<Evidence> = {},
 ): Promise<Judgement> {
   return checker.check({
     histories: [{ workload: checker.judges[0] ?? '', label: 'tried', parameters, entries }],
@@ -15,6 +16,7 @@ export function judge(
     faults: [],
     final: observationOf([]),
     signal: new AbortController().signal,
+    ...more,
   });
 }
 

@@ -10,4 +10,5 @@ test('a node keeps its data through restores that overlap with other actions and
   const { kind, about, completed } = await searchSeed({ seed: 3, rounds: 5, folder, signal });
   expect(`${kind}: ${about}`).toMatch(/^passed/);
   expect(completed).toContain('restore');
+  expect(completed).toContain('set-consistency');
 });

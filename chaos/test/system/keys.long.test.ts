@@ -17,6 +17,7 @@ test.each([
   ['agent-files', 'no program reads half a file, and each has the newest secret in the end'],
   ['leaks-and-leavers', 'what leaked is refused within seconds, and so is whoever left'],
   ['signature-flood', 'nodes unseal under a flood of signatures, and lose no write'],
+  ['region-outage', 'a cut-off region serves through a restart, and nothing older than allowed'],
 ])('%s: %s', async (name) => {
   const scenario = await findScenario(name);
   if (scenario.cluster.seal === 'pkcs11' && !softHsmInstalled) return;
