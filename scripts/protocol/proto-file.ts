@@ -30,7 +30,7 @@ export function protoFile(group: Group, messages: Messages, numbers: FieldNumber
   return [
     HEAD,
     ...(imports.length === 0 ? [] : ['\n', ...imports]),
-    '\noption go_package = "strongroom/v1;strongroomv1";\n',
+    '\noption go_package = "strongroom/v1";\n',
     `\n${comment(group.about, '')}service ${upperFirst(group.name)}Service {\n${calls.join('')}}\n`,
     ...messages.of(group.name).map((one) => messageText(one, messages, numbers)),
   ].join('');
