@@ -97,7 +97,6 @@ export function buildExecutable(platform: Platform, file: string, work: string):
     join(nodePackage(name, version), file.endsWith('.exe') ? 'bin/node.exe' : 'bin/node'),
     file,
   );
-  if (platform.linux !== undefined) ignoreCompileCacheVariable(file);
   const inject = [file, 'NODE_SEA_BLOB', join(work, config.output), '--sentinel-fuse', FUSE];
   run([
     process.execPath,
@@ -107,21 +106,6 @@ export function buildExecutable(platform: Platform, file: string, work: string):
     'NODE_SEA',
   ]);
   chmodSync(file, 0o755);
-}
-
-/**
- * Node runs bytecode from the folder in NODE_COMPILE_CACHE, before any of our code could object, and has no option
- * against it. So the name that it looks up is emptied. Its length and everything around it stay the same.
- */
-function ignoreCompileCacheVariable(file: string): void {
-  const binary = readFileSync(file);
-  const message = binary.indexOf('[compile cache] %s\n\0');
-  const name = binary.indexOf('\0NODE_COMPILE_CACHE\0', message);
-  // V8's snapshot has the name too. The one that C++ reads follows this message.
-  if (message < 0 || name < 0 || name - message > 32)
-    throw new Error('Cannot find where this version of Node names NODE_COMPILE_CACHE');
-  binary[name + 1] = 0;
-  writeFileSync(file, binary);
 }
 
 /** The application must be prepared by the version of Node that runs it. */

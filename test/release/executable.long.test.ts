@@ -97,7 +97,6 @@ test.runIf(softHsmInstalled)(
     const variables = {
       NODE_OPTIONS: `--require ${script} --import ${script} --inspect=127.0.0.1:0 --max-semi-space-size=64`,
       NODE_PATH: folder,
-      NODE_COMPILE_CACHE: traces,
       OPENSSL_CONF: join(folder, 'openssl.cnf'),
       HOME: traces,
     };
