@@ -23,6 +23,7 @@ const vectors = z
     keyringSeed: z.number(),
     keyring: z.string(),
     withKeyRecords: z.object({ keyring: z.string(), records: z.record(z.string(), z.string()) }),
+    withCustodians: z.object({ keyring: z.string(), custodians: z.string() }),
     secrets: z.array(z.object({ label: z.string(), secret: z.string() })),
     places: z.array(
       z.object({
@@ -84,6 +85,20 @@ describe('stored formats', () => {
       const place = barrier.openLocation(fromHex(key));
       expect(hex(barrier.openValue(place, fromHex(sealed)))).toBe(plaintext);
     }
+  });
+
+  test('the keyring of dual control has the same keys, and its custodians', () => {
+    using root = SecretBytes.take(fromHex(vectors.root));
+    const context = utf8Bytes(vectors.context);
+    const { keyring: blob, custodians } = vectors.withCustodians;
+    using before = openKeyring(root, fromHex(vectors.withKeyRecords.keyring), context);
+    using opened = openKeyring(root, fromHex(blob), context);
+    expect(opened.reveal()).toEqual({
+      ...before.reveal(),
+      generation: before.generation + 1,
+      custodians: fromHex(custodians),
+    });
+    expect(hex(sealKeyring(root, opened, context, new SeededRandom(7)))).toBe(blob);
   });
 
   test('the underlying hash is keyed BLAKE2b as in the reference', () => {

@@ -51,6 +51,7 @@ export const ESSENTIAL = {
   storage: ['test/store/', 'test/system/data-directory.', 'test/system/integrity.'],
   seals: [
     'test/hsm/failures.',
+    'test/server/dual-control/configuration.',
     'test/server/dual-control/root-token.',
     'test/system/lost-hsm.',
     'test/system/root-and-kek-rotation.',

@@ -5,6 +5,7 @@ import {
   AccessTokens,
   metadataAddress,
   requestAccessToken,
+  requireUnreserved,
   safeAddress,
 } from '../egress/index.ts';
 
@@ -49,16 +50,23 @@ const tokens = new AccessTokens();
  * @param options.environment has `IDENTITY_ENDPOINT` and `IDENTITY_HEADER` on App Service. Elsewhere it can name the
  *   address of the metadata service in `AZURE_POD_IDENTITY_AUTHORITY_HOST`. Only managed identities ask one of these.
  * @param options.isNew bypasses the cache, to test an application's credentials.
+ * @param options.isForNode the token goes to a server from the node's configuration, which no request can change.
  * @throws StrongroomError `account.refused`, `account.server-unreachable`, `config.invalid`
  */
 export async function azureToken(
   credentials: AzureCredentials,
   resource: string,
-  options: { readonly nowMs: number; readonly environment?: Environment; readonly isNew?: boolean },
+  options: {
+    readonly nowMs: number;
+    readonly environment?: Environment;
+    readonly isNew?: boolean;
+    readonly isForNode?: boolean;
+  },
 ): Promise<AccessToken> {
   const { nowMs, environment = process.env } = options;
   const wanted = resource.replace(/\/\.default$/, '');
   if (credentials.kind === 'managed-identity') {
+    if (options.isForNode !== true) requireUnreserved('Azure');
     const { url, headers } = identityService(credentials, wanted, environment);
     return await tokens.tokenFor([url.href, headers], nowMs, () =>
       requestAccessToken(url, { headers, mayUseProxy: false }, nowMs),

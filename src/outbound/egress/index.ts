@@ -1,6 +1,7 @@
 export { type AccessToken, AccessTokens, requestAccessToken } from './access-tokens.ts';
 export { connectThroughProxy } from './connect-through-proxy.ts';
 export { egressAgent } from './egress-agent.ts';
+export { requireUnreserved, reserveMachineIdentity } from './machine-identity.ts';
 export { metadataAddress } from './metadata-address.ts';
 export { isOutsideAddress, lookUpOnly, lookUpOutside } from './outside-address.ts';
 export { outsideReach } from './outside-reach.ts';

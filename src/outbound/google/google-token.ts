@@ -1,6 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError, signedClaims } from '../../lib/index.ts';
-import { type AccessToken, AccessTokens, requestAccessToken } from '../egress/index.ts';
+import {
+  type AccessToken,
+  AccessTokens,
+  requestAccessToken,
+  requireUnreserved,
+} from '../egress/index.ts';
 import type { GoogleCredentials, GoogleFederation, GoogleKey } from './credentials.ts';
 import { impersonatedToken } from './impersonated-token.ts';
 import { instanceAccount, METADATA_HEADERS } from './metadata.ts';
@@ -15,6 +20,7 @@ const tokens = new AccessTokens();
  * @param scopes such as "https://www.googleapis.com/auth/cloud-platform".
  * @param options.environment can name the address of the metadata server in `GCE_METADATA_HOST`. Only credentials of the
  *   kind "instance" ask it.
+ * @param options.isForNode the token goes to a server from the node's configuration, which no request can change.
  * @throws StrongroomError `account.refused`, `account.server-unreachable`, `config.invalid`
  */
 export async function googleToken(
@@ -22,6 +28,7 @@ export async function googleToken(
   scopes: readonly string[],
   options: {
     readonly nowMs: number;
+    readonly isForNode?: boolean;
     readonly environment?: Readonly<Record<string, string | undefined>>;
   },
 ): Promise<AccessToken> {
@@ -33,6 +40,7 @@ export async function googleToken(
         tokenOfKey(credentials, scope, nowMs),
       );
     case 'instance': {
+      if (options.isForNode !== true) requireUnreserved('Google');
       const url = instanceAccount('token', environment);
       url.searchParams.set('scopes', scopes.join(','));
       return await tokens.tokenFor([url.href], nowMs, () =>

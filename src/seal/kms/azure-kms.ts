@@ -35,6 +35,7 @@ export function azureKmsKey(
     const { token } = await azureToken(credentialsIn(environment, identity), resourceOf(url), {
       nowMs: clock.wallMs(),
       environment,
+      isForNode: true,
     });
     url.searchParams.set('api-version', API_VERSION);
     return await postJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);

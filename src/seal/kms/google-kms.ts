@@ -30,6 +30,7 @@ export function googleKmsKey(
     const { token } = await googleToken(await credentialsIn(environment, identity), SCOPES, {
       nowMs: clock.wallMs(),
       environment,
+      isForNode: true,
     });
     const url = new URL(`/v1/${key}:${action}`, endpoint);
     return await postJson(SERVICE, url, token, fields, signal);

@@ -143,7 +143,10 @@ export class AzureStorage implements BackupStorage {
       ca,
       prepare: async (request, headers) => {
         const { key = '' } = request;
-        const { token } = await azureToken(credentials, RESOURCE, { nowMs: systemClock.wallMs() });
+        const { token } = await azureToken(credentials, RESOURCE, {
+          nowMs: systemClock.wallMs(),
+          isForNode: true,
+        });
         return {
           origin,
           path: encodedPath(base, { ...request, key: container + (key === '' ? '' : `/${key}`) }),

@@ -42,6 +42,7 @@ async function prepared(
     // Imported on demand, because other stores don't need it.
     const { googleToken } = await import('../../outbound/google/index.ts');
     const { token } = await googleToken(credentials, GOOGLE_SCOPES, {
+      isForNode: true,
       nowMs: systemClock.wallMs(),
     });
     return { origin, path, headers: { ...described, authorization: `Bearer ${token}` } };

@@ -20,8 +20,8 @@ import {
 import type { HsmConfig } from '../config/index.ts';
 import { type AskPin, addressOf, pinSourceOf } from './slots.ts';
 
-/** The labels of the seal's keys, also of earlier generations and other clusters. */
-const KEK_LABEL = /^strongroom\/[0-9a-f]{32}\//;
+/** The labels of the seal's keys and marks, also of earlier generations and other clusters. */
+const KEK_LABEL = /^strongroom\/[0-9a-f]{32}\//i;
 
 interface Hsm {
   readonly address: TokenAddress;
@@ -88,6 +88,12 @@ export class Hsms implements HsmKeys, AsyncDisposable {
   /** Uses a separate login, because this can block one for minutes. */
   async #generate(hsm: string, label: string, type: KeyPairType, use: 'sign' | 'decrypt') {
     const { address, pin, options } = this.#require(hsm);
+    // Any object with the label of a removed node's mark keeps that node from unsealing.
+    if (KEK_LABEL.test(label))
+      throw new StrongroomError(
+        'hsm.key-not-allowed',
+        `Cannot create key "${label}": such labels are reserved for the seal; choose another one`,
+      );
     await using token = await openToken(address, pin, options);
     return await token.generateKeyPair(label, type, use);
   }

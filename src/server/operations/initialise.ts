@@ -40,7 +40,7 @@ export async function initialise(
   const { counts, response } = handOut(request, () => new Map());
   const readers = await holdersOf(request);
   const isRepeat = isCutShort(deps);
-  // A vault that has lost the record of its first token looks the same, and anybody may send this request.
+  // Anybody may send this request, and it would replace the custodians' shares.
   if (isRepeat && dualControl.isDualControlOn())
     throw notAllowed(
       'initialise the cluster again',

@@ -46,10 +46,12 @@ export function createRecoveryControls(deps: {
       const first = await records.list(SEAL_PREFIX, RECORDS_MAX);
       const rest = await records.list(SEAL_PREFIX, RECORDS_MAX, AFTER_CATCH_UPS);
       const found = [...first.filter(({ name }) => name < AFTER_CATCH_UPS), ...rest];
+      // An administrator can seal before the custodians have fetched their new shares, which they need to unseal.
+      const isForBoxes = held.root === undefined && deps.dualControl.isDualControlOn();
       return {
         clusterId,
         records: found.map(({ name, value }) => ({ name, value })),
-        challenge: rootChallenge(root(), clock, random),
+        challenge: isForBoxes ? new Uint8Array(0) : rootChallenge(root(), clock, random),
       };
     },
     async generateRoot({ log, remoteAddress }, request) {

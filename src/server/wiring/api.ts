@@ -150,12 +150,17 @@ export function openApi(
           );
         }
         const { token, signal } = caller;
+        let consent: string | undefined;
         const permit = vault.consents.isDualControlOn
           ? (file: RestoreFacts) =>
               restorePermit(
                 { records: foundation.records, keyring: gate.keyring },
                 file,
-                (action) => vault.permitForRestore(caller, action),
+                async (action) => {
+                  const granted = await vault.permitForRestore(caller, action);
+                  consent = granted.consent;
+                  return granted;
+                },
               )
           : undefined;
         const restored = () =>
@@ -176,10 +181,10 @@ export function openApi(
           : vault.authorise('cluster.restoreSnapshot', caller, request));
         try {
           const revision = await restored();
-          await ended();
+          await ended(undefined, consent);
           return revision;
         } catch (error) {
-          await ended(error);
+          await ended(error, consent);
           throw error;
         }
       }),

@@ -10,6 +10,7 @@ import {
   type VaultBackend,
   type VaultOptions,
 } from '../../vault/index.ts';
+import { reserveSealIdentity } from '../dual-control/seal-identity.ts';
 import { type Features, features, plugins } from '../plugins.ts';
 import { openApprovalWebhooks } from '../webhooks/approval-webhooks.ts';
 import type { Foundation } from './foundation.ts';
@@ -97,5 +98,6 @@ export async function openVault(
     engines,
     deliveries,
     external,
+    reservation: reserveSealIdentity(store, config.seal.slots),
   };
 }

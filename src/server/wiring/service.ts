@@ -347,6 +347,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const vault: RunningVault = opened.vault;
   const { backend, engines, deliveries } = opened;
   closers.add('vault', () => vault.stop());
+  closers.own('reserved identity', opened.reservation);
   closers.own('plug-ins', opened.external);
   participation.onLeading(() => opened.external.reset());
   closers.own('randomness of HSMs', mixInHsm(foundation, { keyring, hsms, random: keyRandom }));

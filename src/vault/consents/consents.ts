@@ -126,6 +126,7 @@ export class Consents {
     log.warn({ id, operation, given }, 'Running an action that the custodians have consented to');
     return {
       effects,
+      consent: id,
       along: {
         reads: [...reads, ...(along?.reads ?? [])],
         writes: [...writes, ...(along?.writes ?? [])],

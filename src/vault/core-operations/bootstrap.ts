@@ -2,10 +2,10 @@ import { type Cancellation, type Clock, type Random, StrongroomError } from '../
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { addMount } from '../mounts/add-mount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
+import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
 import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
-import type { StorageTransaction } from '../storage/storage.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { TOKEN_KEY_PATH } from '../tokens/authenticator.ts';
@@ -17,7 +17,22 @@ const single = systemArea(ROOT_NAMESPACE, systemKind.single);
 
 export function isBootstrapped(storage: StorageAccess): boolean {
   using view = storage.view();
-  return view.get(single, TOKEN_KEY_PATH) !== undefined;
+  return hasContent(view);
+}
+
+/** Anybody may initialise an empty vault, so the loss of one record must not make it look empty. */
+function hasContent(storage: StorageView): boolean {
+  const policies = systemArea(ROOT_NAMESPACE, systemKind.policy);
+  return (
+    storage.get(single, TOKEN_KEY_PATH) !== undefined ||
+    storage.has(policies, [DEFAULT_POLICY_NAME])
+  );
+}
+
+function addTokenKey(storage: StorageTransaction, random: Random): Uint8Array {
+  const key = random.bytes(TOKEN_KEY_BYTES);
+  storage.put(single, TOKEN_KEY_PATH, key);
+  return key;
 }
 
 /** Sets up a new vault in one transaction, so a failure leaves nothing behind. */
@@ -36,11 +51,10 @@ export async function bootstrapVault(deps: {
   const nowMs = clock.wallMs();
   const outcome = await runner.run(
     async (storage) => {
-      if (storage.get(single, TOKEN_KEY_PATH) !== undefined) {
+      if (hasContent(storage)) {
         throw new StrongroomError('seal.already-initialized', 'The vault is already initialised');
       }
-      const key = random.bytes(TOKEN_KEY_BYTES);
-      storage.put(single, TOKEN_KEY_PATH, key);
+      const key = addTokenKey(storage, random);
       putDefaultPolicy(storage, ROOT_NAMESPACE);
       const kv = isEmpty ? undefined : engines.find((engine) => engine.type === 'kv');
       if (kv !== undefined) {
@@ -65,7 +79,7 @@ export async function bootstrapVault(deps: {
   throw new StrongroomError('seal.already-initialized', 'The vault is already initialised');
 }
 
-/** Adds another root token. @throws StrongroomError `seal.uninitialized` */
+/** Adds another root token, and replaces a lost token key. @throws StrongroomError `seal.uninitialized` */
 export async function makeRootToken(deps: {
   readonly runner: TransactionRunner;
   readonly clock: Clock;
@@ -79,8 +93,8 @@ export async function makeRootToken(deps: {
   const nowMs = clock.wallMs();
   const outcome = await runner.run(
     (storage) => {
-      const key = storage.get(single, TOKEN_KEY_PATH);
-      if (key === undefined) throw notSetUp();
+      if (!hasContent(storage)) throw notSetUp();
+      const key = storage.get(single, TOKEN_KEY_PATH) ?? addTokenKey(storage, random);
       return addRootToken(storage, key, { random, nowMs, ttlMs, text });
     },
     { signal },

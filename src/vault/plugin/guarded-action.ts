@@ -5,6 +5,8 @@ import type { Transaction } from '../../store/index.ts';
 export interface Permit {
   /** An effect such as `slot` also covers the narrower `slot:NAME`. */
   readonly effects: readonly string[];
+  /** The id of the consent that gave this right, for the audit log. */
+  readonly consent?: string;
   /** Conditions and writes that are added to the transaction with the effect. They use up the consent. */
   readonly along?: Pick<Transaction, 'reads' | 'writes'>;
 }

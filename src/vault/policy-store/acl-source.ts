@@ -91,14 +91,16 @@ export class AclSource {
     this.#refresh();
     const ready = this.#prepared.get(policies);
     if (ready?.identity === identity && ready?.namespace === namespace) return ready.acl;
-    const own = policies.includes(ROOT_POLICY_NAME)
-      ? Acl.root
-      : this.#aclFor(
-          namespace,
-          withIdentityPolicies(policies, identity?.policies ?? []),
-          identity,
-          login,
-        );
+    // No other namespace issues root tokens, but one that has arrived in a transfer can contain any record.
+    const own =
+      namespace.path === '' && policies.includes(ROOT_POLICY_NAME)
+        ? Acl.root
+        : this.#aclFor(
+            namespace,
+            withIdentityPolicies(policies, identity?.policies ?? []),
+            identity,
+            login,
+          );
     const acl =
       identity?.agent?.isAlwaysLimited === true
         ? new BoundedAcl(own, this.ceilingOf(namespace, identity))

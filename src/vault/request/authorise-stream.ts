@@ -12,7 +12,7 @@ import { authorise } from './authorise.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** Records in the audit log how a stream ended. Never rejects, because the stream has already been served. */
-export type StreamEnd = (error?: unknown) => Promise<void>;
+export type StreamEnd = (error?: unknown, consent?: string) => Promise<void>;
 
 /**
  * Authorises a stream, and records the request in the audit log.
@@ -123,8 +123,10 @@ export async function* withEnd<T>(sent: AsyncIterable<T>, ended: StreamEnd): Asy
 
 /** Returns a function that records the end of a stream. */
 export function endOf(audit: RequestAudit, { log }: RequestDeps): StreamEnd {
-  return (error) =>
-    audit.response(undefined, error).catch((failure: unknown) => {
+  return (error, consent) => {
+    audit.consent = consent;
+    return audit.response(undefined, error).catch((failure: unknown) => {
       log.warn({ error: String(failure) }, 'The end of a stream is not in the audit log');
     });
+  };
 }

@@ -38,6 +38,7 @@ export async function runAudited(
       mayNeedConsent(deps, allowed) && !writes.wasMade(allowed)
         ? await permitFor(deps, allowed)
         : undefined;
+    audit.consent = permit?.consent;
     if (run.kind === 'node') {
       const context: TrafficContext = { ...callContext(deps, allowed), traffic };
       const result = await permits.run(permit, () => run.handle(context, payload));

@@ -107,6 +107,7 @@ export async function foundGuarded() {
     file,
     start,
     founder,
+    slots,
     run,
     clientOf,
     anybody,

@@ -25,7 +25,7 @@ test.skipIf(!softHsmInstalled || !compilerInstalled)(
 );
 
 test.skipIf(!softHsmInstalled)(
-  'no engine decrypts with a key of the seal, whatever it calls the key',
+  'no engine creates a key with a label of the seal, or decrypts with one of its keys',
   async () => {
     using hsm = new SoftHsm();
     const { module, environment } = await hsm.makeToken('keys');
@@ -40,18 +40,19 @@ test.skipIf(!softHsmInstalled)(
         isKek: (one) => keks.includes(one),
       },
     );
-    const pair = await hsms.generate(
-      'hsm',
-      `strongroom/${'a'.repeat(32)}/hsm/g1`,
-      'rsa-2048',
-      'decrypt',
-    );
+    const reserved = `strongroom/${'a'.repeat(32)}`;
+    await expect(
+      hsms.generate('hsm', `${reserved}/gone-1`, 'ecdsa-p256', 'sign'),
+    ).rejects.toMatchObject({ code: 'hsm.key-not-allowed' });
+    const pair = await hsms.generate('hsm', 'other', 'rsa-2048', 'decrypt');
     const key = createPublicKey({ key: Buffer.from(pair.publicKey), format: 'der', type: 'spki' });
     const decryptAs = (label: string) =>
       hsms
         .use('hsm', { ...pair, label })
         .decrypt(publicEncrypt(key, Buffer.alloc(32)), { hash: 'sha1' });
-    await expect(decryptAs(pair.label)).rejects.toMatchObject({ code: 'hsm.key-not-allowed' });
+    await expect(decryptAs(`${reserved}/hsm/g1`)).rejects.toMatchObject({
+      code: 'hsm.key-not-allowed',
+    });
     expect(await decryptAs('other')).toHaveLength(32);
     keks.push(hash('sha256', pair.publicKey));
     await expect(decryptAs('other')).rejects.toMatchObject({ code: 'hsm.key-not-allowed' });

@@ -64,9 +64,12 @@ test('each field of a request is bound, and custodians see no secret one', async
 
 test('the audit log says which shares have consented to which request', async () => {
   const id = await askedBy(v.call('token.create', {}));
+  expect(v.audit.at(-1)?.fields).toMatchObject({ error: 'seal.consent-needed', consent: id });
   await grant(id);
   const record = JSON.stringify(v.audit.at(-1));
   for (const part of [id, '[1,3]', 'token.create']) expect(record).toContain(part);
+  await v.call('token.create', {});
+  expect(v.audit.at(-1)?.fields).toMatchObject({ operation: 'token.create', consent: id });
 });
 
 test('a consent to an export from before dual control is void', async () => {

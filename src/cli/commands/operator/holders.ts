@@ -30,7 +30,7 @@ export async function sharingOf(cli: Cli) {
 export function explainBoxes({ io }: Cli, boxes: readonly messages.SealBox[] = []): void {
   if (boxes[0] === undefined) return;
   io.err(
-    `Each share is sealed to its holder. They must save a copy now, because a sealed cluster cannot hand it out: strongroom operator slot boxes ${boxes[0].slot} > boxes.json\n`,
+    `Each share is sealed to its holder. They must save a copy now, because they need it when the cluster is down: strongroom operator slot boxes ${boxes[0].slot} > boxes.json\n`,
   );
 }
 

@@ -352,7 +352,9 @@ async function requireUnused(storage: StorageView, { namespaces, mount, into }: 
       taken.add(found.uuid ?? found.mount?.uuid ?? '');
     }
   for (const uuid of mount ? [mount.uuid] : namespaces.map(({ record }) => record.uuid)) {
-    const isUsed = !/^[0-9a-f]{32}$/.test(uuid) || taken.has(uuid) || storage.has(ids, [uuid]);
+    // A list with one id would match the pattern, but not be found among the taken ones.
+    const isId = typeof uuid === 'string' && /^[0-9a-f]{32}$/.test(uuid);
+    const isUsed = !isId || taken.has(uuid) || storage.has(ids, [uuid]);
     if (isUsed || storage.has(deletions, [uuid]))
       throw refused('this cluster has a namespace or mount with its id, or is still erasing one');
     taken.add(uuid);

@@ -1,4 +1,10 @@
-import { type Clock, deferred, type Payload, StrongroomError } from '../../../lib/index.ts';
+import {
+  type Clock,
+  deferred,
+  hasCode,
+  type Payload,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import { type AuditRecord, type AuditSink, sinksThatCount } from '../../contract/audit-sink.ts';
 import type { VaultRequest } from '../../contract/vault.ts';
@@ -263,6 +269,8 @@ export class RequestAudit {
   readonly #auditor: Auditor;
   readonly #about: AuditedRequest;
   #shared: string | undefined;
+  /** The id of the custodians' consent with which the request runs. The record of its response names it. */
+  consent: string | undefined;
 
   constructor(auditor: Auditor, about: AuditedRequest) {
     this.#auditor = auditor;
@@ -281,6 +289,8 @@ export class RequestAudit {
   /** The record of a response that is about to go out. @throws StrongroomError `audit.sink-failed` */
   response(response: Payload | undefined, error?: unknown): Promise<void> {
     const members = [this.#sharedText(), errorMember(error) + noteMembers(this.#about.request)];
+    const consent = hasCode(error, 'seal.consent-needed') ? error.details['id'] : this.consent;
+    if (consent !== undefined) members.push(`,"consent":${JSON.stringify(consent)}`);
     if (response !== undefined)
       members.push(this.#auditor.messages.of('response', this.#about, response));
     const { touched } = this.#about;
