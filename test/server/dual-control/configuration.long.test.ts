@@ -44,8 +44,8 @@ test.runIf(softHsmInstalled)(
         destination: { type: 'azure-kv', keyVaultUri: endpoint, useManagedIdentity: true },
       },
     ];
-    const directory = temporaryFolder();
-    writeFileSync(join(directory, 'own'), PROGRAM, { mode: 0o700 });
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'own'), PROGRAM, { mode: 0o700 });
 
     const c = await foundGuarded();
     const { root } = c;
@@ -53,7 +53,7 @@ test.runIf(softHsmInstalled)(
     c.start(0, {
       seal: { slots: [...c.slots, ...clouds.map(({ slot }) => slot)] },
       rotation: { allowAddresses: ['127.0.0.1'] },
-      plugins: { directory },
+      plugins: { folder },
     });
     await expect.poll(() => root.kv.put('a', { b: 1 }), SLOWLY).toBeDefined();
     const slots = async () => (await root.call('seal.status', {})).slots;
@@ -75,5 +75,11 @@ test.runIf(softHsmInstalled)(
     const plugin = { kind: 'secret', name: 'own', command: 'own', sha256: hash('sha256', PROGRAM) };
     await c.consented(() => root.call('catalog.register', plugin));
     await askedBy(root.call('catalog.register', plugin));
+
+    // Custodians who have saved no copy of their boxes can still lift a seal.
+    await root.call('seal.seal', {});
+    const [one = '', two = ''] = await c.shares();
+    await c.anybody.call('seal.unseal', { share: one });
+    expect(await c.anybody.call('seal.unseal', { share: two })).toMatchObject({ sealed: false });
   },
 );
