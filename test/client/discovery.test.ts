@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { OutgoingMessage } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runCli } from '../../src/cli/index.ts';
 import { processIo } from '../../src/cli/process-io.ts';
+import { runVault } from '../../src/cli/vault-compat/run-vault.ts';
 import { openSecrets } from '../../src/client/functions/index.ts';
 import { type ClientOptions, connect } from '../../src/client/index.ts';
 import { StrongroomError, systemClock } from '../../src/lib/index.ts';
@@ -227,7 +227,7 @@ test('functions and the Vault-compatible command line send STRONGROOM_CONSISTENC
     vi.unstubAllEnvs();
   });
   const io = { ...processIo(new AbortController().signal), env, homeDir, out: () => {} };
-  expect(await runCli(['vault', 'read', 'secret/data/a'], io)).toBe(0);
+  expect(await runVault(['read', 'secret/data/a'], io)).toBe(0);
   expect(setHeader).toHaveBeenCalledWith('x-strongroom-consistency', 'bounded:1234');
 
   vi.stubEnv('STRONGROOM_CONSISTENCY', 'eventual');
