@@ -1,4 +1,4 @@
-export type { Consistency } from '../lib/index.ts';
+export type { Consistency, Notice } from '../lib/index.ts';
 export { type ErrorCode, hasCode, StrongroomError } from '../lib/index.ts';
 export type { KnownName, RequestOf, ResponseOf, UnaryName } from '../lib/wire/index.ts';
 export {
@@ -25,7 +25,6 @@ export type { KvFacade, SecretRead } from './facade.ts';
 export { failureOfCall } from './failures.ts';
 export { type Lookup, systemLookup } from './names/host-names.ts';
 export { sharedLookup, shareHostNames } from './names/resolver.ts';
-export type { Notice } from './notice.ts';
 export type { CallOptions, ClientOptions, ConnectOptions } from './options.ts';
 export type { ClientLogin } from './own-identity/index.ts';
 export {

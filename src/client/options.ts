@@ -1,14 +1,15 @@
 import {
   type Clock,
   type Consistency,
+  type OnNotice,
   parseConsistency,
   type Random,
+  reportNotice,
   type StrongroomError,
   SystemRandom,
   waitingClock,
 } from '../lib/index.ts';
 import type { DeclaredOperation } from '../lib/wire/index.ts';
-import { type OnNotice, reportNotice } from './notice.ts';
 import type { ClientLogin } from './own-identity/index.ts';
 
 export interface ClientOptions {

@@ -1,4 +1,5 @@
 import { type Client, type ClientDuplexStream, Metadata, type ServiceError } from '@grpc/grpc-js';
+import type { Notice, OnNotice } from '../lib/index.ts';
 import {
   asBuffer,
   type Cancellation,
@@ -17,7 +18,6 @@ import {
   methods,
 } from '../lib/wire/index.ts';
 import { abortFailure, failureOfCall, lateFailure, notSent, unreachable } from './failures.ts';
-import type { Notice, OnNotice } from './notice.ts';
 import { clientBounds } from './options.ts';
 
 const open = methods['pipeline.open'];

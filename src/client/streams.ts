@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type Client, Metadata, type ServiceError } from '@grpc/grpc-js';
+import type { Notice } from '../lib/index.ts';
 import {
   asBuffer,
   deferred,
@@ -14,7 +15,6 @@ import type { Calls } from './calls.ts';
 import { abortFailure, failureOfCall, isOutage, unreachable } from './failures.ts';
 import type { OwnLogin, Session } from './login/own-login.ts';
 import { CONSUMER_HEADER, type Node } from './node.ts';
-import type { Notice } from './notice.ts';
 import { type CallOptions, clientBounds } from './options.ts';
 import { requireWholeNumbers } from './whole-numbers.ts';
 

@@ -5,6 +5,7 @@ export {
   type AgentFlags,
   agentLog,
   type ConfigFault,
+  logNotices,
   planOf,
   readAgentConfig,
   runAgent,

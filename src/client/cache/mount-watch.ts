@@ -1,12 +1,12 @@
 import {
   backoffMs,
   hasCode,
+  outageAgeMs,
   StrongroomError,
   sleep,
   spreadBackoffMs,
   type Timer,
 } from '../../lib/index.ts';
-import { outageAgeMs } from '../notice.ts';
 import type { WatchBatch } from '../streams.ts';
 import type { Follower } from './follower.ts';
 import type { ChangeSettings, ChangeSource } from './secret-change.ts';

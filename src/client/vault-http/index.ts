@@ -1,4 +1,4 @@
-export { noticeIn, outageAgeMs } from '../notice.ts';
+export { noticeIn, outageAgeMs } from '../../lib/index.ts';
 export { errorsIn, isRefusal, requireResponse } from './require-response.ts';
 export {
   VaultHttp,

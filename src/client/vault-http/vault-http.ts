@@ -15,8 +15,11 @@ import {
   consistencyHeader,
   hasCode,
   invalidRequest,
+  noticeIn,
+  type OnNotice,
   parseExactly,
   type Random,
+  reportNotice,
   StrongroomError,
   SystemRandom,
   sleep,
@@ -25,7 +28,6 @@ import {
   waitingClock,
   whyLost,
 } from '../../lib/index.ts';
-import { noticeIn, type OnNotice, reportNotice } from '../notice.ts';
 
 export interface VaultHttpOptions {
   /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */

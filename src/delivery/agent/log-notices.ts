@@ -1,5 +1,4 @@
-import type { Notice } from '../../client/index.ts';
-import type { Clock } from '../../lib/index.ts';
+import type { Clock, Notice } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 
 const REMINDER_MS = 300_000;

@@ -1,10 +1,10 @@
 import { VaultHttp, type VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import { type Clock, type Random, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { logNotices } from '../../agent/index.ts';
 import {
   FollowedChanges,
   LoginSession,
+  logNotices,
   ReadGate,
   type ReadingPorts,
   SharedReads,
