@@ -29,7 +29,7 @@ interface Pinned {
   readonly slot: string;
   /** The encoded set of shares, in hex. */
   readonly set: string;
-  /** Random, so that turning dual control off and on revives no consent. */
+  /** Drawn when dual control is turned on, so that turning it off and on revives no consent, and auditors notice it. */
   readonly nonce: string;
 }
 
@@ -78,7 +78,12 @@ export class DualControl implements Custodians, Disposable {
 
   status() {
     const isSealed = this.#deps.keyring.root === undefined;
-    if (this.isDualControlOn()) return { enabled: true, ...(isSealed ? {} : this.quorum()) };
+    if (this.isDualControlOn()) {
+      if (isSealed) return { enabled: true };
+      // A hash, because the nonce also keeps the ids of consents from being guessed.
+      const activationId = hex(sha256(this.#pinned()?.nonce ?? '')).slice(0, 32);
+      return { enabled: true, ...this.quorum(), activationId };
+    }
     const slots = this.#deps.records.get(LAYOUT_RECORD) === undefined ? [] : this.shamirSlots();
     return {
       enabled: false,
@@ -139,7 +144,7 @@ export class DualControl implements Custodians, Disposable {
     return encodeRecord({
       slot,
       set: hex(set),
-      nonce: hex(this.#deps.random.bytes(16)),
+      nonce: this.#pinned()?.nonce ?? hex(this.#deps.random.bytes(16)),
     } satisfies Pinned);
   }
 

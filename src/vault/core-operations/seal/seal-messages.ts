@@ -300,4 +300,8 @@ export const sealDualControlResponse = message('SealDualControlResponse', {
     type: { list: 'string' },
     about: 'While it is off: slots that one share opens',
   },
+  activationId: {
+    type: 'string',
+    about: 'Changes each time it is turned on; empty while the leader is sealed',
+  },
 });
