@@ -129,8 +129,10 @@ async function reads(): Promise<void> {
   for (const name of ['west-1', 'west-2', 'asia-1'] as const) {
     const read = () => regions.send(name, 'secret/data/app');
     // Opens connections a few at a time, because many handshakes at once would stall the proxies in this process.
-    for (let length = 2; length <= SOCKETS_MAX; length += 2)
+    for (let length = 4; length <= SOCKETS_MAX; length += 4)
       await Promise.all(Array.from({ length }, read));
+    // Lets every process on the way compile its code.
+    await atRate(READS_PER_SECOND, read);
     const judge = (what: string, ms: number) =>
       report(what, inTrips(ms), `at most ${READ_TRIPS_MAX}`, ms <= READ_TRIPS_MAX * ROUND_TRIP_MS);
     judge(
@@ -159,7 +161,9 @@ async function startProgram(name: NodeName, type: keyof typeof logins): Promise<
 }
 
 async function local(): Promise<void> {
-  await root.call('consistency.set', { stalenessMs: 5_000 });
+  // The first rule is refused while any member is slow to respond.
+  const allow = () => root.call('consistency.set', { stalenessMs: 5_000 }).then(() => true);
+  await eventually(allow, 'local reads are allowed', WAIT_MS_MAX);
   await connectAll();
   for (const name of ['west-1', 'west-2'] as const) {
     const token = await startProgram(name, 'service');

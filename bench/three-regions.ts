@@ -7,7 +7,7 @@ import {
 } from '../src/client/vault-http/index.ts';
 
 export const ROUND_TRIP_MS = 160;
-export const SOCKETS_MAX = 48;
+export const SOCKETS_MAX = 64;
 export const LOG_KEEP_BYTES = 4 * 1024 * 1024;
 
 const NAMES = ['east-1', 'east-2', 'asia-1', 'west-1', 'west-2'] as const;

@@ -4,6 +4,8 @@ import type { LinkState } from './link-state.ts';
 import { arrival, corrupted } from './lossy-link.ts';
 
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
+const PIECES_PER_SECOND = 20;
+const PIECE_BYTES_MIN = 1_448;
 
 /** One direction of one connection. Bytes are forwarded later, but always in order. */
 export class Lane {
@@ -22,7 +24,7 @@ export class Lane {
     this.#state = state;
     this.#abort = abort;
     this.#random = random;
-    from.on('data', (chunk) => this.#take(chunk));
+    from.on('data', (chunk) => this.#takeInPieces(chunk));
     from.on('end', () => this.#take('end'));
   }
 
@@ -50,6 +52,15 @@ export class Lane {
   close(): void {
     clearTimeout(this.#timer);
     this.#queue.length = 0;
+  }
+
+  /** A slow link delivers steadily. Whole chunks would each arrive at once, and a break would lose all of one. */
+  #takeInPieces(chunk: Buffer): void {
+    const state = this.#state();
+    const rate = state.kind === 'shaped' ? state.bytesPerSecond : Number.POSITIVE_INFINITY;
+    const bytes = Math.max(PIECE_BYTES_MIN, Math.ceil(rate / PIECES_PER_SECOND));
+    for (let at = 0; at < chunk.length && !this.#to.destroyed; at += bytes)
+      this.#take(chunk.subarray(at, at + bytes));
   }
 
   #take(chunk: Buffer | 'end'): void {

@@ -7,7 +7,7 @@ import type { Participation } from '../participation/participation.ts';
  * @returns undefined if this node has to answer itself.
  */
 export async function forwardToLeader<Answer>(
-  { anotherWay }: Pick<Participation, 'anotherWay'>,
+  { anotherWay, forwardFailed }: Pick<Participation, 'anotherWay' | 'forwardFailed'>,
   { first, self }: { readonly first: number; readonly self: number },
   send: (node: number) => Promise<Answer>,
 ): Promise<Answer | undefined> {
@@ -18,6 +18,7 @@ export async function forwardToLeader<Answer>(
       return await send(next);
     } catch (error) {
       tried.add(next);
+      forwardFailed?.(next, error);
       const other = wasRefused(error) ? anotherWay(tried) : undefined;
       if (other === undefined) throw error;
       next = other;

@@ -46,6 +46,8 @@ export interface Participation extends AsyncDisposable {
   whenLeaderKnown(signal: Cancellation, fallback: LeaderFallback): Promise<number>;
   /** Another node to try after those in `tried` found no leader; undefined if none is known. */
   anotherWay(tried: ReadonlySet<number>): number | undefined;
+  /** Reports the failure of a client's request at `node`, so that a replica may choose another voter next time. */
+  readonly forwardFailed?: (node: number, error: unknown) => void;
   /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`, `cluster.restoring` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
   /** Returns the `commit` for one attempt to restore a snapshot, which alone passes the `RestoreFence`. */

@@ -11,6 +11,7 @@ import { watchForks } from '../lost-majority/recoveries.ts';
 import { forgetSoleVoter } from '../lost-majority/sole-voter.ts';
 import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
+import { NearestVoters } from './nearest-voters.ts';
 import type { Participation } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
 import { sourceOrder } from './source-order.ts';
@@ -74,9 +75,12 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   const feeding = feedReplicas(feed, options);
   serveSource(options.peerServices, follower);
   follower.start();
+  const nearest = new NearestVoters(identity.region, () => preferredRegion(options.records), clock);
   // A voter knows the leader and forwards requests to it, unless it is cut off.
-  const anyVoter = (tried: ReadonlySet<number>) => {
-    const voters = members.all().filter(({ kind, node }) => kind === 'voter' && !tried.has(node));
+  const anyVoter = (tried: ReadonlySet<number>, isForClient = true) => {
+    const untried = members.all().filter(({ kind, node }) => kind === 'voter' && !tried.has(node));
+    // The node's own requests report no failures, so they must not depend on a few voters.
+    const voters = isForClient ? nearest.among(untried) : untried;
     return voters[random.below(Math.max(1, voters.length))]?.node;
   };
   return {
@@ -85,8 +89,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     readIndex,
     isLeader: () => false,
     leader: () => 0,
-    whenLeaderKnown() {
-      const voter = anyVoter(new Set());
+    whenLeaderKnown(_signal, fallback) {
+      const voter = anyVoter(new Set(), fallback === 'others');
       if (voter !== undefined) return Promise.resolve(voter);
       throw new StrongroomError(
         'raft.no-leader',
@@ -94,6 +98,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
       );
     },
     anotherWay: anyVoter,
+    forwardFailed: (voter, error) => nearest.failed(voter, error),
     commit: refuseWrite,
     admitRestore: refuseWrite,
     freshen: (consistency, signal) => gate.ready(consistency, signal),

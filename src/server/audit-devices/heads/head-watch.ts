@@ -53,6 +53,8 @@ export class HeadWatch implements Disposable {
   }
 
   async #checkAll(): Promise<void> {
+    // A head that is committed during the listing is not in it, and has not been deleted.
+    const before = [...this.#there];
     const found = await this.#records.list(HEADS_PREFIX, HEADS_MAX).catch(() => undefined);
     // The node is shutting down.
     if (found === undefined) return;
@@ -63,7 +65,7 @@ export class HeadWatch implements Disposable {
     heads.sort((a, b) => a.stored.count - b.stored.count);
     for (const { name, stored } of heads) this.#check(name, stored.head, { isOld: true });
     const names = new Set(found.map(({ name }) => name));
-    for (const name of [...this.#there, ...missingIn(heads)])
+    for (const name of [...before.filter((one) => this.#there.has(one)), ...missingIn(heads)])
       if (!names.has(name)) this.#gone(name);
     for (const name of names) this.#there.add(name);
   }

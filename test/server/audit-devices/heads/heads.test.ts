@@ -1,6 +1,6 @@
 import { lstatSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SecretBytes, systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import { type AuditHead, signHead } from '../../../../src/plugins/audit-sinks/index.ts';
@@ -185,6 +185,18 @@ describe('a head in the log', () => {
     at.deleteHeads();
     // The remaining one among the newest, and those of the hour and the day, for both.
     await expect.poll(() => at.wrong.count).toBe(4 + 2 * 3);
+  });
+
+  it('does not count as deleted if it arrives while all are checked, as after a snapshot', async () => {
+    await using at = await cluster();
+    await at.keeper.accept(2, head(10));
+    const listed = await at.records.list(HEADS_PREFIX, 100);
+    vi.spyOn(at.records, 'list').mockImplementationOnce(async () => {
+      await at.keeper.accept(2, head(20));
+      return listed;
+    });
+    using _watch = await at.watch();
+    expect(at.wrong.count).toBe(0);
   });
 
   it('is checked at the start, too', async () => {
