@@ -7,7 +7,7 @@ import { SteppedClock } from '../harness/stepped-clock.ts';
 
 test('a snapshot is retained while its replica makes progress, and not while it only reconnects', async () => {
   const clock = new SteppedClock();
-  const close = vi.fn(async () => {});
+  const close = vi.fn<() => Promise<void>>(async () => {});
   const membership = { voters: [], learners: [], removed: [] };
   const snapshot = new OutgoingSnapshot(
     {

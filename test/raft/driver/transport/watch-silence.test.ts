@@ -5,7 +5,7 @@ import { SteppedClock } from '../../../harness/stepped-clock.ts';
 test("a connection lasts while the peer's pings arrive, and ends seven seconds after the last", () => {
   const clock = new SteppedClock();
   const connection = { bytesRead: 1 };
-  const onSilent = vi.fn();
+  const onSilent = vi.fn<() => void>();
   const pass = (ms: number) => {
     for (let left = ms; left > 0; left -= 250) clock.advance(250);
   };
