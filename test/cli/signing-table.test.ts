@@ -149,3 +149,10 @@ it('explains what is wrong with a file, and lets a person leave', async () => {
   expect(screenText).toContain('nothing.txt');
   expect(screenText.replace(/\s+/g, ' ')).toContain('it was cut off before line 3');
 });
+
+it('shows how many custodians have consented, and pauses on "stop"', async () => {
+  typed = [() => [''], () => ['stop']];
+  await table().wait('1 of 2 custodians have consented');
+  expect(screenText).toContain('1 of 2 custodians have consented. Enter checks again');
+  await expect(table().wait('')).rejects.toMatchObject({ code: 'ceremony.stopped' });
+});

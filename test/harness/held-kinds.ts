@@ -77,25 +77,25 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     // Only SoftHSM lets a trusted key export another one.
     const script =
       kind === 'export-kek' ? shipped : shipped.replaceAll('slot: hsm\n', 'slot: hsm-b\n');
-    const parts = cluster.parts(tableOf(players, {}, 'this is a test'), kind);
+    const parts = cluster.parts(
+      tableOf(players, {}, 'this is a test'),
+      `${kind}-${transcripts.length}`,
+    );
     const { records } = await beginCeremony(parts, { script, source: kind, rehearsal: false });
     const { faults, deviations: shown } = checkTranscript(records);
     const deviations = shown.filter((one) => !remarks.test(one));
     transcripts.push(records);
-    const { faults: live, slots } = await checkLive(transcripts, cluster.ground.call);
+    const { faults: live } = await checkLive([records], cluster.ground.call);
+    const { slots } = await checkLive(transcripts, cluster.ground.call);
     // No ceremony founded this cluster, so its first slots are unexplained until one replaces their keys.
     if (kind === 'export-kek')
       expect(slots.filter(({ ceremony }) => ceremony === null)).toEqual([]);
-    return {
-      faults,
-      deviations,
-      live: live.filter((fault) => !/^Slot "(hsm|shares)" uses/.test(fault)),
-    };
+    return { faults, deviations, live };
   };
   const accepted = {
     faults: [],
     deviations: ['Nobody was asked: the answers came from a file', 'no rehearsal: this is a test'],
-    live: ['None of these ceremonies founded the cluster'],
+    live: [],
   };
 
   it.each(kinds)('holds a ceremony of kind %s that an auditor accepts', async (kind) => {
@@ -134,6 +134,13 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
 
   it.each(lastKinds)('holds a ceremony of kind %s that an auditor accepts', async (kind) => {
     expect(await hold(kind)).toEqual(accepted);
+  });
+
+  it('starts a chain without a founding, once every slot and the root key are renewed', async () => {
+    const live = () => checkLive(transcripts, cluster.ground.call);
+    expect((await live()).faults).toEqual(['None of these ceremonies founded the cluster']);
+    await hold('rotate-root');
+    expect(await live()).toMatchObject({ faults: [], chainChecked: true });
   });
 
   it('can be unsealed by either of two HSMs after an export', async () => {

@@ -1,10 +1,8 @@
-// Follows a cluster from its founding through its later ceremonies. Each slot must have the key that the last of them
-// created for it. The cluster also counts changes of slots, so a slot that was added and removed again leaves a gap.
-
 import { utf8Text } from '../../lib/index.ts';
 import { CEREMONIES_RECORD, type SealFacts, sealFactsOf } from '../index.ts';
 import { publicRecords } from './cluster-environment.ts';
-import { hasDualControl } from './dual-control.ts';
+import { type ChainFindings, followChain, isVersioned, wasTurnedOff } from './follow-chain.ts';
+import { sealStateOf } from './seal-state.ts';
 import { type SlotChange, slotChangesIn } from './slot-history.ts';
 import {
   type CeremonyRecord,
@@ -13,6 +11,7 @@ import {
   evidenceFrom,
   isOffline,
   kinds,
+  type SealState,
 } from './transcript/index.ts';
 import type { CeremonyEnvironment } from './work.ts';
 
@@ -24,23 +23,23 @@ interface Recorded {
   readonly head: string;
 }
 
-export interface LiveFindings {
-  readonly faults: string[];
-  /** Differences that give nobody new access, and facts that could not be checked. */
-  readonly notes: string[];
-  /** The cluster's slots, each with the ceremony that created its key or shares. */
-  readonly slots: { readonly name: string; readonly ceremony: string | null }[];
+export interface LiveFindings extends ChainFindings {
+  /** False if one later ceremony was only compared with the cluster, without following it from its founding. */
+  readonly chainChecked: boolean;
 }
-
-/** Kinds of slots whose key gets new versions without a change of the slot. */
-const versionedKinds: readonly string[] = ['awskms', 'gcpckms', 'azurekeyvault'];
 
 /** Compares the running cluster with its transcripts, in any order. It needs no token. */
 export async function checkLive(
   transcripts: readonly Transcript[],
   call: CeremonyEnvironment['call'],
 ): Promise<LiveFindings> {
-  const findings: LiveFindings = { faults: [], notes: [], slots: [] };
+  const findings: LiveFindings = {
+    faults: [],
+    pastGaps: [],
+    notes: [],
+    slots: [],
+    chainChecked: false,
+  };
   const { initialized } = await call('seal.status', {});
   if (!initialized) return { ...findings, faults: ['The cluster has no keys yet'] };
   const published = await publicRecords(call);
@@ -49,23 +48,34 @@ export async function checkLive(
     return { ...findings, faults: ['The cluster does not report which keys it has'] };
   const bytes = published.read(CEREMONIES_RECORD);
   const recorded = bytes === undefined ? [] : (JSON.parse(utf8Text(bytes)) as readonly Recorded[]);
-  const chain = chainOf(transcripts, recorded, facts, findings);
-  // Ceremonies are recorded when they close, so one that paused may have made its change before an earlier entry.
-  const changes = chain.flatMap(slotChangesIn);
-  if (changes.every(({ after }) => after !== undefined)) {
-    changes.sort((a, b) => (a.after?.slotChanges ?? 0) - (b.after?.slotChanges ?? 0));
+  const now = await sealStateOf(facts, call);
+  const { chain, faults, notes } = chainOf(transcripts, recorded, facts);
+  const changes = inOrder(chain.flatMap(slotChangesIn));
+  notes.push(...notesOn(chain, changes, now));
+  const followed = followChain(changes, facts, now);
+  const isBroken = followed.faults.length > 0;
+  const single = transcripts.length === 1 ? chain[0] : undefined;
+  if (isBroken && single !== undefined && agreesAlone(single, recorded, facts, now)) {
+    const unexplained = followed.slots.filter(({ ceremony }) => ceremony === null);
+    notes.push(
+      'Not checked: the founding, and changes outside this ceremony. Name all transcripts to check the chain',
+      ...unexplained.map(({ name }) => `Not checked: who created slot "${name}"`),
+    );
+    return { ...findings, notes, slots: followed.slots };
   }
-  const gaps = gapsIn(changes, facts);
-  checkSlots(changes, facts, { hasGaps: gaps.length > 0 }, findings);
-  findings.faults.push(...gaps);
-  checkDualControl(changes, (await hasDualControl(call)) === true, findings);
-  const seen = chain.flatMap((records) => evidenceFrom(records, 'inspect-key')).at(-1)?.rootId;
-  if (seen !== undefined && seen !== facts.rootId) {
-    findings.notes.push(
-      `The root key was rotated since its last inspection, from ${seen} to ${facts.rootId}`,
+  // A missing change leaves a gap. The entry alone is no fault, because any administrator can record one for good.
+  for (const entry of recorded) {
+    if (transcripts.some(([first]) => first?.ceremony === entry.ceremony)) continue;
+    (isBroken && isChangeOfSlots(entry) ? faults : notes).push(
+      `The transcript of ${entry.kind} ${entry.ceremony} is missing: name it, too`,
     );
   }
-  return findings;
+  return {
+    ...followed,
+    faults: [...faults, ...followed.faults],
+    notes: [...notes, ...followed.notes],
+    chainChecked: true,
+  };
 }
 
 /** Returns the valid transcripts of this cluster, in the order in which it recorded them. */
@@ -73,8 +83,9 @@ function chainOf(
   transcripts: readonly Transcript[],
   recorded: readonly Recorded[],
   { clusterId }: SealFacts,
-  { faults, notes }: LiveFindings,
-): readonly Transcript[] {
+) {
+  const faults: string[] = [];
+  const notes: string[] = [];
   const accepted = new Map<string, Transcript>();
   for (const records of transcripts) {
     const { ceremony, head, script, rehearsal, faults: own } = checkTranscript(records);
@@ -91,18 +102,10 @@ function chainOf(
       faults.push(`Ceremony ${ceremony} was held for another cluster`);
     else accepted.set(ceremony, records);
   }
-  for (const { ceremony, kind } of recorded) {
-    if (transcripts.some(([first]) => first?.ceremony === ceremony)) continue;
-    const isNeeded = Object.entries(kinds).some(
-      ([name, steps]) => name === kind && steps.some(changesSlots),
-    );
-    (isNeeded ? faults : notes).push(
-      `The transcript of ${kind} ${ceremony} is missing: name it, too`,
-    );
-  }
-  return recorded
+  const chain = recorded
     .map(({ ceremony }) => accepted.get(ceremony))
     .filter((records) => records !== undefined);
+  return { chain, faults, notes };
 }
 
 const clustersIn = (records: Transcript): readonly string[] => [
@@ -110,80 +113,75 @@ const clustersIn = (records: Transcript): readonly string[] => [
   ...slotChangesIn(records).flatMap(({ after }) => after?.clusterId ?? []),
 ];
 
-function gapsIn(changes: readonly SlotChange[], facts: SealFacts): readonly string[] {
-  const foundings = changes.filter(({ isFounding }) => isFounding).length;
-  const gaps =
-    foundings === 1 ? [] : [`${foundings || 'None'} of these ceremonies founded the cluster`];
-  let expected = 0;
-  const compare = (counted: number, when: string): void => {
-    if (counted > expected)
-      gaps.push(
-        `Changes of slots or shares outside these ceremonies, ${when}: ${counted - expected}`,
-      );
-    if (counted < expected)
-      gaps.push(
-        `The cluster counts fewer changes of slots than the transcripts, ${when}: it may have been rolled back`,
-      );
-    expected = counted;
-  };
-  for (const { count, after, ceremony } of changes) {
-    expected += count;
-    if (after !== undefined) compare(after.slotChanges, `up to ceremony ${ceremony}`);
-  }
-  compare(
-    facts.slotChanges,
-    changes.at(-1)?.after === undefined ? 'at an unknown time' : 'after the last one',
-  );
-  return gaps;
+const isChangeOfSlots = ({ kind }: Recorded): boolean =>
+  Object.entries(kinds).some(([name, steps]) => name === kind && steps.some(changesSlots));
+
+/** Ceremonies are recorded when they close, so one that paused may have made its change before an earlier entry. */
+function inOrder(changes: readonly SlotChange[]): readonly SlotChange[] {
+  const start =
+    changes.findLastIndex(({ action, after }) => action === 'found' || after === undefined) + 1;
+  const counted = changes
+    .slice(start)
+    .sort((a, b) => (a.after?.slotChanges ?? 0) - (b.after?.slotChanges ?? 0) || b.count - a.count);
+  return [...changes.slice(0, start), ...counted];
 }
 
-function checkSlots(
-  changes: readonly SlotChange[],
+/**
+ * Whether one ceremony after the founding agrees with the cluster: its keys are still in use, and the recorded
+ * ceremonies can account for every change of slots since it, and since a founding ceremony.
+ */
+function agreesAlone(
+  records: Transcript,
+  recorded: readonly Recorded[],
   facts: SealFacts,
-  { hasGaps }: { readonly hasGaps: boolean },
-  findings: LiveFindings,
-): void {
-  const expected = new Map<
-    string,
-    { readonly key: string | undefined; readonly ceremony: string }
-  >();
-  for (const { created, removed, ceremony } of changes) {
-    for (const [slot, key] of created) expected.set(slot, { key, ceremony });
-    if (removed !== undefined) expected.delete(removed);
-  }
-  for (const { name, kind, kekFingerprint, shares } of facts.slots) {
-    const origin = expected.get(name);
-    expected.delete(name);
-    const isSame = origin?.key === (shares?.id ?? kekFingerprint);
-    findings.slots.push({ name, ceremony: isSame ? origin.ceremony : null });
-    if (isSame) continue;
-    if (versionedKinds.includes(kind) && !hasGaps) {
-      findings.notes.push(
-        `No transcript has the current version of the key of slot "${name}", but no slot was changed outside the ceremonies`,
-      );
-      continue;
-    }
-    const what =
-      shares === undefined
-        ? `key ${kekFingerprint} (${kind})`
-        : `set ${shares.id} of shares (${shares.threshold} of ${shares.digests.length})`;
-    findings.faults.push(
-      `Slot "${name}" uses ${what}, which none of these ceremonies created for it`,
-    );
-  }
-  for (const name of expected.keys())
-    findings.faults.push(`The cluster has no slot "${name}" any more, and no ceremony removed it`);
+  now: SealState,
+): boolean {
+  const changes = slotChangesIn(records);
+  if (changes.some(({ action }) => action === 'found')) return false;
+  const own = recorded.findIndex(({ ceremony }) => ceremony === records[0]?.ceremony);
+  const othersAfter = (start: number): number =>
+    recorded.filter((entry, at) => at > start && at !== own && isChangeOfSlots(entry)).length;
+  const founding = recorded.findIndex(({ kind }) => kind === 'found-cluster');
+  const ownCount = changes.filter(({ count }) => count > 0).length;
+  if (founding >= 0 && now.slotChanges > ownCount + othersAfter(founding)) return false;
+  const last = changes.at(-1)?.after;
+  if (last !== undefined && now.slotChanges > last.slotChanges + othersAfter(own)) return false;
+  if (wasTurnedOff(last, now)) return false;
+  return [...keysSeenIn(records, changes)].every(([slot, key]) =>
+    facts.slots.some(
+      ({ name, kind, shares, kekFingerprint }) =>
+        name === slot && (isVersioned(kind) || key === (shares?.id ?? kekFingerprint)),
+    ),
+  );
 }
 
-function checkDualControl(
+/** The keys and shares that a ceremony inspected or created, and left in place. */
+function keysSeenIn(records: Transcript, changes: readonly SlotChange[]): SlotChange['created'] {
+  const seen = new Map<string, string | undefined>();
+  for (const { keys } of evidenceFrom(records, 'inspect-key')) {
+    for (const { slot, clusterFingerprint } of keys) seen.set(slot, clusterFingerprint);
+  }
+  for (const { created, removed } of changes) {
+    for (const [slot, key] of created) seen.set(slot, key);
+    if (removed !== undefined) seen.delete(removed);
+  }
+  return seen;
+}
+
+function notesOn(
+  chain: readonly Transcript[],
   changes: readonly SlotChange[],
-  isOn: boolean,
-  { faults, notes }: LiveFindings,
-): void {
-  if (isOn) return;
-  const last = changes.findLast(({ after }) => after?.dualControl === true);
-  if (last === undefined)
+  now: SealState,
+): readonly string[] {
+  const notes: string[] = [];
+  const first = changes.find(({ after }) => after?.activationId === now.activationId);
+  if (!now.dualControl)
     notes.push('Dual control is off, so one administrator can change the slots');
-  else
-    faults.push(`Dual control was on in ceremony ${last.ceremony}, and has been turned off since`);
+  else if (first === undefined) notes.push('Not checked: since when dual control is on');
+  else notes.push(`Dual control has stayed on since ceremony ${first.ceremony}`);
+  const seen = chain.flatMap((records) => evidenceFrom(records, 'inspect-key')).at(-1)?.rootId;
+  if (seen !== undefined && seen !== now.rootId) {
+    notes.push(`The root key was rotated since its last inspection, from ${seen} to ${now.rootId}`);
+  }
+  return notes;
 }

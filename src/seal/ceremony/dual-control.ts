@@ -9,8 +9,12 @@ const WAITS_MAX = 600;
 
 /** Undefined if the cluster's release has no dual control. */
 export async function hasDualControl(call: Call): Promise<boolean | undefined> {
+  return (await dualControlOf(call))?.enabled;
+}
+
+export async function dualControlOf(call: Call) {
   try {
-    return (await call('seal.getDualControl', {})).enabled;
+    return await call('seal.getDualControl', {});
   } catch (error) {
     if (hasCode(error, 'request.unknown-operation')) return undefined;
     throw error;

@@ -1,26 +1,47 @@
-import { hasDualControl } from './dual-control.ts';
+import { StrongroomError } from '../../lib/index.ts';
+import type { SealFacts } from '../index.ts';
+import { dualControlOf } from './dual-control.ts';
 import { changesSlots, recordsOf, type SealState, type Step } from './transcript/index.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
 
-/** The field that a step's records get if it changes slots. Empty for other steps, and before the founding. */
+/** The field that a step's records get if it changes the seal. Empty for other steps, and before the founding. */
 export async function sealFieldOf(
   environment: CeremonyEnvironment,
   { action }: Step,
 ): Promise<{ readonly seal?: SealState }> {
-  const facts = changesSlots(action) ? await environment.sealFacts() : undefined;
-  if (facts === undefined) return {};
-  const { clusterId, slotChanges } = facts;
-  const dualControl = (await hasDualControl(environment.call)) === true;
+  const isChange = changesSlots(action) || action === 'rotate-root';
+  const facts = isChange ? await environment.sealFacts() : undefined;
+  return facts === undefined ? {} : { seal: await sealStateOf(facts, environment.call) };
+}
+
+export async function sealStateOf(
+  facts: SealFacts,
+  call: CeremonyEnvironment['call'],
+): Promise<SealState> {
+  const { clusterId, slotChanges, rootId } = facts;
+  const { enabled: dualControl, activationId } = (await dualControlOf(call)) ?? {
+    enabled: false,
+    activationId: '',
+  };
+  if (dualControl && activationId === '') {
+    throw new StrongroomError(
+      'seal.sealed',
+      'Cannot check that dual control has stayed on, because the leader is sealed: unseal it first',
+    );
+  }
   const slots = facts.slots.map(({ name, kind, kekFingerprint }) => ({
     name,
     kind,
     fingerprint: kekFingerprint,
   }));
-  return { seal: { clusterId, slotChanges, dualControl, slots } };
+  return { clusterId, slotChanges, rootId, dualControl, activationId, slots };
 }
 
-/** The fingerprint that the step's slot had when people approved the step. Older transcripts lack it. */
-export function fingerprintAtApproval({ records, step }: Work): string | undefined {
-  const begun = recordsOf(records, 'begun').find((record) => record.step === step.id);
-  return begun?.seal?.slots.find(({ name }) => name === step.slot)?.fingerprint;
+/** The seal when people approved the step. Older transcripts lack it. */
+export function sealAtApproval({ records, step }: Work): SealState | undefined {
+  return recordsOf(records, 'begun').find((record) => record.step === step.id)?.seal;
+}
+
+export function fingerprintAtApproval(work: Work): string | undefined {
+  return sealAtApproval(work)?.slots.find(({ name }) => name === work.step.slot)?.fingerprint;
 }

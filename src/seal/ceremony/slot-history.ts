@@ -8,36 +8,37 @@ import {
   type SealState,
 } from './transcript/index.ts';
 
-/** A step that changed the cluster's slots. */
+/** A step that changed the cluster's slots or root key. */
 export interface SlotChange {
   readonly ceremony: string;
-  readonly isFounding: boolean;
+  readonly action: string;
   /** The keys that the step created, by slot: a fingerprint, the id of a set of shares, or undefined if unrecorded. */
   readonly created: ReadonlyMap<string, string | undefined>;
   readonly removed: string | undefined;
   /** What the step added to the cluster's count of slot changes. */
   readonly count: 0 | 1;
-  /** Older transcripts lack this. */
+  /** The seal at the step's approval, and at its end. Older transcripts lack both. */
+  readonly before: SealState | undefined;
   readonly after: SealState | undefined;
 }
 
 /** Returns what a valid transcript changed. A key that it only inspected, or found in place, is not its own. */
 export function slotChangesIn(records: readonly CeremonyRecord[]): readonly SlotChange[] {
   return recordsOf(records, 'done')
-    .filter(({ action }) => changesSlots(action))
+    .filter(({ action, seal }) => changesSlots(action) || seal !== undefined)
     .map((done) => {
       const { ceremony, action, seal: after } = done;
       const { slot = '' } = done.evidence as { readonly slot?: string };
       const before = recordsOf(records, 'begun').find(({ step }) => step === done.step)?.seal;
-      const isFounding = action === 'found';
       const isIdle =
         before !== undefined && slot !== '' && keyIn(before, slot) === keyIn(after, slot);
       return {
         ceremony,
-        isFounding,
+        action,
         created: new Map(isIdle ? [] : createdBy(done, records.slice(records.indexOf(done)))),
         removed: action === 'remove-slot' ? slot : undefined,
-        count: isFounding || isIdle ? 0 : 1,
+        count: action === 'found' || action === 'rotate-root' || isIdle ? 0 : 1,
+        before,
         after,
       };
     });

@@ -91,10 +91,11 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
       faults: [],
       deviations: ['Nobody was asked: the answers came from a file', 'no rehearsal: a test'],
     });
-    expect((await checkLive([records], cluster.ground.call)).faults).toEqual([
-      expect.stringContaining('Slot "seal" uses key'),
-      'None of these ceremonies founded the cluster',
-    ]);
+    expect(await checkLive([records], cluster.ground.call)).toMatchObject({
+      faults: [],
+      chainChecked: false,
+      notes: expect.arrayContaining(['Not checked: who created slot "seal"']),
+    });
     expect(made()).toMatchObject({ key: 'root-ca', type: 'ecdsa-p384' });
     expect(pageOf(records, checkTranscript(records))).toContain(spoken(made().fingerprint));
   });

@@ -1,16 +1,15 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pinFromFile } from '../../../src/hsm/index.ts';
 import { fromHex, utf8Text } from '../../../src/lib/index.ts';
 import {
   type CeremonyDeps,
   type CeremonyEnvironment,
   type CeremonyRecord,
   checkLive,
-  checklistOf,
-  checkTranscript,
   type Player,
-  pageOf,
   readTranscript,
   receiptsOf,
   shippedScript,
@@ -19,11 +18,13 @@ import {
 } from '../../../src/seal/ceremony/index.ts';
 import { slotChangesIn } from '../../../src/seal/ceremony/slot-history.ts';
 import { lineOf, recordsOf } from '../../../src/seal/ceremony/transcript/index.ts';
+import { run } from '../../cli/fake-io.ts';
 import {
   beginCeremony,
   CeremonyGround,
   makePlayers,
   resumeCeremony,
+  type TokenSlot,
   tableOf,
 } from '../../harness/ceremony.ts';
 import { SoftHsm, softHsmInstalled } from '../../harness/softhsm.ts';
@@ -32,11 +33,12 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
   'the chain of ceremonies with dual control %s',
   (mode) => {
     const isDual = mode === 'on';
-    const founding = `${shippedScript('found-cluster')}dualControl: ${isDual}\n`;
     const held: CeremonyDeps[] = [];
     /** The first token and the current shares, by their holders. */
     const secrets = new Map<string, string>();
+    let founding: string;
     let hsm: SoftHsm;
+    let tokens: readonly TokenSlot[];
     let cluster: CeremonyGround;
     let players: readonly Player[];
 
@@ -73,17 +75,19 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
     }
 
     beforeAll(async () => {
+      founding = (
+        await run(['ceremony', 'script', 'found-cluster', ...(isDual ? ['--dual-control'] : [])])
+      ).out;
       hsm = new SoftHsm();
       players = await makePlayers([
         ['Ana', 'administrator'],
         ['Bob', 'witness'],
+        ['Olga', 'officer'],
         ['Cleo', 'custodian'],
         ['Dov', 'custodian'],
         ['Eve', 'custodian'],
       ]);
-      const tokens = [
-        { name: 'hsm', address: await hsm.makeToken('chain'), pinFile: hsm.pinFile() },
-      ];
+      tokens = [{ name: 'hsm', address: await hsm.makeToken('chain'), pinFile: hsm.pinFile() }];
       cluster = await CeremonyGround.start(join(hsm.directory, 'cluster'), {
         tokens,
         shares: ['shares'],
@@ -110,9 +114,14 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
       expect(await faults()).toEqual([]);
     });
 
-    it('has papers with threshold, holders, versions, interruptions and duties', () => {
+    it('has papers with threshold, holders, versions, interruptions and duties', async () => {
+      const print = async (paper: string, source = held[0]?.folder.path ?? '') => {
+        const out = join(hsm.directory, `${paper}.html`);
+        expect(await run(['ceremony', paper, source, '--out', out])).toMatchObject({ status: 0 });
+        return readFileSync(out, 'utf8');
+      };
       const [records = []] = transcripts();
-      const page = pageOf(records, checkTranscript(records));
+      const page = await print('page');
       for (const fact of [
         '<b>2 of 3</b>',
         '<td>2</td><td>Dov</td>',
@@ -123,10 +132,10 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
       ])
         expect(page).toContain(fact);
       expect(page).not.toMatch(/<details|cannot be read/);
-      expect(receiptsOf(records).match(/part of what the custodian signed/g)).toHaveLength(3);
+      expect((await print('receipts')).match(/part of what the custodian signed/g)).toHaveLength(3);
       expect(() => receiptsOf(records.slice(0, -1))).toThrow('invalid transcript');
       // Eight steps, two approvals, the start and the end.
-      expect(checklistOf(founding, '').match(/class="box"/g)).toHaveLength(12);
+      expect((await print('checklist', 'found-cluster')).match(/class="box"/g)).toHaveLength(12);
     });
 
     it.each(['"name"', '"n\\u0061me"'])('refuses a transcript with a second field %s', (name) => {
@@ -161,6 +170,10 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
       });
       const [, ...origins] = transcripts().map(([first]) => ({ ceremony: first?.ceremony }));
       expect(JSON.parse(result.stdout)).toMatchObject({ valid: true, slots: origins });
+      expect(await checkLive(transcripts().slice(1, 2), call)).toMatchObject({
+        faults: [],
+        chainChecked: false,
+      });
       expect((await faults(transcripts().slice(0, 2))).join()).toMatch(
         /replace-custodian \w+ is missing.*Slot "shares" uses set/,
       );
@@ -185,8 +198,44 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
         await call('seal.removeSlot', { name: 'mine' });
         await begin(prepare(), 'replace-custodian');
         expect(await faults()).toEqual([
-          expect.stringMatching(/outside these ceremonies, up to ceremony \w+: 2$/),
+          expect.stringMatching(/outside these ceremonies, before ceremony \w+: 2$/),
         ]);
+        // Showing only the last transcript does not hide it.
+        expect(await faults(transcripts().slice(-1))).not.toEqual([]);
+      },
+    );
+
+    it.runIf(isDual)(
+      'holds the other shipped scripts, with consent where slots change',
+      async () => {
+        const pinFile = hsm.pinFile(undefined, 'pin-b');
+        const added: TokenSlot[] = [];
+        for (const name of ['hsm-b', 'hsm-copy'])
+          added.push({ name, address: await hsm.makeToken(name), pinFile });
+        await cluster.node.stop();
+        cluster.reach([...tokens, ...added]);
+        await cluster.node.start();
+        const slots = [
+          ...cluster.ground.slots,
+          ...added.map(({ name, address }) => ({
+            name,
+            kind: 'pkcs11' as const,
+            token: address,
+            pin: pinFromFile(pinFile),
+          })),
+        ];
+        const needed = { 'add-hsm': 1, 'retire-hsm': 1, 'destroy-kek': 0, 'export-kek': 1 };
+        for (const [kind, count] of Object.entries(needed)) {
+          const deps = prepare();
+          const { records } = await begin(
+            { ...deps, environment: { ...deps.environment, slots } },
+            kind,
+          );
+          expect(recordsOf(records, 'done').flatMap(({ consents = [] }) => consents)).toHaveLength(
+            count,
+          );
+          expect(await faults()).toEqual([]);
+        }
       },
     );
 
@@ -211,11 +260,28 @@ describe.skipIf(!softHsmInstalled).each(['off', 'on'])(
       },
     );
 
-    it.runIf(isDual)('fails once dual control is turned off', async () => {
-      const disable = () => call('seal.setDualControl', { enabled: false });
-      await disable().catch((error: { details: { id: string } }) => agree(error.details.id));
-      await disable();
-      expect(await faults()).toEqual([expect.stringContaining('has been turned off since')]);
+    it.runIf(isDual)(
+      'fails once dual control is turned off, also if it is turned on again',
+      async () => {
+        for (const enabled of [false, true]) {
+          const set = () => call('seal.setDualControl', { enabled });
+          await set().catch((error: { details: { id: string } }) => agree(error.details.id));
+          await set();
+          expect(await faults()).toEqual([expect.stringContaining('Dual control was turned off')]);
+        }
+      },
+    );
+
+    it('is valid again after ceremonies have renewed every slot and then the root key', async () => {
+      for (const kind of ['rotate-kek', 'replace-custodian', 'rotate-root']) {
+        expect(await faults()).toHaveLength(1);
+        await begin(prepare(), kind);
+      }
+      expect(await checkLive(transcripts(), call)).toMatchObject({
+        faults: [],
+        pastGaps: [expect.any(String)],
+        chainChecked: true,
+      });
     });
   },
 );

@@ -63,7 +63,7 @@ export const ceremonyCommands: CommandTable = {
       '--attestation-root <file>': "certificates of the HSM's vendor",
       '--certificate <file>': 'also check that a CA certificate has the key of this ceremony',
       '--rehearsal': 'expect the transcript of a rehearsal',
-      '--live': 'also check that every slot of the running cluster comes from these ceremonies',
+      '--live': 'also check the running cluster; name all ceremonies to check every slot',
     },
     run: async (cli, ...files: string[]) => (await loadVerify()).verify(cli, files),
   },

@@ -51,6 +51,10 @@ export async function card(cli: Cli, file: string): Promise<void> {
 }
 
 export async function script(cli: Cli, kind: string | undefined): Promise<void> {
+  if (cli.options.flag('dual-control') && kind !== 'found-cluster')
+    throw usageError(
+      '--dual-control is only for found-cluster: later ceremonies ask for consent by themselves',
+    );
   if (kind === undefined) {
     cli.print({ document: [...kindNames], table: () => `${kindNames.join('\n')}\n` });
     return;
@@ -62,10 +66,6 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
     cli.io.out(text);
     return;
   }
-  if (kind !== 'found-cluster')
-    throw usageError(
-      '--dual-control is only for found-cluster: later ceremonies ask for consent by themselves',
-    );
   cli.io.out(
     text.replace(
       /^roles:/m,

@@ -48,12 +48,7 @@ export async function verify(cli: Cli, files: readonly string[]): Promise<number
     );
   const faults = [...linesOf((report) => report.faults), ...(live?.faults ?? [])];
   const valid = faults.length === 0;
-  const slots = Object.fromEntries(
-    (live?.slots ?? []).map(({ name, ceremony }) => [
-      `slot ${name}`,
-      ceremony === null ? 'in no transcript' : `from ceremony ${ceremony}`,
-    ]),
-  );
+  const slots = live === undefined ? {} : liveRowsOf(live);
   cli.print({
     document: { ...(single ?? { ceremonies: reports }), ...live, valid, faults },
     table: () =>
@@ -66,6 +61,7 @@ export async function verify(cli: Cli, files: readonly string[]): Promise<number
   });
   const lines = [
     ...linesOf(remarksOf),
+    ...(live?.pastGaps ?? []).map((gap) => `Deviation: ${gap}`),
     ...(live?.notes ?? []).map((note) => `Note: ${note}`),
     ...faults.map((fault) => `Fault: ${fault}`),
   ];
@@ -81,12 +77,24 @@ async function liveFindings(
   const call: CeremonyEnvironment['call'] = (operation, payload) =>
     client.call(operation, payload, { signal: cli.io.signal });
   const findings = await checkLive(transcripts, call);
-  if (cli.options.text('roster') === undefined) {
-    findings.notes.push(
-      'The signers were not checked, and an administrator can invent them: pass their cards with --roster',
-    );
-  }
-  return findings;
+  if (cli.options.text('roster') !== undefined) return findings;
+  const unchecked =
+    'The signers were not checked, and an administrator can invent them: pass their cards with --roster';
+  return { ...findings, notes: [...findings.notes, unchecked] };
+}
+
+function liveRowsOf({ slots, chainChecked, faults, pastGaps }: LiveFindings) {
+  const start = pastGaps.length > 0 ? 'the renewal of all keys' : 'the founding';
+  const verdict = faults.length > 0 ? 'broken' : `complete since ${start}`;
+  return {
+    chain: chainChecked ? verdict : 'NOT CHECKED',
+    ...Object.fromEntries(
+      slots.map(({ name, ceremony }) => [
+        `slot ${name}`,
+        ceremony === null ? 'in no transcript' : `from ceremony ${ceremony}`,
+      ]),
+    ),
+  };
 }
 
 function reportOf({ options }: Cli, records: readonly CeremonyRecord[]) {

@@ -3,7 +3,7 @@ import { boxesRecord, type SealFacts, type SlotFacts } from '../../index.ts';
 import { publicRecords } from '../cluster-environment.ts';
 import { hasDualControl } from '../dual-control.ts';
 import type { SealedBox } from '../folder.ts';
-import { fingerprintAtApproval } from '../seal-state.ts';
+import { fingerprintAtApproval, sealAtApproval } from '../seal-state.ts';
 import { custodiansOf, holdersOf, sealShares, sharesIn } from '../shares.ts';
 import { serialsNow } from '../tokens.ts';
 import { type Evidence, evidenceFrom, lineOf, serialsSeen } from '../transcript/index.ts';
@@ -64,7 +64,7 @@ export const rotateRoot: Action<'rotate-root'> = async (work) => {
   // An HSM that nobody inspected may be offline. It gets the new root key when it is back.
   await serialsNow(work, [...serialsSeen(script, records).keys()]);
   const { rootId } = await factsNow(environment);
-  const before = lastSeen(work)?.rootId ?? rootId;
+  const before = sealAtApproval(work)?.rootId ?? lastSeen(work)?.rootId ?? rootId;
   if (rootId === before) await environment.call('seal.rotateRoot', {});
   const after = (await factsNow(environment)).rootId;
   table.report([['The root key', 'is a new one']]);

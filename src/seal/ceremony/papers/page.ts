@@ -55,11 +55,11 @@ ${interruptionsOf(records, verdict)}
 ${records.map((record) => readable(() => eventOf(record, verdict))).join('\n')}
 <section><h2>How to check this</h2>
 <p>The file transcript.jsonl belongs to these pages. On any machine with Strongroom, without a cluster and without an HSM:</p>
-<pre>strongroom ceremony verify transcript.jsonl --roster people.cards</pre>
+<pre>strongroom ceremony verify transcript.jsonl --roster people.cards${rehearsal ? ' --rehearsal' : ''}</pre>
 <p>It must show these words, which the participants signed and the witness wrote down:</p>
 <p class="words">${wordsOf(head)}</p>
 <pre>${text(grouped(head))}</pre>
-${script !== undefined && isOffline(script) ? '' : live}</section>`,
+${rehearsal || (script !== undefined && isOffline(script)) ? '' : live}</section>`,
   );
 }
 

@@ -31,7 +31,7 @@ const descriptions: {
       ['Objects in it', joined(token.objects)],
     ]),
   'inspect-key': ({ rootId, keys }) => [
-    ['Root key', rootId],
+    ['Id of the root key', rootId],
     ...keys.flatMap((key): Fact[] => [
       [`Key of slot ${key.slot}`, `${key.label}, ${key.mechanism}`],
       ...keyFacts(key),
@@ -57,7 +57,7 @@ const descriptions: {
   ],
   found: ({ clusterId, rootId, firstToken }) => [
     ['Cluster', clusterId],
-    ['Root key', rootId],
+    ['Id of the root key', rootId],
     ['Holder of the first token', firstToken],
   ],
   'add-slot': ({ slot, kind }) => [['Slot added', `${slot} (${kind})`]],

@@ -133,7 +133,10 @@ export type SealState = {
   readonly clusterId: string;
   /** How often a slot was added, removed or given a new key since the founding. */
   readonly slotChanges: number;
+  readonly rootId: string;
   readonly dualControl: boolean;
+  /** Changes each time dual control is turned on. Empty while it is off. */
+  readonly activationId: string;
   readonly slots: readonly SlotState[];
 };
 

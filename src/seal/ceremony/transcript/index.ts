@@ -31,6 +31,7 @@ export type {
   SealState,
   ShareProof,
   SharesEvidence,
+  SlotState,
   TokenEvidence,
 } from './evidence.ts';
 export { describeProbe, faultsOfKey } from './key-policy.ts';

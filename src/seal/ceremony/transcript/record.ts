@@ -59,7 +59,7 @@ export type Entry =
       /** The names of the people who confirmed the result. Empty without people. */
       readonly confirmed: readonly string[];
       readonly evidence: CanonicalJson;
-      /** The seal after a step that changes slots. `begun` has the one before. */
+      /** The seal after a step that changes slots or the root key. `begun` has the one before. */
       readonly seal?: SealState;
       readonly consents?: readonly ConsentEvidence[];
     }
