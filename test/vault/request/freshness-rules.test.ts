@@ -106,7 +106,7 @@ test('a read skips the proof exactly if both the rule and the request allow its 
             ? age.ageMs <= consistency.stalenessMs
             : consistency?.kind !== 'linearizable';
         expect(proofs).toBe(byRule && byRequest ? 0 : 1);
-        if (proofs === 0) expect(notes.stateAgeMs).toBe(age.ageMs);
+        expect(proofs > 0 || notes.stateAgeMs === age.ageMs).toBe(true);
       },
     ),
   );
