@@ -16,6 +16,7 @@ import {
   ACME_FORMAT,
   AUTOMATIC_FORMAT_MAX,
   CONSISTENCY_FORMAT,
+  CONSISTENCY_RECORD,
   DATA_FORMAT,
   DUAL_CONTROL_FORMAT,
   IMPORTED_FORMAT,
@@ -85,7 +86,7 @@ export const IMPORTED: Feature = {
 };
 export const CONSISTENCY: Feature = {
   format: CONSISTENCY_FORMAT,
-  record: 'format/consistency',
+  record: CONSISTENCY_RECORD,
   name: 'consistency rule',
 };
 export const DUAL_CONTROL: Feature = {

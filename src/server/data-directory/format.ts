@@ -37,6 +37,7 @@ export const IMPORTED_FORMAT = 4;
 export const MONGODB_FORMAT = 4;
 /** The format with the consistency setting. An older release would skip the checks of tokens from an outage. */
 export const CONSISTENCY_FORMAT = 5;
+export const CONSISTENCY_RECORD = 'format/consistency';
 /** The format with dual control. An older release would not ask the custodians. */
 export const DUAL_CONTROL_FORMAT = 5;
 

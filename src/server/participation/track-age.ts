@@ -1,9 +1,9 @@
 import { AgeTracker, type Freshness } from '../../replication/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
-import { CONSISTENCY } from '../cluster/formats-in-use.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { CONSISTENCY_RECORD } from '../data-directory/format.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 
 /** Tracks the age of a voter's or replica's state. It is unknown while the node has yet to follow a recovery. */
@@ -25,7 +25,7 @@ export function trackAge(
     clock,
     machineMs: () => clock.machineMs(),
     electionMs: config.raft.electionTicks * config.raft.tickMs,
-    readsLocally: () => node.records.get(CONSISTENCY.record) !== undefined,
+    readsLocally: () => node.records.get(CONSISTENCY_RECORD) !== undefined,
     isVoid: () => recoveries.isPending || hasFailed?.() === true,
   });
 }

@@ -1,4 +1,5 @@
 import {
+  type Clock,
   hasCode,
   hex,
   LinkedCancel,
@@ -8,6 +9,9 @@ import {
   sleep,
 } from '../../lib/index.ts';
 import type { Admitted, Consistency, VaultRequest } from '../contract/vault.ts';
+import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { MountTable } from '../mounts/mount-table.ts';
+import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import {
   type ConsistencyRecord,
@@ -16,13 +20,19 @@ import {
   effectiveRule,
 } from '../records/consistency-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { RequestDeps } from './request-deps.ts';
+import type { RecordCache } from '../storage/record-cache.ts';
+import type { StorageAccess } from '../storage/storage-access.ts';
 import { type AgeLimits, NO_AGE, requiredFreshness } from './required-freshness.ts';
 
-type Deps = Pick<
-  RequestDeps,
-  'backend' | 'records' | 'storage' | 'namespaces' | 'mounts' | 'clock'
->;
+interface Deps {
+  readonly backend: VaultBackend;
+  readonly storage: StorageAccess;
+  readonly records: RecordCache;
+  readonly namespaces: NamespaceRegistry;
+  readonly mounts: MountTable;
+  readonly clock: Clock;
+}
+
 type Declared = Pick<Operation, 'local' | 'mountPath'>;
 type Request = Omit<VaultRequest, 'operation' | 'payload' | 'requestId'>;
 
