@@ -44,7 +44,7 @@ async function newRoot(type: KeyPairType = 'ecdsa-p256') {
     openssl,
     crl: (hours: number, revoke: DraftTerms['revoke'] = []) =>
       after(hours).draftCrl({ days: 1, revoke }, { isNewRoot: false }),
-    draft(extensions: readonly string[], more: Partial<DraftTerms> = {}) {
+    draft: (extensions: readonly string[], more: Partial<DraftTerms> = {}) => {
       const line = [
         'req -new -newkey ed25519 -nodes -keyout key -subj /CN=Issuing',
         ...extensions,
