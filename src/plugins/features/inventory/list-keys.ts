@@ -21,6 +21,8 @@ import { KEYS_PAGE_MAX, type keysRequest } from './inventory-messages.ts';
 const NEVER_SEEN = [
   'Keys that are stored as secrets, as credentials for other systems or as second factors, and the CAs and keys that logins trust',
   'Certificates and keys that were issued to clients, and keys that remain only in backups',
+  "Keys that are kept outside the cluster, such as those of offline CAs and custodians' own keys",
+  'The HMAC key that accompanies each version of a transit key, and keys that are derived for a context',
 ];
 const HIDDEN = 'Keys that this token may not read';
 const CHANGED = 'Keys of a mount that changed or failed while it was listed: list them again';

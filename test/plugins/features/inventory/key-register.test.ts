@@ -139,6 +139,7 @@ it.each(['--format=table', '--format=csv', '--format=json', '--cyclonedx'])(
     const text = await print(flag);
     expect(text).toContain('transit/keys/merger');
     expect(text).toContain('inside namespace shop');
+    expect(text).toContain('offline CAs');
   },
 );
 
