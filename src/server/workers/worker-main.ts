@@ -11,9 +11,10 @@ import { Worker } from './worker.ts';
 
 const FAILED = 1;
 
-const report = (message: FromWorker, onSent?: () => void): void => {
+// Without a callback, a send to a main process that was just killed would be an unhandled error.
+const report = (message: FromWorker, onSent = (): void => {}): void => {
   if (process.connected) process.send?.(message, undefined, undefined, onSent);
-  else onSent?.();
+  else onSent();
 };
 
 // The main process decides when this one ends. It lets requests finish first.
