@@ -5,6 +5,7 @@
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { readyCodecs } from './ready-codecs.mjs';
 import { withoutGrpcServer } from './without-grpc-server.mjs';
 
 /** Modules that `everydayCommand` keeps out of reach. */
@@ -40,7 +41,7 @@ export async function buildEveryday(root, outdir) {
     });
     inputs.push(...Object.keys(metafile.inputs));
   };
-  await bundle('src/cli/run.ts', 'main.js', [onlyWhatRuns(root, apart)]);
+  await bundle('src/cli/run.ts', 'main.js', [readyCodecs(root), onlyWhatRuns(root, apart)]);
   for (const path of apart) await bundle(path, fileOf(path), [withoutGrpcServer]);
   return inputs;
 }

@@ -17,6 +17,7 @@ const common = [
   'scripts/generate-wire.mjs',
   'scripts/licences.mjs',
   'scripts/method-table.mjs',
+  'scripts/ready-codecs.mjs',
   'scripts/without-grpc-server.mjs',
 ];
 const inputs = { dist: [...common, 'proto'], 'dist-chaos': [...common, 'chaos'] };
