@@ -51,6 +51,8 @@ const RECALLED_BYTES_MAX = 512;
 const NAMES_CACHED_MAX = { sealed: 65_536, opened: 16_384 } as const;
 /** The name cache size of a barrier from `aside`: enough for the folders that the scanned records share. */
 const NAMES_ASIDE_MAX = 512;
+/** Enough for a login, which reads records of its auth method, of identities and of tokens. */
+const CONTEXTS_CACHED_MAX = 4;
 
 /** How many bytes longer a sealed value is than its plaintext. */
 export const VALUE_OVERHEAD_BYTES = VALUE_HEAD_BYTES + SEALED_OVERHEAD_BYTES;
@@ -95,7 +97,8 @@ class KeyringBarrier implements Barrier {
   #keysOfNames: KeyCache | undefined;
   /** Store keys and values have separate slabs, because only store keys stay in the cache. */
   readonly #slabs = { places: new ByteSlab(), values: new ByteSlab() };
-  #latestContext = valueContext(0, new Uint8Array(0), new Uint8Array(0));
+  /** The newest first. They hold no keys. */
+  readonly #contexts: ValueContext[] = [];
   readonly #sealedLocations: LocationCache;
   /** The last location that passed the check. */
   #checked: Location | undefined;
@@ -316,15 +319,18 @@ class KeyringBarrier implements Barrier {
     this.#openedNames.clear();
   }
 
-  /** Caches the last context, because consecutive requests are often for the same mount. */
+  /** Caches the last contexts, because consecutive requests are often for the same mounts. */
   #contextOf(epoch: number, { namespace, mount }: Location): ValueContext {
-    const latest = this.#latestContext;
-    const isSame =
-      latest.epoch === epoch &&
-      isSameUuid(latest.mount, mount) &&
-      isSameUuid(latest.namespace, namespace);
-    if (!isSame) this.#latestContext = valueContext(epoch, namespace, mount);
-    return this.#latestContext;
+    for (const known of this.#contexts) {
+      const isSame =
+        known.epoch === epoch &&
+        isSameUuid(known.mount, mount) &&
+        isSameUuid(known.namespace, namespace);
+      if (isSame) return known;
+    }
+    const context = valueContext(epoch, namespace, mount);
+    if (this.#contexts.unshift(context) > CONTEXTS_CACHED_MAX) this.#contexts.pop();
+    return context;
   }
 
   /** Returns the key of a value. For a seal-wrapped mount, the caller must overwrite it after use. */

@@ -132,6 +132,8 @@ export class RouteTable<Entry extends RouteKey = Route> {
   readonly #ofEngines = new Map<string, Compiled<Entry>[]>();
   /** The routes that can match below the mount of an auth method. */
   readonly #belowAuth = new Map<Verb, Compiled<Entry>[]>();
+  /** The same by verb and the type of a mounted auth method, filled at first use. */
+  readonly #ofAuthMethods = new Map<string, Compiled<Entry>[]>();
 
   constructor(routes: readonly Entry[]) {
     for (const entry of routes) {
@@ -180,10 +182,21 @@ export class RouteTable<Entry extends RouteKey = Route> {
 
   #candidates(verb: Verb, path: string, mounted: Mounted | undefined) {
     if (mounted === undefined) return this.#byVerb.get(verb);
-    if (path.startsWith(AUTH)) return this.#belowAuth.get(verb);
+    if (path.startsWith(AUTH)) return this.#ofAuthMethod(verb, mounted.type);
     return BELOW_MOUNT.test(path)
       ? this.#ofEngines.get(`${verb} ${mounted.type}`)
       : this.#byVerb.get(verb);
+  }
+
+  #ofAuthMethod(verb: Verb, type: string): readonly Compiled<Entry>[] {
+    const key = `${verb} ${type}`;
+    let routes = this.#ofAuthMethods.get(key);
+    if (routes === undefined) {
+      const all = this.#belowAuth.get(verb) ?? [];
+      routes = all.filter((one) => one.tail === undefined || one.route.type === type);
+      this.#ofAuthMethods.set(key, routes);
+    }
+    return routes;
   }
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 
 /** Normalises the names of entities and groups, so that lookups ignore case and Unicode composition. */
 export function foldedName(name: string): string {
@@ -7,7 +7,7 @@ export function foldedName(name: string): string {
 
 /** Hashes an alias name for the index, because names may be anything, such as a URL, and of any length. */
 export function aliasKey(name: string): string {
-  return createHash('sha256').update(name).digest('base64url');
+  return hash('sha256', name, 'base64url');
 }
 
 /** Auth methods that accept names in any case and store them in lower case. */

@@ -60,7 +60,8 @@ export class FreshnessRules {
 
   /** The rule for a mount, or else for the cluster. */
   ruleOf(mount: Pick<MountRef, 'uuid'> | undefined): Required<ConsistencyRule> {
-    return effectiveRule(this.#record(), mount && hex(mount.uuid));
+    const record = this.#record();
+    return effectiveRule(record, record && mount && hex(mount.uuid));
   }
 
   /** The greatest limits of any rule. */

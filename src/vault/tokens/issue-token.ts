@@ -106,8 +106,8 @@ export function makeLoginToken(
   const token = isBatch
     ? authenticator.sealBatch(random, namespace, record)
     : authenticator.newToken(random, namespace);
-  const location = { namespace: namespace.uuid, hash: authenticator.hash(token) };
-  if (!isBatch) addToken(storage, location, record);
+  if (!isBatch)
+    addToken(storage, { namespace: namespace.uuid, hash: authenticator.hash(token) }, record);
   countClient(storage, namespace.uuid, record, nowMs);
   return { ...describedToken(record, record.expiresAtMs, nowMs, identity), token, warnings };
 }

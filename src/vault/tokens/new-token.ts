@@ -257,9 +257,9 @@ export function ttlOf(
 }
 
 export function checkMeta(meta: Readonly<Record<string, string>>): void {
-  const bytes = Object.entries(meta)
-    .flat()
-    .reduce((sum, text) => sum + Buffer.byteLength(text), 0);
+  let bytes = 0;
+  for (const [name, text] of Object.entries(meta))
+    bytes += Buffer.byteLength(name) + Buffer.byteLength(text);
   if (bytes <= META_BYTES_MAX) return;
   throw new StrongroomError(
     'request.too-large',

@@ -1,4 +1,4 @@
-import { createHash, createHmac } from 'node:crypto';
+import { createHmac, hash as digest } from 'node:crypto';
 import {
   decodeRecord,
   eachAlone,
@@ -61,7 +61,7 @@ export function hashOf(
   role: string,
   secretId: string,
 ): string {
-  const hash = createHash('sha256').update(secretId).digest('base64url');
+  const hash = digest('sha256', secretId, 'base64url');
   if (storage.get(mount.area(kinds.secretId), [role, hash]) !== undefined) return hash;
   const key = importedKeyOf(storage, mount, role);
   const hmac = key && createHmac('sha256', key).update(secretId).digest('hex');
