@@ -12,6 +12,7 @@ import { quietLogger } from '../../src/lib/telemetry/index.ts';
 import { internal, methods } from '../../src/lib/wire/index.ts';
 import { helloMessage, type NodeId } from '../../src/raft/index.ts';
 import { chainOf, createCertificateRequest } from '../../src/server/certificates/index.ts';
+import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
 import { PeerCalls } from '../../src/server/forwarding/peer-exchange.ts';
 import { HELLO_HEADER } from '../../src/server/forwarding/peer-link.ts';
 import { PeerLinks } from '../../src/server/forwarding/peer-links.ts';
@@ -91,6 +92,7 @@ describe('membership', () => {
         joinToken,
         certificateRequest: csr.csrPem,
         name: 'thief',
+        dataFormat: DATA_FORMAT,
         apiAddress: 'vault.invalid:8200',
         peerAddress: '127.0.0.1:1',
       });

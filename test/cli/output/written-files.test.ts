@@ -85,7 +85,7 @@ describe('secrets that are shown once', () => {
     const pipe = join(folder, 'pipe');
     execFileSync('mkfifo', [pipe]);
     const [read, { out }] = await Promise.all([readFile(pipe, 'utf8'), init(pipe)]);
-    expect([JSON.parse(read), out]).toEqual([answers['seal.init'], '']);
+    expect([JSON.parse(read), out]).toEqual([{ ...answers['seal.init'], boxes: [] }, '']);
     const link = join(folder, 'link');
     symlinkSync(join(folder, 'elsewhere'), link);
     for (const taken of [link, folder]) expect(await init(taken)).toMatchObject({ calls: [] });
