@@ -1,4 +1,4 @@
-import { cycloneDxOf, readKeyRegister, registerRows } from '../../formats/reports/index.ts';
+import { csvOf, cycloneDxOf, readKeyRegister, registerRows } from '../../formats/reports/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -84,7 +84,7 @@ async function inventory(cli: Cli, path = ''): Promise<void> {
       secrets.length === 0
         ? 'No matching secret among those that this token may list\n'
         : tableOf(secrets, nowMs),
-    rows: () => rowsOf(secrets),
+    csv: () => csvOf(rowsOf(secrets)),
   });
   cli.warn(response);
   // The other formats have both facts in their document.
@@ -213,7 +213,7 @@ async function ending(cli: Cli, below: string): Promise<void> {
               `in ${daysText(inventoryEnding.endsAtMs - nowMs)}`,
             ]),
           ),
-    rows: () => [['what', 'path', 'name', 'owner', 'ends'], ...rows],
+    csv: () => csvOf([['what', 'path', 'name', 'owner', 'ends'], ...rows]),
   });
 }
 
@@ -245,5 +245,5 @@ async function keyRegister(cli: Cli, below: string): Promise<void> {
     const unseen = register.unseen.map((text) => `- ${safeForTerminal(text)}\n`);
     return `${renderTable(titles.split(','), rows)}\nNot seen:\n${unseen.join('')}`;
   };
-  cli.print({ document: { ...register }, table, rows: () => registerRows(register) });
+  cli.print({ document: { ...register }, table, csv: () => csvOf(registerRows(register)) });
 }

@@ -1,4 +1,3 @@
-import { csvOf } from '../../formats/reports/index.ts';
 import { stringifyExactly } from '../../lib/index.ts';
 
 export const formats = ['table', 'json', 'yaml'] as const;
@@ -11,8 +10,8 @@ export interface View {
   readonly document: unknown;
   /** Formats the table, with a final line break. It is called only if a table is printed. */
   readonly table: () => string;
-  /** The rows for CSV, if the command supports it. The first one has the names of the columns. */
-  readonly rows?: () => readonly (readonly string[])[];
+  /** The text for `--format csv`, if the command supports it. */
+  readonly csv?: () => string;
 }
 
 export type Render = (view: View) => string;
@@ -28,7 +27,7 @@ export async function rendererOf(format: Format): Promise<Render> {
     case 'json':
       return (view) => `${stringifyExactly(plain(view.document), 2)}\n`;
     case 'csv':
-      return (view) => csvOf(view.rows?.() ?? []);
+      return (view) => view.csv?.() ?? '';
     case 'yaml': {
       const { yamlOf } = await import('./yaml.ts');
       return (view) => yamlOf(plain(view.document));
