@@ -42,6 +42,11 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /^DELETE plain\/\S+ as root: status was 200, is 204$/ },
+  // The facts of a union are merged. Only the login by AppRole needs this field, and these releases don't have it.
+  {
+    releases: ['7405ab97', '0b370333e'],
+    what: /^value (?:client connect|functions openSecrets)\(0\)\.login: now has needs:roleId$/,
+  },
   // The route still accepts it, which a test of its own checks. The OpenAPI document has one name for each field.
   { releases: ['5e6bb191'], what: /^route POST \/sys\/audit-hash: lost value$/ },
   // The schema named a default that was never enforced. A slot without the field still takes the best mechanism.
