@@ -257,6 +257,8 @@ const exceptions = [
   { from: '^src/cli/migration/export/left-behind\\.ts$', to: '^src/server/index\\.ts$' },
   // A ceremony reaches the HSM as a node does, by the node's own configuration.
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
+  // A custodian finds their box in the seal's public records.
+  { from: '^src/cli/commands/operator/holders\\.ts$', to: '^src/seal/index\\.ts$' },
   // A device is tried with the seal of a node.
   { from: '^src/cli/commands/operator/check-hsm\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.

@@ -15,7 +15,7 @@ const files = (folder: string, ending: string): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(ending))
     .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => !path.includes('wire/generated'));
+    .filter((path) => !path.includes('wire/generated') && !path.includes('node_modules/'));
 
 const sources = [...files('src', '.ts'), ...files('console', '.ts')];
 

@@ -166,7 +166,7 @@ test('writes go around a stalled replica until it has recovered', async () => {
   await using replica = await ApiFixture.start();
   await using leader = await ApiFixture.start();
   join(replica, leader);
-  const stalled = vi.fn(() =>
+  const stalled = vi.fn<() => Promise<never>>(() =>
     Promise.reject(new StrongroomError('replication.unreachable', 'No leader')),
   );
   replica.vault.handlers.set('kv.put', stalled);

@@ -40,10 +40,9 @@ test('cut-off nodes state their true age through an election, a restore and a re
   const leaderAt = (node: NodeProcess) =>
     insist(async () => {
       const address: string = (await sendOnce(cluster, node, 'GET sys/leader')).json.leader_address;
-      return (
-        cluster.nodes.find(({ ready }) => address.endsWith(ready.apiAddress)) ??
-        expect.unreachable()
-      );
+      const leader = cluster.nodes.find(({ ready }) => address.endsWith(ready.apiAddress));
+      if (leader === undefined) throw new Error(`No node has the address "${address}"`);
+      return leader;
     }, `${node.name} names the leader`);
 
   await post(replica, 'sys/mounts/strict', { type: 'kv' });

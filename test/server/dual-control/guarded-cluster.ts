@@ -124,7 +124,7 @@ export async function foundGuarded() {
     ),
     save: () => buffer(root.saveSnapshot()),
     /** Runs a request that must be refused first, and again with consent. */
-    async consented<T>(request: () => Promise<T>): Promise<T> {
+    async consented<T>(this: void, request: () => Promise<T>): Promise<T> {
       await grant(await askedBy(request()));
       return await request();
     },
