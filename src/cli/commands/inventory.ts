@@ -1,4 +1,3 @@
-import { csvOf, cycloneDxOf, readKeyRegister, registerRows } from '../../formats/reports/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -44,6 +43,7 @@ export const inventoryCommand: CommandTable = {
 };
 
 async function inventory(cli: Cli, path = ''): Promise<void> {
+  const { csvOf } = await import('../../formats/reports/index.ts');
   const { options } = cli;
   const others = ['unowned', 'older-than', 'unread-for', 'ends-within', 'limit', 'all'];
   if (options.flag('keys')) {
@@ -189,6 +189,7 @@ function rowsOf(secrets: readonly messages.InventorySecret[]): readonly (readonl
 
 /** Lists the secrets, tokens and certificates that expire soon. */
 async function ending(cli: Cli, below: string): Promise<void> {
+  const { csvOf } = await import('../../formats/reports/index.ts');
   const response = await cli.call('inventory.listEnding', {});
   const all = response.endings;
   const top = below === '' ? '' : `${below.replace(/^\/|\/$/g, '')}/`;
@@ -219,6 +220,9 @@ async function ending(cli: Cli, below: string): Promise<void> {
 
 /** Prints the register of keys. */
 async function keyRegister(cli: Cli, below: string): Promise<void> {
+  const { csvOf, cycloneDxOf, readKeyRegister, registerRows } = await import(
+    '../../formats/reports/index.ts'
+  );
   const periodMs = cli.options.number('period') ?? 0;
   const register = await readKeyRegister((after) =>
     cli.call('inventory.listKeys', { below, periodMs, after }),
