@@ -4,7 +4,7 @@ import type { Call } from './record-kinds.ts';
 import { pick } from './search-run.ts';
 import type { TrackedData } from './tracked-data.ts';
 
-/** What gets a consistency rule: the cluster, or a mount that every seed has. */
+/** The targets of consistency rules: the cluster, or a mount that every seed has. */
 const TARGETS = ['', 'secret', 'transit', 'auth/userpass'];
 const STALENESS_MS = [0, 1_000, 3_600_000];
 /** One limit passes during a fault, one when hours pass, and one never. */

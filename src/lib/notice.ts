@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring';
 
-/** What a node reports beside a response. */
+/** The state's age and the warning that accompany a response. */
 export interface Notice {
   /** The age of the node's state, if the operator's setting let it respond without the leader. */
   readonly stateAgeMs?: number | undefined;

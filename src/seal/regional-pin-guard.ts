@@ -11,7 +11,7 @@
 import type { TokenFacts } from '../hsm/index.ts';
 import { hasCode, KeyedMutex, StrongroomError } from '../lib/index.ts';
 
-/** What a node shows other nodes about its last login to a token. */
+/** A node's last login to a token, as reported to other nodes. */
 export interface PinAttempt {
   /** `claimed`: in progress. `open`: interrupted, so the outcome is unknown. */
   readonly state: 'idle' | 'claimed' | 'open' | 'refused';

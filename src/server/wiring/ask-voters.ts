@@ -6,7 +6,7 @@ const ALIVE_MS = 3_000;
 const OBJECTION_CHARS_MAX = 300;
 
 /**
- * Has the other voters open a slot's next envelope. One that is down, sealed or of an earlier release is only logged,
+ * Checks that the other voters can open a slot's next envelope. A voter that is down, sealed or older is only logged,
  * because a compromised key must be replaceable during an outage.
  */
 export async function askVoters(

@@ -19,7 +19,7 @@ export interface GuardedAction extends Permit {
   readonly facts?: Readonly<Record<string, unknown>>;
   /** Like `facts`, but custodians see only a keyed digest of each. */
   readonly secretFacts?: Readonly<Record<string, unknown>>;
-  /** Whose shares count. Default: those of the present custodians. */
+  /** The share holders who must consent. Default: the current custodians. */
   readonly quorum?: Quorum;
 }
 
