@@ -43,6 +43,11 @@ export interface RunRecord {
   /** The abort condition that ended the run early. */
   readonly aborted: AssertionRecord | undefined;
   readonly checks: readonly CheckRecord[];
+  /**
+   * Whether every member was back, unsealed and caught up at the end. Absent in older records, and if the run was
+   * interrupted or had no steady state.
+   */
+  readonly ending?: Sighting;
   readonly verdict: Verdict;
 }
 
@@ -86,15 +91,26 @@ export interface FaultRecord {
   readonly healthyAt?: number;
   /** Time until every client could write again. 0 if no client was held up, null if some client never wrote again. */
   readonly recovery?: { readonly injection: number | null; readonly heal?: number | null };
-  /**
-   * Whether a node logged that it felt the fault. If false, the fault may have had no effect, so it proves nothing.
-   * Absent if such a fault leaves no trace in logs, or if the environment has no logs.
-   */
+  /** Whether the cluster showed the fault. It repeats `evidence.injection.seen`, which older records don't have. */
   readonly felt?: boolean;
+  /**
+   * What the cluster showed while the fault lasted, and after its heal. A run passes only if both were seen. `heal` is
+   * absent if the run was interrupted, and the whole field if the fault could not be injected.
+   */
+  readonly evidence?: { readonly injection: Sighting; readonly heal?: Sighting };
   /** Details of the fault, such as the files and bytes that were changed. */
   readonly notes?: readonly string[];
   /** Reason why the fault could not be injected or undone. The run has then failed. */
   readonly error?: string;
+}
+
+/** The result of looking for evidence. */
+export interface Sighting {
+  readonly seen: boolean;
+  /** What was observed, or what was observed instead, as a clause: "voter-1 did not respond". */
+  readonly what: string;
+  /** When it was seen, or when the runner gave up. */
+  readonly at: number;
 }
 
 /**
