@@ -8,6 +8,7 @@
 //   --long          with --system, also the programs and servers that slow and long tests need
 //   --chaos         with --system, also those that chaos scenarios need
 //   --bench         with --system, also those that benchmarks need
+//   --vault         with --system, also HashiCorp Vault, which --long includes
 //   -- COMMAND      the command that follows; if it only asks for help, --system is ignored
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -45,6 +46,7 @@ if (isLong) {
     installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the test of the examples is skipped');
   installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
 }
+if (isLong || (isSystem && purposes.includes('vault'))) installVault();
 if (isSystem) unpackMissing(purposes, say);
 if (isLong) {
   // A server that answers like AWS.
@@ -118,6 +120,14 @@ function installKubernetes() {
   const packages = ['kubernetes-server', 'kubernetes-client', 'kubernetes-helm', 'etcd'];
   const loss = 'Kubernetes here, so the tests in a cluster are skipped';
   installFromConda('.kubernetes', 'helm', packages, loss);
+}
+
+/** Only tests, comparisons and benchmarks start it. No release contains it. */
+function installVault() {
+  for (const version of ['2.0.1', '1.19.0']) {
+    const loss = `HashiCorp Vault ${version} here, so its tests are skipped`;
+    installFromConda(`.vault-${version}`, 'vault', [`vault=${version}`], loss);
+  }
 }
 
 /** Installs packages of conda-forge into a folder of `node_modules/`, unless it has the program. */

@@ -59,6 +59,8 @@ const PACKAGES = {
     tool('openssh-client', '/usr/bin/ssh', '/usr/bin/ssh-keygen'),
   ],
   chaos,
+  // HashiCorp Vault runs in a network namespace, and is compared on a database.
+  vault: [...postgres, fixed('iproute2', '/usr/bin/ip')],
   bench: [...postgres, python, server('etcd-server', '/usr/bin/etcd'), tool('wrk', '/usr/bin/wrk')],
   long: [
     ...chaos,
