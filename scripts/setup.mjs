@@ -62,7 +62,7 @@ if (!isCurrent('dist')) {
   run('scripts/build.mjs');
   markCurrent('dist', startedAt);
 }
-// Packages and images are built without this folder.
+// A copy of the sources may lack this folder.
 if (existsSync('chaos') && !isCurrent('dist-chaos')) {
   say('building the chaos suite');
   run('scripts/build.mjs', '--chaos');

@@ -1,17 +1,15 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { StrongroomError, unknownWord } from '../../src/lib/index.ts';
-import { chaosFile } from '../heal/program-files.ts';
-import { readScenario } from '../scenario/parse-scenario.ts';
+import { chaosFile, listChaosFolder, readChaosFile } from '../heal/program-files.ts';
+import { parseScenario, readScenario } from '../scenario/parse-scenario.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';
 
-const folder = chaosFile('scenarios');
 const ENDING = '.yaml';
 
 /** Names of all scenarios that come with this program. */
 export function libraryNames(): readonly string[] {
-  return readdirSync(folder)
+  return listChaosFolder('scenarios')
     .filter((file) => file.endsWith(ENDING))
     .map((file) => basename(file, ENDING))
     .sort();
@@ -21,12 +19,10 @@ export function libraryNames(): readonly string[] {
  * Finds a scenario by its name in the library, or by its file path.
  * @throws StrongroomError `cli.usage` for an unknown name; `config.invalid` with each problem.
  */
-export function findScenario(nameOrFile: string): Promise<Scenario> {
-  const inLibrary = join(folder, `${nameOrFile}${ENDING}`);
-  if (/^[a-z0-9-]+$/.test(nameOrFile) && existsSync(inLibrary))
-    return readScenario(inLibrary, vocabulary);
-  if (/[/.]/.test(nameOrFile)) return readScenario(nameOrFile, vocabulary);
-  return Promise.reject(
-    new StrongroomError('cli.usage', unknownWord('scenario', nameOrFile, libraryNames())),
-  );
+export async function findScenario(nameOrFile: string): Promise<Scenario> {
+  if (/[/.]/.test(nameOrFile)) return await readScenario(nameOrFile, vocabulary);
+  if (!libraryNames().includes(nameOrFile))
+    throw new StrongroomError('cli.usage', unknownWord('scenario', nameOrFile, libraryNames()));
+  const path = `scenarios/${nameOrFile}${ENDING}`;
+  return parseScenario(chaosFile(path), readChaosFile(path).toString(), vocabulary);
 }

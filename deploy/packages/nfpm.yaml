@@ -12,8 +12,10 @@ rpm:
 overrides:
   deb:
     depends: [libc6 (>= 2.28), libstdc++6, passwd, util-linux]
+    suggests: [softhsm2, p11-kit, nftables]
   rpm:
     depends: [glibc >= 2.28, libstdc++, shadow-utils, util-linux]
+    suggests: [softhsm, p11-kit-server, nftables]
 scripts:
   postinstall: after-install.sh
   preremove: before-remove.sh

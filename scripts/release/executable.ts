@@ -1,6 +1,6 @@
 /** Builds the single executable: Node's binary, with the files of the npm package as its assets. */
 import { chmodSync, copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { buildSync } from 'esbuild';
 import { type Component, textOf } from '../licences.mjs';
 import { compileLibrary, LIBRARIES } from '../native-code.mjs';
@@ -12,7 +12,7 @@ export const GLIBC = '2.28';
 /** The mark in Node's binary that says whether an application was injected. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
-/** Compiles the native code into `dist/`. It needs no library but the C library. */
+/** Compiles the native code into `dist/` and `dist-chaos/`. It needs no library but the C library. */
 export async function compileFor({ arch, gnu }: NonNullable<Platform['linux']>): Promise<void> {
   const folder = resolve(`dist/native/linux-${arch}`);
   mkdirSync(folder, { recursive: true });
@@ -28,6 +28,11 @@ export async function compileFor({ arch, gnu }: NonNullable<Platform['linux']>):
   ];
   for (const name of Object.keys(LIBRARIES))
     await compileLibrary(name, join(folder, `${name}.node`), zig, arch);
+  // The library with which game days disturb the clocks and disks of local nodes.
+  const shim = `dist-chaos/native/linux-${arch}/node-faults.so`;
+  mkdirSync(dirname(shim), { recursive: true });
+  const source = 'chaos/environments/processes/shim/node-faults.c';
+  run([...zig.with(1, 'cc'), ...'-O2 -fPIC -shared -s -ldl -pthread -o'.split(' '), shim, source]);
 }
 
 /** Returns what an executable contains besides the build. */
@@ -64,9 +69,11 @@ export function buildExecutable(platform: Platform, file: string, work: string):
     join(work, 'LICENSES.txt'),
     readFileSync('dist/LICENSES.txt', 'utf8') + textOf(licensed),
   );
-  const native = platform.linux === undefined ? [] : [`dist/native/linux-${platform.linux.arch}/*`];
-  const exclude = ['dist/native/**', '**/*.map', '**/*.d.ts'];
-  const files = globSync('dist/**', { exclude, withFileTypes: true })
+  const { linux } = platform;
+  const builds = linux === undefined ? 'dist' : '{dist,dist-chaos}';
+  const native = linux === undefined ? [] : [`${builds}/native/linux-${linux.arch}/*`];
+  const exclude = ['*/native/**', '**/*.map', '**/*.d.ts'];
+  const files = globSync(`${builds}/**`, { exclude, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .concat(globSync(native), 'package.json');

@@ -31,6 +31,10 @@ const WHOLE = [
   'libsofthsm2',
   'libsqlite3-0',
   'libssl3',
+  // For game days: p11-kit links local nodes to SoftHSM, and `nft` cuts the links of a pod.
+  ...'p11-kit p11-kit-modules libp11-kit0 libffi8 libtasn1-6'.split(' '),
+  ...'nftables libnftables1 libnftnl11 libmnl0 libxtables12 libgmp10 libjansson4'.split(' '),
+  ...'libedit2 libbsd0 libmd0 libtinfo6'.split(' '),
 ];
 /** A node disables its core dumps with `prlimit`, and the command line looks up names with `getent`. */
 const ONE_PROGRAM = { 'util-linux': 'usr/bin/prlimit', 'libc-bin': 'usr/bin/getent' };

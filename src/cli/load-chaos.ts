@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs';
-import { packageFolder } from '../lib/index.ts';
+import { listProgramFolder, packageFolder } from '../lib/index.ts';
 import { usageError } from './errors/usage.ts';
 import type { Format, View } from './output/document.ts';
 
@@ -54,7 +53,7 @@ export interface ReportOptions {
 }
 
 /**
- * The only interface from the command line to `chaos/`. A node's release is built without that folder, so nothing else
+ * The only interface from the command line to `chaos/`. A node's code is built without that folder, so nothing else
  * in `src/` may import it. Each method returns the exit status.
  */
 export interface ChaosCommands {
@@ -73,9 +72,9 @@ export interface ChaosCommands {
 export async function loadChaos(): Promise<ChaosCommands> {
   const isSource = import.meta.url.endsWith('.ts');
   const url = new URL(isSource ? 'chaos/cli/commands.ts' : 'dist-chaos/chaos.js', packageFolder);
-  if (!existsSync(url)) {
+  if (listProgramFolder(new URL('.', url)).length === 0) {
     throw usageError(
-      'This build of strongroom does not include the chaos tools: run it where the operator tools are installed, or from a clone after npm run build',
+      'This build of strongroom does not include the chaos tools: use a release for Linux, or run npm run build in a clone',
     );
   }
   const module = (await import(url.href)) as { readonly chaosCommands: ChaosCommands };

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { enableCompileCache } from './compile-cache.ts';
@@ -20,13 +20,17 @@ if (isBuilt && command !== undefined) {
 const { runProcess } = await loadProgram();
 await runProcess();
 
-/**
- * Loads the command line. If the chaos suite is installed, its build is loaded, which has the same commands and
- * `chaos`.
- */
+/** Loads the command line. `chaos` has a build of its own, so that no node or other command loads any of its code. */
 async function loadProgram(): Promise<typeof import('./run.ts')> {
+  if (!isBuilt || !isChaos(process.argv.slice(2))) return await import('./run.ts');
   const withChaos = new URL('../../dist-chaos/run.js', import.meta.url);
-  const needsChaos = process.argv.includes('chaos') && isBuilt;
-  if (needsChaos && existsSync(withChaos)) return await import(withChaos.href);
-  return await import('./run.ts');
+  // Without that build, the command itself explains what is missing.
+  return await import(withChaos.href).catch(() => import('./run.ts'));
+}
+
+/** Whether "chaos" is the command, which only flags and their values may precede. */
+function isChaos(words: readonly string[]): boolean {
+  if (!words.includes('chaos')) return false;
+  const before = words.slice(0, words.indexOf('chaos'));
+  return before.every((word, at) => word.startsWith('-') || before[at - 1]?.startsWith('-'));
 }

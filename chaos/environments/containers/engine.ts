@@ -29,7 +29,8 @@ export async function missingForEngine(): Promise<string | undefined> {
     () => true,
     () => false,
   );
-  if (!hasLibrary) return 'containers need the npm package "testcontainers": npm install';
+  if (!hasLibrary)
+    return 'containers need a clone of Strongroom with the npm package "testcontainers": npm install';
   if ((await answeringSocket()) !== undefined) return undefined;
   if (configured !== undefined) return `no container engine answers at ${configured}`;
   return missingForDockerd();

@@ -1,9 +1,13 @@
 import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { chaosFile } from '../../heal/program-files.ts';
+import { chaosFile, listChaosFolder, unpackChaosFile } from '../../heal/program-files.ts';
 import { compile, compiler } from './compile.ts';
 
 const source = chaosFile('environments/processes/shim/node-faults.c');
+/** A release has the compiled library in this folder. */
+const NATIVE = `native/${process.platform}-${process.arch}`;
+const LIBRARY = 'node-faults.so';
+const isPrebuilt = () => listChaosFolder(NATIVE).includes(LIBRARY);
 const NS_A_MS = 1_000_000;
 const WORD_BYTES = 8;
 
@@ -38,20 +42,21 @@ export interface ShimState {
 /** Returns why faults of clocks, fsync and audit logs do not work on this machine, or undefined if they do. */
 export function missingForShim(): string | undefined {
   if (process.platform !== 'linux') return 'faults of clocks and fsync need Linux';
-  return compiler() === undefined
+  return !isPrebuilt() && compiler() === undefined
     ? 'faults of clocks, fsync and audit logs need a C compiler: apt-get install gcc libc6-dev'
     : undefined;
 }
 
 /**
- * Compiles the library that is preloaded into a node. The node runs the released program without changes, so no test
+ * Provides the library that is preloaded into a node. The node runs the released program without changes, so no test
  * switch can be left on by mistake.
  * @returns its path.
  * @throws Error with the compiler's output.
  */
 export function buildShim(folder: string): string {
+  if (isPrebuilt()) return unpackChaosFile(`${NATIVE}/${LIBRARY}`, folder);
   const flags = ['-O2', '-fPIC', '-shared'];
-  return compile(source, join(folder, 'node-faults.so'), flags, ['-ldl', '-pthread']);
+  return compile(source, join(folder, LIBRARY), flags, ['-ldl', '-pthread']);
 }
 
 /** Controls the shim of one node through a shared file. */

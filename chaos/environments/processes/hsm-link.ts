@@ -5,7 +5,7 @@ import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import type { TokenAddress } from '../../../src/hsm/index.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
-const clients = ['x86_64-linux-gnu', 'aarch64-linux-gnu', '.'].map(
+const clients = ['x86_64-linux-gnu', 'aarch64-linux-gnu', '../lib64', '.'].map(
   (folder) => `/usr/lib/${folder}/pkcs11/p11-kit-client.so`,
 );
 const servers = ['/usr/libexec/p11-kit/p11-kit-server', '/usr/lib/p11-kit/p11-kit-server'];
@@ -17,7 +17,7 @@ const START_MS = 10_000;
 export const missingForHsmLink =
   client !== undefined && server !== undefined
     ? undefined
-    : 'a link to an HSM needs p11-kit: apt-get install p11-kit p11-kit-modules';
+    : 'a link to an HSM needs p11-kit: apt-get install p11-kit p11-kit-modules, or dnf install p11-kit-server';
 
 /** A token that `p11-kit server` provides on a socket. */
 export class HsmServer implements AsyncDisposable {

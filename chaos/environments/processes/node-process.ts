@@ -14,6 +14,7 @@ import {
 import { InvariantError } from '../../../src/lib/index.ts';
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import { strongroomProgram } from '../../heal/program-files.ts';
+import { executableOf } from './other-build.ts';
 
 /** Timeout for a node's start. It is long, because ten nodes may start at once on a busy machine. */
 const READY_MS = 180_000;
@@ -158,7 +159,7 @@ export class NodeProcess implements NodeFiles {
     const launching = launchNode(this, {
       // The program is compiled, so it does not need the loader of this process.
       program: nodeProgram(this.#program, []),
-      launch: this.#launch,
+      launch: (program) => this.#launch({ ...program, runtime: executableOf(this.#program) }),
       environment: this.#environment,
     });
     this.#launching = launching.catch(() => undefined);

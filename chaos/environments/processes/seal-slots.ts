@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findSoftHsm, initSoftHsmToken, type TokenAddress } from '../../../src/hsm/index.ts';
+import { nativeFault } from '../../../src/lib/index.ts';
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 
@@ -13,6 +14,8 @@ export function missingForSeal(seal: ClusterShape['seal']): string | undefined {
     case 'dev':
       return undefined;
     case 'pkcs11':
+      if (nativeFault('pkcs11') !== undefined)
+        return `the seal "pkcs11" needs the PKCS#11 binding, but ${nativeFault('pkcs11')}`;
       return findSoftHsm() === undefined
         ? 'the seal "pkcs11" needs SoftHSM: apt-get install softhsm2'
         : undefined;

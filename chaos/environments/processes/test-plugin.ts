@@ -4,7 +4,8 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { chaosFile } from '../../heal/program-files.ts';
+import { isExecutable } from '../../../src/lib/index.ts';
+import { chaosFile, listChaosFolder, unpackChaosFile } from '../../heal/program-files.ts';
 
 /** The name of the plug-in's file. Its argument "auth" or "database" makes it something else than a secrets engine. */
 export const PLUGIN_FILE = 'accounts';
@@ -21,11 +22,19 @@ export async function buildPlugin(folder: string): Promise<string> {
   const file = join(folder, PLUGIN_FILE);
   await mkdir(folder, { recursive: true });
   await promisify(execFile)('go', ['build', '-buildvcs=false', ...QUICK_BUILD, '-o', file, '.'], {
-    cwd: chaosFile('environments/processes/plugin'),
+    cwd: sourcesFor(folder),
     // Tests have a home folder of their own, but Go's caches are in the real one.
     env: { ...process.env, HOME: userInfo().homedir, XDG_CACHE_HOME: '', CGO_ENABLED: '0' },
   });
   return createHash('sha256')
     .update(await readFile(file))
     .digest('hex');
+}
+
+function sourcesFor(folder: string): string {
+  const path = 'environments/processes/plugin';
+  if (!isExecutable) return chaosFile(path);
+  const copy = join(folder, 'sources');
+  for (const name of listChaosFolder(path)) unpackChaosFile(`${path}/${name}`, copy);
+  return copy;
 }

@@ -4,6 +4,8 @@ import { closeSync, openSync } from 'node:fs';
 
 /** A program to run: Node with these arguments. */
 export interface Program {
+  /** Node or the single executable. The default is the one that runs this process. */
+  readonly runtime?: string | undefined;
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** The file to which the program's output is appended. */
@@ -40,12 +42,12 @@ export function launchBy(words: readonly string[], program: Program): Promise<La
 
 function spawnProgram(
   words: readonly string[],
-  { args, environment, logFile }: Program,
+  { runtime = process.execPath, args, environment, logFile }: Program,
   detached: boolean,
 ): Launched {
   // The program writes to the file directly, so its output is there immediately.
   const log = openSync(logFile, 'a', 0o600);
-  const [command = process.execPath, ...rest] = [...words, process.execPath, ...args];
+  const [command = runtime, ...rest] = [...words, runtime, ...args];
   const child = spawn(command, rest, {
     stdio: ['ignore', log, log],
     env: { ...process.env, ...environment },
