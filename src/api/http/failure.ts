@@ -143,8 +143,12 @@ function needsWords(code: string, path: string, method: string): boolean {
 /** The path that Vault's command line reads before each `kv` command. It prints the reason if that fails. */
 const PREFLIGHT = /^sys\/internal\/ui\/mounts\/(.+?)\/?$/s;
 
+/** Vault's agent and proxy log in again only if a 403 has both phrases. */
+const INVALID_TOKEN = '2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n';
+
 function textOf(failure: StrongroomError, path: string): string {
-  if (isTokenInvalid(failure)) return 'permission denied';
+  if (isTokenInvalid(failure))
+    return failure.details['because'] === 'no-token' ? 'permission denied' : INVALID_TOKEN;
   const { code, message } = failure;
   const preflight = code === 'auth.permission-denied' ? PREFLIGHT.exec(path)?.[1] : undefined;
   if (preflight === undefined) return texts[code] ?? withHttpNames(message);

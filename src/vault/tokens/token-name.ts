@@ -49,9 +49,12 @@ export function isChosenToken(text: string): boolean {
   return CHOSEN.test(text);
 }
 
-/** Creates an accessor, which identifies a token but can't be used as one. */
+/**
+ * Creates an accessor, which identifies a token but can't be used as one. It has only letters and digits, as in Vault,
+ * because command lines take a leading dash for a flag. That leaves over 140 random bits.
+ */
 export function newAccessor(random: Random): string {
-  return base64url(random.bytes(ACCESSOR_BYTES));
+  return base64url(random.bytes(ACCESSOR_BYTES)).replaceAll('-', 'A').replaceAll('_', 'B');
 }
 
 /** The namespace that a token names; undefined if the text doesn't look like a token. */

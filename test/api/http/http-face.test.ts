@@ -54,7 +54,10 @@ describe('secrets over HTTP', () => {
       expect([status, json.data, json.errors]).toEqual([404, null, undefined]);
       expect(json.warnings).toEqual([expect.stringContaining(why)]);
       const stranger = await http.ask(line, undefined, { 'x-vault-token': 'srt.nobody' });
-      expect([stranger.status, stranger.json]).toEqual([403, { errors: ['permission denied'] }]);
+      expect([stranger.status, stranger.json]).toEqual([
+        403,
+        { errors: [expect.stringMatching(/permission denied.*invalid token/s)] },
+      ]);
       expect(stranger.headers['x-strongroom-refusal']).toMatch(/^0-/);
     },
   );

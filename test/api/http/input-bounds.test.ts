@@ -23,7 +23,7 @@ describe('a request without a token', () => {
             line,
             body,
             403,
-            { errors: ['permission denied'] },
+            { errors: [expect.stringContaining('permission denied')] },
           ]);
         }
   });

@@ -13,7 +13,10 @@ it('a client with an expired token gets only that error, and the refusal can be 
     http.ask('POST /v1/auth/token/revoke-self', undefined, { 'x-vault-token': token });
   expect((await end()).status).toBe(204);
   const again = await end();
-  expect([again.status, again.text.trim()]).toEqual([403, '{"errors":["permission denied"]}']);
+  expect([again.status, again.json]).toEqual([
+    403,
+    { errors: [expect.stringMatching(/permission denied.*invalid token/s)] },
+  ]);
   const id = again.headers['x-strongroom-refusal'];
   expect((await http.ask(`GET /v1/sys/why/${id}`)).status).toBe(200);
 });
@@ -21,4 +24,19 @@ it('a client with an expired token gets only that error, and the refusal can be 
 it('the engine of a new vault is described as programs expect', async () => {
   const { json } = await http.ask('GET /v1/sys/mounts');
   expect(json['secret/'].description).toBe('key/value secret storage');
+});
+
+it('accessors have only letters and digits, so that no command line takes one for a flag', async () => {
+  for (let count = 0; count < 30; count++) {
+    const { json } = await http.ask('POST /v1/auth/token/create', {});
+    expect(json.auth.accessor).toMatch(/^[A-Za-z0-9]{24}$/);
+  }
+});
+
+it('the tuning of every versioned mount has its version, which the key plug-in of MariaDB requires', async () => {
+  await http.ask('POST /v1/sys/mounts/keys', { type: 'kv-v2' });
+  for (const mount of ['secret', 'keys']) {
+    const { json } = await http.ask(`GET /v1/sys/mounts/${mount}/tune`);
+    expect(json.data.options).toEqual({ version: '2' });
+  }
 });

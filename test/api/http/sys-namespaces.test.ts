@@ -43,7 +43,10 @@ describe('a namespace', () => {
         expect.stringContaining('API access to this namespace has been locked'),
       ]);
       const stranger = await http.ask('GET /v1/sys/mounts', undefined, within(place, 'none'));
-      expect([stranger.status, stranger.json.errors[0]]).toEqual([403, 'permission denied']);
+      expect([stranger.status, stranger.json.errors[0]]).toEqual([
+        403,
+        expect.stringContaining('permission denied'),
+      ]);
     }
     const login = { name: 'a', answer: 'b' };
     const came = await http.ask('POST /v1/auth/riddle/login', login, within('shut', ''));

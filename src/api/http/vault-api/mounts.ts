@@ -227,9 +227,8 @@ function ownAt({ base, own }: MountKind, path: string): MountJson | undefined {
 
 /** A mount in the form of `sys/mounts`, where unset values are 0. */
 export function mountOf(mount: Mount): MountJson {
-  const { type = '', options } = mount;
-  // Vault's clients call both KV engines "kv", and recognise the versioned one by this option.
-  const all = { ...(type === 'kv' ? { version: '2' } : {}), ...options };
+  const { type = '' } = mount;
+  const all = optionsOf(mount);
   // The id of a built-in mount is its type.
   const isOwn = mount.id === type;
   const lockout = lockoutJson(mount);
@@ -258,7 +257,8 @@ export function mountOf(mount: Mount): MountJson {
 
 /** A mount in the form of `tune`: with the values in force, wherever they were set. */
 function tuningOf(mount: Mount): JsonObject {
-  const { options = {}, defaultInForceMs, maxInForceMs } = mount;
+  const { defaultInForceMs, maxInForceMs } = mount;
+  const options = optionsOf(mount);
   return {
     description: textOf(mount.description),
     default_lease_ttl: seconds(defaultInForceMs),
@@ -269,6 +269,11 @@ function tuningOf(mount: Mount): JsonObject {
     ...(mount.pluginVersion ? { plugin_version: mount.pluginVersion } : {}),
     ...(Object.keys(options).length === 0 ? {} : { options }),
   };
+}
+
+/** Vault's clients call both KV engines "kv", and recognise the versioned one by an option. */
+function optionsOf({ type, options }: Mount): Readonly<Record<string, string>> {
+  return { ...options, ...(type === 'kv' ? { version: '2' } : {}) };
 }
 
 function explicitSettings(mount: Mount): JsonObject {
