@@ -45,6 +45,8 @@ if (isLong) {
   if (spawnSync('go', ['version']).status !== 0)
     installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the test of the examples is skipped');
   installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
+  const loss = 'OpenTofu or cosign here, so their tests are skipped';
+  installFromConda('.vault-clients', 'tofu', ['opentofu=1.11', 'cosign=3.0'], loss);
 }
 if (isLong || (isSystem && purposes.includes('vault'))) installVault();
 if (isSystem) unpackMissing(purposes, say);

@@ -109,6 +109,10 @@ const PACKAGES = {
     server('samba-ad-provision', '/usr/share/samba/setup/provision.ldif'),
     // The vault creates logins in these.
     server('mariadb-server', '/usr/sbin/mariadbd', '/usr/bin/mariadb'),
+    server(
+      'mariadb-plugin-hashicorp-key-management',
+      '/usr/lib/mysql/plugin/hashicorp_key_management.so',
+    ),
     server('redis-server', '/usr/bin/redis-server'),
     server('rabbitmq-server', '/usr/lib/rabbitmq/bin/rabbitmq-server'),
     server('prometheus', '/usr/bin/prometheus', '/usr/bin/promtool'),

@@ -37,8 +37,8 @@ export interface Mariadb extends AsyncDisposable {
   open(login: Login): Promise<MariadbSession>;
   /** Stops it like a crash. */
   kill(): Promise<void>;
-  /** Starts it again with the same data and port. */
-  start(): Promise<void>;
+  /** Starts it again with the same data and port. Changed settings override the first ones. */
+  start(changed?: readonly string[]): Promise<void>;
 }
 
 /**
@@ -134,8 +134,8 @@ export async function startMariadb(
     async kill() {
       await ended(child, 'SIGKILL');
     },
-    async start() {
-      child = folder.spawn(SERVER, args);
+    async start(changed = []) {
+      child = folder.spawn(SERVER, [...args, ...changed]);
       await untilAnswering(child, () => query('SELECT 1'));
     },
     async [Symbol.asyncDispose]() {
