@@ -455,7 +455,7 @@ const chaosMayImport = {
     'scenario',
     'seeded',
   ],
-  report: ['runner', 'checkers', 'history', 'environments', 'scenario'],
+  report: ['day', 'runner', 'checkers', 'history', 'environments', 'scenario'],
 };
 const insideChaos = (folder) => `^chaos/${folder}/`;
 for (const [folder, others] of Object.entries(chaosMayImport)) {

@@ -1,5 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { join, relative, resolve } from 'node:path';
+import { accessSync, constants, existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
 import {
   type ChaosCommands,
   type ChaosConsole,
@@ -7,6 +8,8 @@ import {
   type LiveOptions,
 } from '../../src/cli/index.ts';
 import { StrongroomError, unknownWord } from '../../src/lib/index.ts';
+import type { DayRecord } from '../day/day-record.ts';
+import { readDay } from '../day/earlier-day.ts';
 import { environments } from '../environments/catalogue.ts';
 import type { Environment } from '../environments/environment.ts';
 import { liveEnvironmentOf } from '../environments/live/live-environment.ts';
@@ -23,6 +26,7 @@ import { environmentNames, type Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';
 import { findScenario } from './library.ts';
 import { listView } from './list-view.ts';
+import { type ConcludeDay, prepareDay } from './prepare-day.ts';
 import { progressLines } from './progress-lines.ts';
 import { simulateSeeds } from './simulate-seeds.ts';
 import { stopRun } from './stop-run.ts';
@@ -50,6 +54,15 @@ export const chaosCommands: ChaosCommands = {
       console,
     );
   },
+  async day(options, console) {
+    const { live, out } = options;
+    const { scenario, conclude } = await prepareDay(options, RUNS, console);
+    const isLocal = live.target === undefined;
+    const staging = await locate(scenario, isLocal ? 'processes' : 'live', live, console);
+    // Local days are compared with each other, so the seed must not decide on workers.
+    const choices = { seed: Math.floor(Math.random() * SEEDS), workers: isLocal ? 0 : undefined };
+    return runAndShow({ ...staging, conclude }, choices, out, console);
+  },
   async simulate(options, console) {
     const environment = environmentNamed('simulation');
     const scenario = await findScenario(options.scenario);
@@ -62,8 +75,10 @@ export const chaosCommands: ChaosCommands = {
     const scenario = parseScenario(written.file, written.text, vocabulary);
     return runAndShow(await locate(scenario, ground, live, console), choices, undefined, console);
   },
-  async report({ folder, html }, console) {
-    const record = await readRecord(folder);
+  async report({ folder, html, compare }, console) {
+    let record: DayRecord = await readRecord(folder);
+    if (compare !== undefined)
+      record = { ...record, day: await readDay(folder), earlierDay: await readDay(compare) };
     const page = html ?? join(folder, PAGE);
     await writeReport(page, record, folder);
     console.print(verdictView(record, folder, page, console.columns));
@@ -91,6 +106,7 @@ interface Staging {
   readonly scenario: Scenario;
   readonly ground: Environment;
   readonly target?: Target;
+  readonly conclude?: ConcludeDay;
 }
 
 /** For a running cluster, reads the target file, checks permissions and asks for confirmation before any change. */
@@ -130,7 +146,7 @@ async function confirm(
 }
 
 async function runAndShow(
-  { scenario, ground, target }: Staging,
+  { scenario, ground, target, conclude }: Staging,
   { seed, workers }: Pick<RunOptions, 'seed' | 'workers'>,
   out: string | undefined,
   console: ChaosConsole,
@@ -138,12 +154,18 @@ async function runAndShow(
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const folder = resolve(out ?? `${RUNS}/${scenario.name}-${stamp}-${seed}`);
   await refuseUsed(folder);
-  const record = await runScenario(scenario, ground, {
+  refuseUnwritable(folder);
+  const show = progressLines(scenario, console, target);
+  let zeroMs = 0;
+  let record = await runScenario(scenario, ground, {
     seed,
     workers,
     folder,
     signal: console.signal,
-    progress: progressLines(scenario, console, target),
+    progress: (event) => {
+      if (event.kind === 'phase') zeroMs = performance.now() - event.at;
+      show(event);
+    },
     programVersion: console.programVersion,
     ...(target === undefined
       ? {}
@@ -153,6 +175,10 @@ async function runAndShow(
           mayMixBuilds: target.mayMixBuilds,
         }),
   });
+  if (conclude !== undefined) {
+    record = await conclude(record, () => performance.now() - zeroMs);
+    await writeFile(join(folder, 'run.json'), `${JSON.stringify(record, undefined, 1)}\n`);
+  }
   const page = join(folder, PAGE);
   try {
     await writeReport(page, record, nearPath(folder));
@@ -178,6 +204,17 @@ async function refuseUsed(folder: string): Promise<void> {
     );
     if (isThere)
       throw new StrongroomError('cli.file-exists', `${folder} holds a run already: name another`);
+  }
+}
+
+function refuseUnwritable(folder: string): void {
+  let existing = folder;
+  while (!existsSync(existing)) existing = dirname(existing);
+  try {
+    accessSync(`${existing}/`, constants.W_OK);
+  } catch (cause) {
+    const message = `Cannot write to ${folder}: name another folder with --out`;
+    throw new StrongroomError('cli.file-unwritable', message, { cause });
   }
 }
 

@@ -1,7 +1,9 @@
-import { renderFittedTable, renderSection } from '../../src/cli/index.ts';
+import { renderFittedTable, renderSection, safeForTerminal } from '../../src/cli/index.ts';
+import type { DayRecord } from '../day/day-record.ts';
 import { differingBuilds } from '../environments/differing-builds.ts';
 import { formatWorkers, shellWord } from '../report/format.ts';
 import { OperationWords } from '../report/operation-words.ts';
+import { playedShare, summaryOf } from '../report/summary.ts';
 import { busyMachine } from '../runner/busy-machine.ts';
 import type { AssertionRecord, CheckRecord, RunRecord } from '../runner/record.ts';
 import { formatQuantity, measures } from '../scenario/measures.ts';
@@ -11,7 +13,7 @@ const OPERATIONS_MAX = 40;
 
 /** Shows the result of a run. `page` contains its full course, and `run.json` its samples. */
 export function verdictView(
-  record: RunRecord,
+  record: DayRecord,
   folder: string,
   page: string,
   columns: number = Number.POSITIVE_INFINITY,
@@ -38,6 +40,9 @@ export function verdictView(
     steadyState,
     objectives,
     checks,
+    ending: record.ending,
+    day: record.day,
+    summary: summaryOf(record),
   };
   return {
     document,
@@ -50,6 +55,8 @@ function sections(record: RunRecord, columns: number): string {
   parts.push(findingTable(record, columns));
   for (const check of record.checks)
     if (check.kind === 'violation') parts.push(historyTable(check, columns));
+  for (const { heading, sentences } of summaryOf(record))
+    parts.push(renderSection(heading, `${safeForTerminal(sentences.join('\n'))}\n`));
   return parts.join('\n');
 }
 
@@ -74,7 +81,7 @@ function faultTable({ faults }: RunRecord, columns: number): string {
 }
 
 function findingTable(
-  { steadyState, objectives, aborted, checks }: RunRecord,
+  { steadyState, objectives, aborted, checks, faults }: RunRecord,
   columns: number,
 ): string {
   const mark = (isGood: boolean) => (isGood ? '✓' : '✗');
@@ -89,6 +96,14 @@ function findingTable(
   const rows = [
     ...steadyState.map(assertion('steady state')),
     ...(aborted === undefined ? [] : [assertion('abort')({ ...aborted, holds: false })]),
+    ...faults.flatMap(({ fault, evidence }) =>
+      Object.entries(evidence ?? {}).map(([stage, { seen, what }]) => [
+        mark(seen),
+        'evidence',
+        stage === 'heal' ? `heal of ${fault}` : fault,
+        what,
+      ]),
+    ),
     ...objectives.map(assertion('objective')),
     ...checks.map((one) => [
       one.kind === 'not-checked' ? '–' : mark(one.kind === 'ok'),
@@ -136,9 +151,10 @@ function historyTable(
   return renderSection(`The fewest operations that show it: ${check.name}`, `${above}${table}`);
 }
 
-function lastLines(record: RunRecord, folder: string, page: string): string {
+function lastLines(record: DayRecord, folder: string, page: string): string {
   const { verdict, seed, target, builds } = record;
-  const lines = [`Verdict: ${verdict.kind.toUpperCase()}`];
+  const share = record.day === undefined ? '' : `, ${playedShare(record.day)}`;
+  const lines = [`Verdict: ${verdict.kind.toUpperCase()}${share}`];
   if (verdict.kind === 'passed' && verdict.notChecked !== undefined)
     lines.push(...verdict.notChecked.map((one) => `  - not checked on this ground: ${one}`));
   if (verdict.kind === 'failed') lines.push(...verdict.because.map((why) => `  - ${why}`));
@@ -151,7 +167,7 @@ function lastLines(record: RunRecord, folder: string, page: string): string {
     lines.push(
       `Again:   strongroom chaos replay ${shellWord(folder)}${target === undefined ? '' : ' --target FILE'}`,
     );
-  return `${lines.join('\n')}\n`;
+  return `${safeForTerminal(lines.join('\n'))}\n`;
 }
 
 function buildLines(builds: RunRecord['builds'] = []): readonly string[] {

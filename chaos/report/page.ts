@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
+import type { DayRecord } from '../day/day-record.ts';
 import { busyMachine } from '../runner/busy-machine.ts';
-import type { CheckRecord, RunRecord } from '../runner/record.ts';
+import type { CheckRecord, RunRecord, Sighting } from '../runner/record.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { buildFacts, buildTable } from './builds.ts';
-import { numberedFaults } from './fault-bands.ts';
-import { assertionTable, checkList, workloadTable } from './findings.ts';
+import { FAULTS_SHOWN_MAX, numberedFaults } from './fault-bands.ts';
+import { assertionTable, checkList, mark, table, workloadTable } from './findings.ts';
 import {
   describeCluster,
   formatCount,
@@ -19,13 +20,14 @@ import { html, Markup } from './markup.ts';
 import { describeHeldUp, recoveryTable } from './recovery.ts';
 import { course } from './run-charts.ts';
 import { style } from './style.ts';
+import { playedShare, summaryOf } from './summary.ts';
 import { timelineOf } from './timeline.ts';
 
 /**
  * Renders a run as a self-contained page, which needs no other file and no network, and also works without its script.
  * All values from the run are escaped. The page's content security policy allows only its own style sheet and script.
  */
-export function reportPage(record: RunRecord, folder: string): string {
+export function reportPage(record: DayRecord, folder: string): string {
   const faults = numberedFaults(record.faults);
   const timeline = timelineOf(record);
   const { scenario, verdict } = record;
@@ -47,11 +49,14 @@ export function reportPage(record: RunRecord, folder: string): string {
 <p class="purpose">${scenario.purpose}</p>
 ${verdictBox(record)}
 ${busyNote(record)}
-${figures(record)}
+${summary(record)}
+${record.day === undefined ? figures(record) : undefined}
 </header>
+${exerciseSection(record)}
 <section id="timeline"><h2>What happened</h2>
 <p class="note">Bands behind the curves are the faults, numbered in order; each kind has a pattern of its own; a band lasts until the heal is done. Times count from the start of the run.</p>
 ${course(timeline, record, faults)}</section>
+${evidenceSection(record)}
 <section id="recovery"><h2>Recovery after each fault</h2>
 <p class="note">The time from the fault, and from its heal, until every client’s writes are acknowledged again: until the last operation that failed or was held up has been followed by a write. ${describeHeldUp(record)} The upright line is the bound that the scenario sets for the slowest.</p>
 ${recoveryTable(record, faults)}</section>
@@ -78,11 +83,11 @@ ${runSection(record, folder)}
 
 const hashOf = (text: string) => `sha256-${createHash('sha256').update(text).digest('base64')}`;
 
-function verdictBox({ verdict, aborted, checks, objectives, faults }: RunRecord): Markup {
+function verdictBox({ verdict, aborted, checks, objectives, faults, day }: DayRecord): Markup {
   switch (verdict.kind) {
     case 'passed': {
       const all = [
-        plural(faults.length, 'fault'),
+        day === undefined ? plural(faults.length, 'fault') : playedShare(day),
         `${plural(objectives.length, 'objective')} met`,
         `${plural(checks.filter((one) => one.kind === 'ok').length, 'check')} without a finding`,
       ].join(', ');
@@ -101,6 +106,43 @@ function verdictBox({ verdict, aborted, checks, objectives, faults }: RunRecord)
     case 'interrupted':
       return html`<div class="verdict interrupted"><span class="sign" aria-hidden="true">‖</span><div><strong>INTERRUPTED</strong><p>Stopped by hand and healed: it says nothing of the cluster.</p></div></div>`;
   }
+}
+
+function summary(record: DayRecord): Markup {
+  const parts = summaryOf(record).map(
+    ({ heading, sentences }) =>
+      html`<dt>${heading}</dt><dd>${sentences.map((one) => html`<p>${shortened(one, 1_000)}</p>`)}</dd>`,
+  );
+  return html`<dl class="summary">${parts}</dl>`;
+}
+
+function exerciseSection({ day }: DayRecord): Markup | undefined {
+  if (day === undefined) return undefined;
+  const rows = day.exercises.map(({ title, outcome, clients }) => [
+    title,
+    outcome === 'skipped' ? 'not played' : mark(outcome === 'played', ['played', 'not proven']),
+    clients && formatCount(clients.requests),
+    clients && formatCount(clients.failed),
+    clients && formatDuration(clients.slowestMs),
+  ]);
+  return html`<section id="exercises"><h2>The exercises</h2>
+${table(['Exercise', '', 'Requests', 'Failed', 'Slowest successful request'], rows)}</section>`;
+}
+
+function evidenceSection({ faults }: RunRecord): Markup | undefined {
+  if (faults.every(({ evidence }) => evidence === undefined)) return undefined;
+  const cell = (one: Sighting | undefined) =>
+    one && html`${mark(one.seen, ['seen', 'not seen'])} ${shortened(one.what, 500)}`;
+  const rows = numberedFaults(faults)
+    .slice(0, FAULTS_SHOWN_MAX)
+    .map(({ look, number, fault, evidence }) => [
+      html`<span class="chip look-${look}">${number}</span>`,
+      html`<code>${fault}</code>`,
+      cell(evidence?.injection),
+      cell(evidence?.heal),
+    ]);
+  return html`<section id="evidence"><h2>Evidence of each fault</h2>
+${table(['', 'Fault', 'While it lasted', 'After its heal'], rows)}</section>`;
 }
 
 function busyNote(record: RunRecord): Markup | undefined {
@@ -152,7 +194,7 @@ function runSection(record: RunRecord, folder: string): Markup {
   const facts: readonly (readonly [string, string])[] = [
     ['Scenario', `${scenario.name} (${scenario.file})`],
     ['Ground', ground],
-    ['Cluster', `${describeCluster(cluster)}, seal ${cluster.seal}`],
+    ['Cluster', `${describeCluster(cluster)}${ground === 'live' ? '' : `, seal ${cluster.seal}`}`],
     ...(link === undefined
       ? []
       : [

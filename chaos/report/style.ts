@@ -42,6 +42,7 @@ dt{color:var(--soft)}dd{margin:0;overflow-wrap:anywhere}
 figcaption{display:flex;flex-wrap:wrap;gap:.15rem .9rem;align-items:baseline;margin-bottom:.25rem}
 .unit,.note{color:var(--soft);font-size:.85rem}
 .note{margin:.2rem 0}
+.summary{gap:.8rem 1.5rem;margin:1.4rem 0}.summary dt{color:var(--ink);font-weight:700}.summary p{margin:0 0 .25rem}
 .key{font-size:.85rem;white-space:nowrap}
 .plot{display:grid;grid-template-columns:4.6rem minmax(0,1fr)}
 .plot svg{display:block;width:100%}

@@ -39,6 +39,20 @@ export interface LiveOptions {
   readonly yes: string | undefined;
 }
 
+export interface DayOptions extends Pick<ChaosRunOptions, 'out' | 'live'> {
+  /** An earlier day. Default: the cluster's latest one below `chaos-runs`. */
+  readonly compare: string | undefined;
+  readonly prometheus: PrometheusOptions | undefined;
+}
+
+export interface PrometheusOptions {
+  readonly url: string;
+  /** A file with a bearer token. */
+  readonly tokenFile?: string | undefined;
+  /** The value of the label `cluster`, if the server watches several clusters. */
+  readonly cluster?: string | undefined;
+}
+
 export interface SimulateOptions {
   readonly scenario: string;
   readonly from: number;
@@ -50,6 +64,8 @@ export interface ReportOptions {
   readonly folder: string;
   /** Where the HTML page is written. Default: the run's folder. */
   readonly html: string | undefined;
+  /** Another standard day to compare this one with. */
+  readonly compare?: string | undefined;
 }
 
 /**
@@ -59,6 +75,7 @@ export interface ReportOptions {
 export interface ChaosCommands {
   list(console: ChaosConsole): Promise<number>;
   run(options: ChaosRunOptions, console: ChaosConsole): Promise<number>;
+  day(options: DayOptions, console: ChaosConsole): Promise<number>;
   simulate(options: SimulateOptions, console: ChaosConsole): Promise<number>;
   /** Repeats a recorded run with the same scenario, environment and seed. */
   replay(folder: string, live: LiveOptions, console: ChaosConsole): Promise<number>;

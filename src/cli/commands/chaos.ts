@@ -1,6 +1,7 @@
 import { programVersion } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { type ChaosConsole, type LiveOptions, loadChaos } from '../load-chaos.ts';
 
@@ -16,6 +17,33 @@ export const chaosCommands: CommandTable = {
   'chaos list': {
     about: 'list scenarios, faults, workloads, checks and environments',
     run: async (cli) => (await loadChaos()).list(consoleOf(cli)),
+  },
+  'chaos day': {
+    about: 'hold the standard game day and write its report; exit status 3 if it fails',
+    flags: {
+      '--target <file>': 'the running cluster; default: a throw-away cluster on this machine',
+      '--yes <name>': 'the name of that cluster, instead of typing it',
+      '--out <folder>': 'folder for the report and the record',
+      '--compare <folder>': "an earlier day; default: the cluster's latest in chaos-runs",
+      '--prometheus <url>': 'check the alerts of this Prometheus; faults then last longer',
+      '--prometheus-cluster <label>': 'the label "cluster", if Prometheus watches several',
+      '--prometheus-token-file <file>': 'a file with a bearer token for Prometheus',
+    },
+    run: async (cli) => {
+      const { options } = cli;
+      const url = options.text('prometheus');
+      const cluster = options.text('prometheus-cluster');
+      const tokenFile = options.text('prometheus-token-file');
+      if (url === undefined && (cluster ?? tokenFile) !== undefined)
+        throw usageError('Give the address of Prometheus with --prometheus');
+      const request = {
+        out: options.text('out'),
+        compare: options.text('compare'),
+        prometheus: url === undefined ? undefined : { url, cluster, tokenFile },
+        live: liveOf(cli),
+      };
+      return (await loadChaos()).day(request, consoleOf(cli));
+    },
   },
   'chaos run': {
     about: 'run a scenario; exit status 3 if its verdict is "failed"',
@@ -77,9 +105,14 @@ export const chaosCommands: CommandTable = {
     args: folderArg,
     flags: {
       '--html <file>': 'where the report is written; default: report.html in the folder',
+      '--compare <folder>': 'for a standard day: an earlier one to compare it with',
     },
     run: async (cli, folder: string) => {
-      const request = { folder, html: cli.options.text('html') };
+      const request = {
+        folder,
+        html: cli.options.text('html'),
+        compare: cli.options.text('compare'),
+      };
       return (await loadChaos()).report(request, consoleOf(cli));
     },
   },
