@@ -174,7 +174,15 @@ const mayImport = {
     'lib',
     'lib/telemetry',
   ],
-  'cli/migration': ['client', 'formats/hcl', 'client/vault-http', 'vault', 'lib', 'lib/wire'],
+  'cli/migration': [
+    'client',
+    'formats/hcl',
+    'formats/x509',
+    'client/vault-http',
+    'vault',
+    'lib',
+    'lib/wire',
+  ],
   // Nodes of this machine: for `strongroom up`, and for the clusters of chaos/, test/ and bench/.
   'cli/local-cluster': ['client', 'hsm', 'server/config', 'client/vault-http', 'lib'],
   cli: [

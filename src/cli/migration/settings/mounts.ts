@@ -32,7 +32,10 @@ const SETTINGS = [
 ] as const;
 
 /** Returns the engines or methods of the source except its built-in ones. */
-export async function mountsThere(source: SourceVault, base: Base): Promise<readonly Mounted[]> {
+export async function mountsThere(
+  source: Pick<SourceVault, 'read'>,
+  base: Base,
+): Promise<readonly Mounted[]> {
   const entries = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
   return entries
     .filter(([, mount]) => !OWN.test(mount.type))
@@ -100,7 +103,7 @@ async function readMount(
   }
 }
 
-function settingsOf(mount: http.Mount): Payload {
+export function settingsOf(mount: http.Mount): Payload {
   const config: Payload = mount.config ?? {};
   const isKv = typeOf(mount) === 'kv';
   const set = SETTINGS.flatMap((name) => {
