@@ -2,6 +2,7 @@ import { globSync } from 'node:fs';
 
 /** The test files that take longest, in that order. Those of chaos mostly wait, so others run beside them. */
 const LONGEST = [
+  'chaos/test/day/alerts.long.test.ts',
   'test/promises/rolling-update.long.test.ts',
   'test/api/request-cost.long.test.ts',
   'test/cli/docs-samples.long.test.ts',

@@ -32,6 +32,8 @@ export function loadedIn(folder: string, folders = NESTED_OR_TOP) {
     return result.map(({ url }) => url);
   });
   const files = new Set(urls.filter((url) => url.startsWith(`file://${release}/`)));
+  if (urls.some((url) => url.includes('/dist-chaos/')))
+    throw new Error('The chaos build was loaded');
   const sources = [...files].flatMap((url) => sourcesOf(url.slice('file://'.length)));
   const found = (pattern: RegExp) =>
     [...new Set(sources.flatMap((source) => pattern.exec(source)?.[1] ?? []))].sort();

@@ -78,6 +78,7 @@ test('the package has less than 1 MB unpacked, no dependencies, and only scripts
     .map(({ parentPath, name }) => join(parentPath, name));
   expect(files.reduce((sum, file) => sum + statSync(file).size, 0)).toBeLessThan(1_000_000);
   expect(files.filter((file) => !/(?:\.(?:js|d\.ts|json|md|txt)|LICENSE)$/.test(file))).toEqual([]);
+  expect(files.filter((file) => file.slice(installed.length).includes('chaos'))).toEqual([]);
   expect(JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))).not.toHaveProperty(
     'dependencies',
   );

@@ -15,10 +15,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
 import { debianRoot } from '../harness/debian-root.ts';
 import { childrenOf } from '../harness/hsm-agents.ts';
+import { expectChaos } from '../harness/installed-chaos.ts';
 import { portsOf } from '../harness/listening-ports.ts';
 import { releaseFile } from '../harness/release.ts';
 import { hasBubblewrap, hasRoot } from '../harness/requirements.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
+import { Strongroom } from '../harness/strongroom-process.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const execute = promisify(execFile);
@@ -214,5 +216,46 @@ test.runIf(hasRoot())(
     strongroom kv put secret/db password=s3cret >&2
     strongroom kv get --field password secret/db`);
     expect(read).toMatch(/^s3cret/);
+  },
+);
+
+test('the executable disturbs disks and rehearses an upgrade without a clone or a compiler', async () => {
+  const upgrade = {
+    at: '4s',
+    after: 'healed',
+    for: '2s',
+    fault: 'rolling-upgrade',
+    on: 'follower',
+  };
+  await expectChaos([await releaseFile('executable')], { steps: [upgrade] });
+});
+
+test.runIf(hasRoot())(
+  'the image holds the whole standard day with nothing but its own files',
+  async () => {
+    const image = temporaryFolder();
+    const root = temporaryFolder();
+    await execute('tar', ['-xf', await releaseFile('image'), '-C', image]);
+    const [{ Layers }] = JSON.parse(readFileSync(join(image, 'manifest.json'), 'utf8'));
+    for (const layer of Layers) await execute('tar', ['-xf', join(image, layer), '-C', root]);
+    const prepare = `ip link set lo up; mount -t proc proc "$0/proc"; mount --bind /dev "$0/dev"
+    exec chroot --userspec=10001:10001 "$0" /bin/env -i PATH=/usr/bin:/bin strongroom chaos day "$@"`;
+    const alone = [
+      '--mount',
+      '--net',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-ec',
+      prepare,
+      root,
+    ];
+    const day = (...flags: string[]) => Strongroom.startBy('unshare', [...alone, ...flags]).ended();
+
+    expect((await day()).err).toContain('name another folder with --out');
+    const { out, err } = await day('--out', '/tmp/day');
+    expect(out, `${err}`).toContain('Verdict: PASSED, 5 of 5 exercises played');
+    expect(readFileSync(join(root, 'tmp/day/report.html'), 'utf8')).toContain('Nothing was lost');
   },
 );

@@ -35,7 +35,7 @@ test('every bundled package is in the SBOM, has a licence text, and is seen by "
   const executable = await releaseFile('executable');
   const { components } = JSON.parse(readFileSync(`${executable}.cdx.json`, 'utf8'));
   const names = components.map(({ name }: { name: string }) => name);
-  const folders = globSync(join(release, '**/*.js'))
+  const folders = globSync(`${release}{,-chaos}/**/*.js`)
     .filter((file) => existsSync(`${file}.map`))
     .flatMap(sourcesOf)
     // A package's own source map may name files outside it.
@@ -78,8 +78,15 @@ test("the image's user can write to the temporary folders and the data directory
 
 test('the native code needs nothing but the C library of RHEL 8', async () => {
   const folder = temporaryFolder();
-  execFileSync('tar', ['-xf', await releaseFile('npm'), '-C', folder, 'package/dist/native']);
-  const libraries = globSync(join(folder, '**/*.node'));
+  execFileSync('tar', [
+    '-xf',
+    await releaseFile('npm'),
+    '-C',
+    folder,
+    '--wildcards',
+    'package/dist*/native',
+  ]);
+  const libraries = globSync(join(folder, '**/*.{node,so}'));
   expect(libraries.length).toBeGreaterThanOrEqual(2);
   for (const library of libraries) {
     const needs = execFileSync('readelf', ['--dynamic', '--version-info', library], {

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
+import { expectChaos } from '../harness/installed-chaos.ts';
 import { releaseFile } from '../harness/release.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -40,6 +41,7 @@ test.runIf(softHsmInstalled)(
     using hsm = new SoftHsm();
     const { dist, options } = await install(await releaseFile('npm'), hsm, '--ignore-scripts');
     expect(await expectServing(options)).not.toContain('LevelDB');
+    await expectChaos([process.execPath, options.program]);
 
     const elsewhere = options.slots.map((slot) => ({ ...slot, module: '/opt/vendor/none.so' }));
     await expect(TestCluster.start({ ...options, slots: elsewhere })).rejects.toThrow(
@@ -55,8 +57,13 @@ test.runIf(softHsmInstalled)(
   },
 );
 
-test.runIf(softHsmInstalled)('the package from a git URL runs a node with an HSM', async () => {
-  using hsm = new SoftHsm();
-  const { options } = await install(`git+file://${resolve('.')}`, hsm);
-  expect(await expectServing(options)).not.toContain('LevelDB');
-});
+test.runIf(softHsmInstalled)(
+  'the package from a git URL runs a node with an HSM, and a scenario',
+  async () => {
+    using hsm = new SoftHsm();
+    const { options } = await install(`git+file://${resolve('.')}`, hsm);
+    expect(await expectServing(options)).not.toContain('LevelDB');
+    // This form compiles all its native code on the machine.
+    await expectChaos([process.execPath, options.program], { path: process.env['PATH'] ?? '' });
+  },
+);

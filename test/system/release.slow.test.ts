@@ -111,7 +111,7 @@ test('each name that is imported from a module on demand exists', () => {
   expect(lacking.toString()).toBe('');
 });
 
-test.each([['version'], ['--help'], ['server', '--help']])(
+test.each([['version'], ['--help'], ['server', '--help'], ['server', '-c', 'chaos', '--help']])(
   '"strongroom %s %s" loads the command line alone',
   (...args) => {
     const folder = temporaryFolder();
