@@ -90,7 +90,14 @@ export interface Database extends AsyncDisposable {
     signal: AbortSignal,
   ): Promise<void>;
   /** Refuses new sessions, ends the open ones and removes the login. Succeeds if the login does not exist. */
-  dropLogin(username: string, statements: readonly string[], signal: AbortSignal): Promise<void>;
+  dropLogin(
+    username: string,
+    statements: readonly string[],
+    signal: AbortSignal,
+    location?: string,
+  ): Promise<void>;
+  /** Where these statements create a login, for `dropLogin`. Absent if a server stores all logins together. */
+  locationOf?(creation: readonly string[]): string;
   setPassword(login: Login, signal: AbortSignal, change: PasswordChange): Promise<void>;
   /** Tests a password by logging in once, over a new connection. */
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginResponse>;

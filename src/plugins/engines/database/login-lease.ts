@@ -25,6 +25,8 @@ export interface LoginLease {
   readonly username: string;
   readonly revocationId: string;
   readonly renewalId: string;
+  /** The result of `Database.locationOf`. Older and imported leases lack it. */
+  readonly location?: string;
 }
 
 /** The lease id of each database login, by connection and user name. */
@@ -47,7 +49,7 @@ export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
     async revoke(c, { data: lease }) {
       const drop: Work = async (database, statements) => {
         try {
-          await database.dropLogin(lease.username, statements, limit());
+          await database.dropLogin(lease.username, statements, limit(), lease.location);
         } catch (error) {
           if (isRefusal(error) && unreachableServersIn(error) === undefined)
             await requireAdmission(database);

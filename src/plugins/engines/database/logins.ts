@@ -43,7 +43,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
         );
         const { role, connection, root, password } = plan;
         const displayName = withoutQuotes(c.caller.record.displayName);
-        const grantOf = (username: string) => loginGrant(mount, name, plan, username);
+        const grantOf = (username: string, location?: string) =>
+          loginGrant(mount, name, plan, username, location);
         const statements = {
           creation: statementsFor(connection, role.creationStatements),
           rollback: statementsFor(connection, role.rollbackStatements),
@@ -68,7 +69,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
           // must not remove with the lease.
           if (usernameTemplate !== '' && (await isThere(database, username)))
             throw nameTaken(username);
-          return await issueLease(c, grantOf(username), async ({ endsAtMs }, signal) => {
+          const grant = grantOf(username, database.locationOf?.(statements.creation));
+          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
             const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
             await database.makeLogin(login, statements, signal);
             return { username, password };
@@ -84,6 +86,7 @@ function loginGrant(
   name: string,
   { role, connection }: ReturnType<typeof planned>,
   username: string,
+  location: string | undefined,
 ) {
   const data: LoginLease = {
     connection: role.dbName,
@@ -91,6 +94,7 @@ function loginGrant(
     username,
     revocationId: role.revocationId,
     renewalId: role.renewalId,
+    ...(location === undefined ? {} : { location }),
   };
   return {
     kind: 'login',

@@ -29,8 +29,8 @@ interface Privilege {
 }
 
 /**
- * MongoDB stores each user in one of its databases, and a lease only knows the user's name. So the vault looks a user up
- * in every database that it may manage, and a revocation can't succeed by looking in the wrong one.
+ * MongoDB stores each user in one of its databases, and a revocation must not succeed by looking in the wrong one. So the
+ * vault looks a user up in every database that it may manage. Without the privilege `viewUser`, it relies on the lease.
  */
 export class MongoDatabase implements Database {
   readonly #settings: DatabaseSettings;
@@ -46,9 +46,12 @@ export class MongoDatabase implements Database {
   }
 
   async check(signal: AbortSignal): Promise<readonly string[]> {
-    // Looking a user up needs the right to manage users.
-    await this.#users(this.#at('Cannot log in'), { user: '' }, signal);
+    await this.#visibleUsers(this.#at('Cannot log in'), { user: '' }, signal);
     return [];
+  }
+
+  locationOf(creation: readonly string[]): string {
+    return readStatement('creation_statements', creation).db;
   }
 
   /** One command creates the user with all roles. If its outcome is unknown, the lease's revocation removes the user. */
@@ -70,24 +73,33 @@ export class MongoDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     const what = this.#at('Cannot renew the login');
-    if ((await this.#users(what, { user: username }, signal)).length === 0)
+    if ((await this.#visibleUsers(what, { user: username }, signal))?.length === 0)
       throw new StrongroomError('account.refused', `${what}: it no longer exists`);
   }
 
   /** Drops a user. MongoDB then refuses the next command on each of their connections. */
-  async dropLogin(username: string, statements: readonly string[], signal: AbortSignal) {
+  async dropLogin(
+    username: string,
+    statements: readonly string[],
+    signal: AbortSignal,
+    location?: string,
+  ): Promise<void> {
     const what = this.#at('Cannot remove the login');
-    const find = () => this.#users(what, { user: username }, signal);
-    const places = (await find()).map(({ db }) => db);
-    if (statements.length > 0) places.push(readStatement('revocation_statements', statements).db);
+    const filter = { user: username };
+    const named =
+      statements.length > 0 ? [readStatement('revocation_statements', statements).db] : [];
+    const users = await this.#visibleUsers(what, filter, signal);
+    if (users === undefined) {
+      if (location === undefined) await this.#dropUnseen(what, username, named, signal);
+      else await this.#drop(what, username, [location], signal);
+      return;
+    }
+    const places = [...users.map(({ db }) => db), ...named];
     // If the user is gone, a previous attempt may have reached too few servers. So the command is still sent, because it
     // waits for them.
     if (places.length === 0) places.push((await this.#managed(what, signal))[0] || 'admin');
-    for (const db of new Set(places))
-      await this.#write(what, db, { dropUser: username }, signal).catch((error: unknown) => {
-        if (!isRefusalWith(error, CODES.noUser)) throw error;
-      });
-    await requireGone(what, async () => (await find()).length > 0);
+    await this.#drop(what, username, places, signal);
+    await requireGone(what, async () => (await this.#users(what, filter, signal)).length > 0);
   }
 
   async setPassword(
@@ -132,13 +144,51 @@ export class MongoDatabase implements Database {
     return `${what} at database ${JSON.stringify(this.#settings.name)}`;
   }
 
+  /** Drops a user whose database is unknown, wherever the vault may. @param named by the role's revocation statement. */
+  async #dropUnseen(
+    what: string,
+    username: string,
+    named: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const managed = await this.#managed(what, signal, ['createUser', 'dropUser']);
+    const likely = managed.flatMap((db) => db || ['admin', this.#address.database || 'admin']);
+    const wasThere = await this.#drop(what, username, [...named, ...likely], signal);
+    const areAllTried = managed.length > 0 && !managed.includes('');
+    if (wasThere || areAllTried || named.length > 0) return;
+    throw new StrongroomError(
+      'account.refused',
+      `${what}: its database is unknown; grant the connection's user viewUser`,
+    );
+  }
+
+  /** @returns whether one of the databases had the user. */
+  async #drop(
+    what: string,
+    username: string,
+    databases: readonly string[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    let wasThere = false;
+    for (const db of new Set(databases))
+      try {
+        await this.#write(what, db, { dropUser: username }, signal);
+        wasThere = true;
+      } catch (error) {
+        if (!isRefusalWith(error, CODES.noUser)) throw error;
+      }
+    return wasThere;
+  }
+
   /** The database that stores an existing account. If several have the name, the one in the address decides. */
   async #databaseOf(what: string, user: string, signal: AbortSignal): Promise<string> {
     const isOwn = user === this.#settings.login.username;
     const users = isOwn
       ? (await this.#status(what, signal)).authenticatedUsers
-      : await this.#users(what, { user }, signal);
-    const named = users.find(({ db }) => db === (this.#address.database || 'admin'));
+      : await this.#visibleUsers(what, { user }, signal);
+    const ofAddress = this.#address.database || 'admin';
+    if (users === undefined) return ofAddress;
+    const named = users.find(({ db }) => db === ofAddress);
     const found = users.length === 1 ? users[0] : named;
     if (found !== undefined) return found.db;
     const why =
@@ -146,6 +196,17 @@ export class MongoDatabase implements Database {
         ? 'there is no such account'
         : 'several databases have an account of this name: name one in connection_url';
     throw new StrongroomError('account.refused', `${what}: ${why}`);
+  }
+
+  /** @returns undefined if the vault's user may manage users, but not view them. */
+  async #visibleUsers(what: string, filter: Document, signal: AbortSignal) {
+    try {
+      return await this.#users(what, filter, signal);
+    } catch (error) {
+      if (!isRefusalWith(error, CODES.unauthorized)) throw error;
+      if ((await this.#managed(what, signal)).length === 0) throw error;
+      return undefined;
+    }
   }
 
   async #users(what: string, filter: Document, signal: AbortSignal): Promise<readonly User[]> {
@@ -162,11 +223,13 @@ export class MongoDatabase implements Database {
   }
 
   /** The databases in which the vault's user may create, change or drop others; "" stands for all. */
-  async #managed(what: string, signal: AbortSignal): Promise<readonly string[]> {
+  async #managed(
+    what: string,
+    signal: AbortSignal,
+    wanted = ['createUser', 'dropUser', 'changePassword'],
+  ): Promise<readonly string[]> {
     const { authenticatedUserPrivileges: all = [] } = await this.#status(what, signal);
-    const managing = all.filter(({ actions }) =>
-      actions.some((action) => ['createUser', 'dropUser', 'changePassword'].includes(action)),
-    );
+    const managing = all.filter(({ actions }) => actions.some((action) => wanted.includes(action)));
     return [...new Set(managing.map(({ resource }) => resource.db ?? ''))].sort();
   }
 

@@ -1,6 +1,7 @@
 import type { Document } from 'mongodb';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Networks } from '../../../../../src/lib/index.ts';
+import { MongoDatabase } from '../../../../../src/plugins/engines/database/mongodb/mongo-database.ts';
 import { databaseEngine } from '../../../../../src/plugins/engines/index.ts';
 import { issue } from '../../../../harness/certificates.ts';
 import { hasMongodb, type Mongodb, startMongodb } from '../../../../harness/servers/mongodb.ts';
@@ -124,6 +125,49 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     await v.call('lease.revoke', { leaseId });
     expect(await reads(issued)).toBe('AuthenticationFailed');
   });
+
+  it.each(['shop', ''])(
+    'an account that manages the users of %j needs no right to view them',
+    async (db) => {
+      const name = `narrow${db}`;
+      const narrow = { username: name, password: 'narrow' };
+      const actions = ['createUser', 'dropUser', 'grantRole', 'changePassword'];
+      const privileges = [{ resource: { db, collection: '' }, actions }];
+      await server.run('admin', { createRole: name, privileges, roles: [] });
+      await createUser(server, 'admin', narrow, name);
+      const put = (path: string) => {
+        const connectionUrl = `mongodb://{{username}}:{{password}}@${server.hosts}/${path}`;
+        return v.call('database.putConnection', connection('', { name, connectionUrl, ...narrow }));
+      };
+      await put('admin');
+      await v.call('database.putRole', role(name, READER, name));
+      const { leaseId, ...issued } = await login(name);
+      await v.call('lease.renew', { leaseId });
+      expect(await reads(issued)).toBe('ok');
+      await v.call('lease.revoke', { leaseId });
+      expect(await reads(issued)).toBe('AuthenticationFailed');
+
+      // Older and imported leases don't know the database of their user.
+      vi.spyOn(MongoDatabase.prototype, 'locationOf').mockReturnValueOnce(undefined as never);
+      const older = await login(name);
+      const code = await v.codeOf('lease.revoke', { leaseId: older.leaseId });
+      expect([code, await reads(older)]).toEqual(
+        db === '' ? ['lease.not-ended', 'ok'] : ['ok', 'AuthenticationFailed'],
+      );
+
+      await put('shop?authSource=admin');
+      const username = `app-${name}`;
+      await createUser(server, 'shop', { username, password: 'by hand' }, 'read');
+      const at = { mount, name: username };
+      await v.call('database.putStaticRole', {
+        ...at,
+        dbName: name,
+        username,
+        rotationPeriodMs: 3_600_000,
+      });
+      expect(await reads(await v.call('database.staticLogin', at))).toBe('ok');
+    },
+  );
 
   it("after a rotation of the vault's own password, the previous one is refused and logins go on", async () => {
     await v.call('database.rotateRoot', { mount, name: 'shop' });
