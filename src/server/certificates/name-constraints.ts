@@ -22,6 +22,7 @@ const EMAIL_ADDRESS = '1.2.840.113549.1.9.1';
 /**
  * All names in a certificate. Its authority may be limited to certain names, so all of them have to be checked. If
  * there is no DNS name, a common name that looks like a host counts as one, because it can give people access.
+ * One that looks like a URI always counts as one, because both lead to the same entity.
  */
 export function namesOf({
   subject,
@@ -39,6 +40,7 @@ export function namesOf({
     ...names,
     ...(attributes.length === 0 ? [] : [{ tag: nameForms.directory, content: subject }]),
     ...(has(nameForms.email) ? [] : asText(nameForms.email, EMAIL_ADDRESS)),
+    ...asText(nameForms.uri, nameParts.commonName).filter(({ content }) => content.includes('://')),
     ...(has(nameForms.dns)
       ? []
       : asText(nameForms.dns, nameParts.commonName).filter(({ content }) =>

@@ -162,7 +162,8 @@ function login(checker: CertificateChecker): Operation {
           const fault = role && (await checker.faultFor(c, role, presented, questions));
           if (fault !== undefined) faults.add(fault);
           if (role === undefined || fault !== undefined) continue;
-          const [{ commonName, der }] = presented;
+          const [{ der }] = presented;
+          const aliasName = aliasNameOf(presented[0]);
           const certificateMetadata = metadataOf(role, presented[0]);
           const { enableIdentityAliasMetadata = false } = config.read(c.storage, c.mount) ?? {};
           const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
@@ -172,7 +173,7 @@ function login(checker: CertificateChecker): Operation {
             meta: { ...certificateMetadata, cert_name: name },
             displayName: role.displayName,
             subject: fingerprint(der),
-            ...(commonName === '' ? {} : { alias: { name: commonName, metadata } }),
+            ...(aliasName === '' ? {} : { alias: { name: aliasName, metadata } }),
           };
           return (login) => login.issueToken(grant);
         }
@@ -192,6 +193,11 @@ function login(checker: CertificateChecker): Operation {
       },
     },
   });
+}
+
+/** The common name, or else the only URI, such as a SPIFFE ID. A role may have checked just one of several URIs. */
+function aliasNameOf({ commonName, uris: [uri = '', ...others] }: Certificate): string {
+  return commonName || (others.length === 0 && uri.includes('://') ? uri : '');
 }
 
 function fingerprint(der: Uint8Array): string {

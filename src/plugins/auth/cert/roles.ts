@@ -97,9 +97,13 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
 }
 
 /** Warns about a certificate in the role that can't be used for logins. */
-function warningOf({ node, fault, notAfterMs }: Certificate, nowMs: number): readonly string[] {
+function warningOf(
+  { node, uris, fault, notAfterMs }: Certificate,
+  nowMs: number,
+): readonly string[] {
   const why = fault ?? (notAfterMs <= nowMs ? 'it has expired' : undefined);
-  const name = node.subject.replaceAll('\n', ', ');
+  // Node has no `subject` for an empty one, which SPIFFE allows.
+  const name = (node.subject || uris.join('\n')).replaceAll('\n', ', ');
   return why === undefined ? [] : [`The certificate "${name}" cannot be used to log in: ${why}`];
 }
 

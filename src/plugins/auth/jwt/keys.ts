@@ -143,7 +143,12 @@ export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): P
 async function readKeys(url: string, request: OutsideRequest): Promise<JWTVerifyGetKey> {
   const { keys } = await readObject(url, request);
   if (!Array.isArray(keys) || keys.length > KEYS_MAX) throw new Error('There are no keys');
-  return await keySet(keys);
+  return await keySet(keys.map(withStandardUse));
+}
+
+/** A SPIFFE bundle marks the keys that sign tokens with a use of its own (JWT-SVID 6.1). */
+function withStandardUse(key: { readonly use?: unknown } | null) {
+  return key?.use === 'jwt-svid' ? { ...key, use: 'sig' } : key;
 }
 
 /** Fetches a JSON object that an issuer publishes. @throws Error */

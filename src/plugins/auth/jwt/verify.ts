@@ -82,7 +82,10 @@ export async function verifiedClaims(
       verifyWithKeys = await verify(jwt, keys, options);
     }
     const { payload, protectedHeader } = verifyWithKeys;
-    const isForThis = protectedHeader.typ === undefined || TYPES.test(protectedHeader.typ);
+    const { typ = 'JWT' } = protectedHeader;
+    // SPIFFE allows one more type (JWT-SVID 2.3).
+    const isSvid = typeof payload.sub === 'string' && payload.sub.startsWith('spiffe://');
+    const isForThis = TYPES.test(typ) || (isSvid && typ === 'JOSE');
     if (!isForThis) throw wrongCredentials('The signed token has the wrong type (typ)');
     return { claims: payload, keys };
   } catch (error) {
