@@ -106,15 +106,15 @@ export async function check(
   const { createLocalJWKSet, errors, jwtVerify } = await library();
   try {
     const known = createLocalJWKSet({ keys: [...publicKeysOf(keys, nowMs)] });
-    const { payload } = await jwtVerify(token, known, {
+    const { payload, protectedHeader } = await jwtVerify(token, known, {
       issuer,
-      typ,
       algorithms: [...ALGORITHMS],
       currentDate: new Date(nowMs),
       requiredClaims: ['sub', 'exp'],
       ...(audience === undefined ? {} : { audience }),
     });
-    return payload;
+    // Identity tokens that Vault signed with an imported key name no type.
+    return (protectedHeader.typ ?? 'JWT') === typ ? payload : 'unexpected "typ" JWT header value';
   } catch (error) {
     if (error instanceof errors.JOSEError) return error.message;
     throw error;
