@@ -120,7 +120,7 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
       body: { errors: lines(`path is already in use at ${at}/`, message) },
     };
   }
-  const status = statuses[code] ?? traits.http;
+  const status = Number(details['pluginStatus'] ?? statuses[code] ?? traits.http);
   const text = textOf(failure, path);
   const { refusal } = details;
   if (typeof refusal !== 'string') return { status, body: { errors: [text] } };

@@ -42,4 +42,6 @@ export interface PrivateKey {
    * @throws an error for invalid ciphertext, and StrongroomError `hsm.*` as `sign` does.
    */
   decrypt(ciphertext: Uint8Array, form: EncryptionForm): Promise<Uint8Array>;
+  /** Decrypts with the padding of PKCS #1 v1.5. Absent for keys in an HSM. @throws an error for invalid ciphertext. */
+  decryptPkcs1?(ciphertext: Uint8Array): Uint8Array;
 }

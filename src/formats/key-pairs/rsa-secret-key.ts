@@ -1,4 +1,10 @@
-import { constants, createPrivateKey, privateDecrypt, randomBytes } from 'node:crypto';
+import {
+  constants,
+  createPrivateKey,
+  type KeyObject,
+  privateDecrypt,
+  randomBytes,
+} from 'node:crypto';
 
 /** The fewest bytes of PKCS #1 v1.5 padding (RFC 8017 7.2.1). */
 const PADDING_MIN = 8;
@@ -39,6 +45,22 @@ export function decryptSecretKey(
     secret[at] = (byteAt(block, keyAt + at) & mask) | (byteAt(secret, at) & ~mask);
   block.fill(0);
   return secret;
+}
+
+/**
+ * Decrypts a message of any length with PKCS #1 v1.5. Unlike `decryptSecretKey`, it reveals whether the padding is valid.
+ * @throws Error if it isn't.
+ */
+export function decryptPkcs1(key: KeyObject, ciphertext: Uint8Array): Uint8Array {
+  const block = privateDecrypt({ key, padding: constants.RSA_NO_PADDING }, ciphertext);
+  // Finds the first zero after the padding without a branch, so that the time doesn't reveal which check fails.
+  let zeroAt = 0;
+  for (let at = 2; at < block.length; at++)
+    zeroAt |= at & (((byteAt(block, at) | zeroAt) - 1) >> 31);
+  const fault = byteAt(block, 0) | (byteAt(block, 1) ^ 2) | ((zeroAt - 2 - PADDING_MIN) >> 31);
+  if (fault === 0) return block.subarray(zeroAt + 1);
+  block.fill(0);
+  throw new Error('The ciphertext is invalid');
 }
 
 const byteAt = (bytes: Uint8Array, at: number): number => bytes[at] as number;

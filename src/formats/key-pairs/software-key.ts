@@ -8,6 +8,7 @@ import { openOnce } from './open-keys.ts';
 import type { PrivateKey, SignatureForm } from './private-key.ts';
 import { signRsaDigest } from './rsa-digest.ts';
 import { RsaDecryption, signInPool } from './rsa-pool.ts';
+import { decryptPkcs1 } from './rsa-secret-key.ts';
 
 const signApart = promisify(sign);
 
@@ -34,6 +35,7 @@ function open(pkcs8: Uint8Array): PrivateKey {
       return isHashed && type !== 'ed25519' ? signEcdsaDigest(key, data) : sign(hash, data, key);
     },
     decrypt: (ciphertext, form) => decryption.decrypt(ciphertext, form),
+    decryptPkcs1: (ciphertext) => decryptPkcs1(key, ciphertext),
   };
 }
 

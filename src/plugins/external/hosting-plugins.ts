@@ -67,7 +67,7 @@ function engine(external: ExternalPlugins): Plugin {
     // Only the plug-in knows its roles, and it applies them in `renew`.
     currentLimits: () => ({}),
     revoke: async (c, lease) => (await external.host()).requests.revoke(c, lease),
-    renew: async (c, lease) => (await external.host()).requests.renew(c, lease),
+    renew: async (...renewal) => (await external.host()).requests.renew(...renewal),
   };
   return {
     ...hosting(external),
@@ -78,6 +78,7 @@ function engine(external: ExternalPlugins): Plugin {
       'plugin.refused': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
       'plugin.denied': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
       'plugin.unknown-path': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+      'plugin.rate-limited': { grpc: 'RESOURCE_EXHAUSTED', http: 429, retry: 'never' },
       'plugin.failed': { grpc: 'INTERNAL', http: 500, retry: 'never' },
       'plugin.unavailable': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
     },

@@ -55,6 +55,14 @@ export const renewResponse = {
   leaseTtlMs: { type: 'uint64', about: 'Time left' },
   leaseRenewable: { type: 'bool', about: 'Whether it can be renewed again' },
   warnings: { type: { list: 'string' }, about: 'Warnings, if the result differs from the request' },
+  data: {
+    type: 'string',
+    optional: true,
+    sensitive: true,
+    hasValues: true,
+    isJson: true,
+    about: 'What an external plug-in returned, as a JSON object',
+  },
 } as const;
 
 const inBackground = {

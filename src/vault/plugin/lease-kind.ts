@@ -41,9 +41,10 @@ export interface LeaseKind {
   /**
    * Extends the leased resource at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To
    * refuse the renewal, throw. Absent if the resource doesn't expire there.
+   * @param incrementMs the TTL that the caller requested; 0: none.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type
-  renew?(c: LeaseContext, lease: IssuedLease): Promise<RenewedLease | void>;
+  renew?(c: LeaseContext, lease: IssuedLease, incrementMs: number): Promise<RenewedLease | void>;
   /** Runs in the transaction that deletes the lease, whether it was revoked or not. Delete what `noted` has written. */
   forgotten?(
     storage: StorageTransaction,
@@ -59,6 +60,12 @@ export interface RenewedLease {
   readonly data: object;
   /** It counts only if it is earlier than the requested end. */
   readonly endsAtMs: number;
+  /** Shortens a renewal for which the caller requested no TTL; 0: it doesn't. */
+  readonly ttlMs?: number;
+  /** Data for the caller, as a JSON object. */
+  readonly responseJson?: string;
+  /** The response is too long to be stored for a retry, which then renews the lease again. */
+  readonly isLong?: boolean;
 }
 
 export type LeaseContext = DutyContext;

@@ -58,7 +58,10 @@ export interface Renewing {
  * What the login would grant now, which limits the renewal. If it has an alias and groups, they apply to all tokens of
  * the person from then on.
  */
-export type CurrentGrant = Omit<TokenGrant, 'displayName'>;
+export type CurrentGrant = Omit<TokenGrant, 'displayName'> & {
+  /** Replaces the token's `subject`, for example because it has a refresh token that works only once. */
+  readonly nextSubject?: string;
+};
 
 /** The context for finding the token that a request names. */
 export interface TokenFinding {

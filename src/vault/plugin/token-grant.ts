@@ -17,6 +17,8 @@ export interface TokenGrant {
   readonly numUses?: number;
   /** The networks from which the token is accepted; if empty, all. */
   readonly boundCidrs?: readonly string[];
+  /** Whether a caller outside `boundCidrs` gets the token, to pass it on. Not for credentials that can be guessed. */
+  readonly isIssuedAnywhere?: boolean;
   readonly noDefaultPolicy?: boolean;
   /** The token's type: "service", "batch", or one of these as a default. If empty, the mount's setting applies. */
   readonly type?: string;

@@ -57,6 +57,7 @@ function withGrant(record: TokenRecord, grant: CurrentGrant): TokenRecord {
     periodMs: grant.periodMs ?? record.periodMs,
     usesLeft: lesser(record.usesLeft, grant.numUses ?? 0),
     ...(boundCidrs.length === 0 ? {} : { boundCidrs }),
+    ...(grant.nextSubject === undefined ? {} : { subject: grant.nextSubject }),
   };
 }
 

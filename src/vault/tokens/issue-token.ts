@@ -74,11 +74,11 @@ export function issueToken(
 export function admitCaller(
   storage: StorageTransaction,
   issuer: LoginIssuer,
-  { alias, groups, boundCidrs = [] }: TokenGrant,
+  { alias, groups, boundCidrs = [], isIssuedAnywhere = false }: TokenGrant,
 ) {
   const { authenticator, random, nowMs, hasRule } = issuer;
   // If the token wouldn't be accepted from this address, the caller must not learn that the password was right.
-  if (!isWithin(boundCidrs, issuer.remoteAddress))
+  if (!isIssuedAnywhere && !isWithin(boundCidrs, issuer.remoteAddress))
     throw wrongCredentials('The address is not in token_bound_cidrs');
   const namespace = issuer.namespace.uuid;
   const mount = aliasMountOf(issuer.mount);

@@ -20,7 +20,7 @@ const AZURE_ZONE =
 
 /**
  * The zone example.com in Google Cloud DNS and in Azure DNS, after their references:
- * - `resourceRecordSets.list` and `changes.create` in Google's discovery document, against which it is checked
+ * - `resourceRecordSets.list`, `changes.create` and `changes.get` in Google's discovery document, against which it is checked
  * - https://learn.microsoft.com/en-us/rest/api/dns/record-sets/create-or-update, with its conditions on etags
  *
  * It accepts the access tokens of `startGoogleIam` and `startMicrosoftGraph`.
@@ -39,7 +39,8 @@ export async function startCloudDns(authority = '') {
     if (request.headers.authorization?.startsWith('Bearer of-') !== true) return [401, {}];
     if (request.method !== 'GET') dns.beforeChange();
     if (!url.pathname.startsWith('/dns/')) return azure(records, request, url, body);
-    const found = google(records, url, body);
+    const found =
+      url.pathname === `${GOOGLE_ZONE}/changes/1` ? dns.change : google(records, url, body);
     model.check(request, body, { status: found[0], body: found[1] });
     return found;
   };
@@ -52,6 +53,8 @@ export async function startCloudDns(authority = '') {
   const dns = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     records,
+    /** Google's response about the progress of a change. */
+    change: [200, { id: '1', status: 'done' }] as Answer,
     /** Lets another client come between a read and its change. */
     beforeChange: () => {},
     async [Symbol.asyncDispose]() {

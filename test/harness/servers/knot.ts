@@ -7,7 +7,7 @@ import { systemFile } from '../system-files.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
 const SERVER = systemFile('/usr/sbin/knotd');
-const ZONES = ['example.com', 'example.org', 'pages.test'];
+const ZONES = ['example.com', 'example.org', 'pages.test', '_acme-challenge.own.example.org'];
 
 export const hasKnot = requirement('Knot DNS', existsSync(SERVER), 'run npm run test:long');
 

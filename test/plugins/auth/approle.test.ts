@@ -169,11 +169,12 @@ describe('AppRole', () => {
     const self = { 'x-vault-token': json.auth.client_token as string };
     const { data } = (await http.ask('GET /v1/auth/token/lookup-self', undefined, self)).json;
     expect(data.bound_cidrs).toEqual(['127.0.0.1/32']);
-    // If the token couldn't be used there, the login doesn't reveal that the secret id is correct.
-    const refused = await login(await roleIdOf('bound'), elsewhere);
-    const wrong = await login(await roleIdOf('bound'), 'guessed');
-    expect([refused.status, refused.text]).toEqual([wrong.status, wrong.text]);
-    expect(refused.status).toBe(400);
+    // A deployment tool may log in for a machine, but can't use the token itself.
+    const { auth } = (await login(await roleIdOf('bound'), elsewhere)).json;
+    const remote = { 'x-vault-token': auth.client_token as string };
+    expect((await http.ask('GET /v1/auth/token/lookup-self', undefined, remote)).status).toBe(403);
+    const found = await post('auth/token/lookup', { token: auth.client_token });
+    expect(found.json.data.bound_cidrs).toEqual(['10.0.0.0/8']);
   });
 
   it('reports that the secret ids of a role are local to the cluster', async () => {

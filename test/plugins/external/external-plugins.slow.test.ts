@@ -286,6 +286,32 @@ describe.runIf(hasGo)('a secrets engine', () => {
     expect(node.auditLog()).not.toContain('canary');
   });
 
+  it('starts if its SDK puts the socket into the temporary folder', async () => {
+    await node.register('secret', 'older', { args: ['older', 'secret'] });
+    await mountEngine('older', 'older');
+    expect((await ok('GET older/public/hello')).data).toEqual({ hello: 'world' });
+  });
+
+  it('chooses the status of its errors', async () => {
+    await mountEngine('coded');
+    const statuses = [];
+    for (const status of [409, 412, 429, 503, 200])
+      statuses.push((await send(`GET coded/fault/status?status=${status}`)).status);
+    expect(statuses).toEqual([409, 412, 429, 503, 500]);
+  });
+
+  it('chooses the TTL and the data of a renewal', async () => {
+    await mountEngine('renewing');
+    const { lease_id } = await ok('GET renewing/creds/1h');
+    const data = { ttl: '10m', password: 'canary-renewed' };
+    await ok('POST renewing/notes/renewal', data);
+    const renew = (more = {}) => ok('PUT sys/leases/renew', { lease_id, ...more });
+    expect(await renew()).toMatchObject({ lease_duration: 600, data, warnings: null });
+    expect((await renew({ increment: '2h' })).lease_duration).toBe(7200);
+    expect(node.auditLog()).not.toContain(data.password);
+    await ok('PUT sys/leases/revoke', { lease_id, sync: true });
+  });
+
   it('has its leases renewed, and revoked by request, by time, with their token and with the mount', async () => {
     await mountEngine('leasing');
     const first = await ok('GET leasing/creds/1h');
@@ -401,6 +427,23 @@ describe.runIf(hasGo)('an auth method', () => {
     expect((await send('GET auth/token/lookup-self', undefined, auth.client_token)).status).toBe(
       403,
     );
+  });
+
+  it('changes the lifetimes and its own data at a renewal, or asks for a retry', async () => {
+    await enable('fresh');
+    const put = (more = {}) => ok('POST auth/fresh/people/ada', { word: 'right', ...more });
+    await put({ max_ttl: 1200 });
+    const { auth } = await login('fresh');
+    const renew = (body = {}) => send('POST auth/token/renew-self', body, auth.client_token);
+    expect((await renew()).auth['lease_duration']).toBe(600);
+    expect((await renew({ increment: '1h' })).auth['lease_duration']).toBeLessThanOrEqual(1200);
+    await put({ status: 429 });
+    expect(await renew()).toMatchObject({
+      status: 429,
+      errors: ['The auth method is busy; retry later'],
+    });
+    await put({ refresh: '++' });
+    expect([(await renew()).status, (await renew()).status]).toEqual([200, 400]);
   });
 
   it('serves "login", which runs from the bundle of the everyday commands', async () => {

@@ -152,9 +152,8 @@ describe('the audit log', () => {
     await v.call('approle.putRole', { mount, role: 'web' });
     const { roleId } = await v.call('approle.getRoleId', { mount, role: 'web' });
     const tokenBoundCidrs = { items: ['198.51.100.0/24'] };
-    await v.call('approle.putRole', { mount, role: 'far', bindSecretId: true, tokenBoundCidrs });
+    await v.call('approle.putRole', { mount, role: 'far', bindSecretId: false, tokenBoundCidrs });
     const far = await v.call('approle.getRoleId', { mount, role: 'far' });
-    const ofFar = await v.call('approle.createSecretId', { mount, role: 'far' });
     const secretId = async (more: object) =>
       (await v.call('approle.createSecretId', { mount, role: 'web', ...more })).secretId;
     const [short, elsewhere, used] = [
@@ -170,11 +169,7 @@ describe('the audit log', () => {
       [{ roleId, secretId: elsewhere }, 'The address is not in cidr_list of the secret id', 'web'],
       [{ roleId, secretId: used }, 'The role has no such secret id', 'web'],
       [{ roleId: 'x', secretId: used }, 'No role has this role id', undefined],
-      [
-        { roleId: far.roleId, secretId: ofFar.secretId },
-        'The address is not in token_bound_cidrs',
-        'far',
-      ],
+      [{ roleId: far.roleId, secretId: '' }, 'The address is not in token_bound_cidrs', 'far'],
     ] as const) {
       const error = await v
         .call('approle.login', { mount, ...request }, stranger)

@@ -13,6 +13,10 @@ type person struct {
 	Policies []string `json:"policies"`
 	Groups   []string `json:"groups"`
 	Period   int      `json:"period"`
+	MaxTTL   int      `json:"max_ttl"`
+	Status   int      `json:"status"`
+	// Refresh is the token that a renewal must present. Each renewal appends a "+" to it.
+	Refresh string `json:"refresh"`
 }
 
 // newAuth lets people log in with a word.
@@ -24,6 +28,18 @@ func newAuth(ctx context.Context, config *logical.BackendConfig) (logical.Backen
 			var p person
 			if !load(ctx, r.Storage, "people/"+r.Auth.InternalData["name"].(string), &p) {
 				return logical.ErrorResponse("the person has left"), nil
+			}
+			if p.Status != 0 {
+				return nil, logical.CodedError(p.Status, "busy with "+p.Word)
+			}
+			refresh, _ := r.Auth.InternalData["refresh"].(string)
+			if p.Refresh != "" && p.Refresh != refresh {
+				return logical.ErrorResponse("the refresh token was used"), nil
+			}
+			r.Auth.InternalData["refresh"] = refresh + "+"
+			if p.MaxTTL != 0 {
+				r.Auth.MaxTTL = time.Duration(p.MaxTTL) * time.Second
+				r.Auth.TTL = r.Auth.MaxTTL / 2
 			}
 			return &logical.Response{Auth: r.Auth}, nil
 		},

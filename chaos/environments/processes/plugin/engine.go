@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -98,9 +99,14 @@ func revoke(ctx context.Context, r *logical.Request, _ *framework.FieldData) (*l
 	return nil, serverOf(ctx, r).send("DELETE", r.Secret.InternalData["username"].(string), "")
 }
 
-func renew(_ context.Context, r *logical.Request, _ *framework.FieldData) (*logical.Response, error) {
+func renew(ctx context.Context, r *logical.Request, _ *framework.FieldData) (*logical.Response, error) {
 	r.Secret.MaxTTL = 3 * time.Hour
-	return &logical.Response{Secret: r.Secret}, nil
+	// The note "renewal" sets the TTL, and is returned.
+	var note map[string]interface{}
+	if load(ctx, r.Storage, "notes/renewal", &note) {
+		r.Secret.TTL, _ = time.ParseDuration(fmt.Sprint(note["ttl"]))
+	}
+	return &logical.Response{Secret: r.Secret, Data: note}, nil
 }
 
 func serverOf(ctx context.Context, r *logical.Request) (s server) {
@@ -150,6 +156,9 @@ func fault(ctx context.Context, r *logical.Request, name string) (*logical.Respo
 		return &logical.Response{Data: map[string]interface{}{
 			logical.HTTPStatusCode: 202, logical.HTTPContentType: "text/html", logical.HTTPRawBody: []byte("<p>hello</p>"),
 		}}, nil
+	case "status":
+		status, _ := strconv.Atoi(fmt.Sprint(r.Data["status"]))
+		return nil, logical.CodedError(status, "not now")
 	case "refuse":
 		return logical.ErrorResponse("%v is not allowed", r.Data["word"]), nil
 	}

@@ -13,6 +13,10 @@ import (
 )
 
 func main() {
+	// Behaves like go-plugin before 1.5, which doesn't know this variable.
+	if len(os.Args) > 2 && os.Args[1] == "older" {
+		os.Unsetenv("PLUGIN_UNIX_SOCKET_DIR")
+	}
 	switch os.Args[len(os.Args)-1] {
 	case "database":
 		dbplugin.ServeMultiplex(func() (interface{}, error) { return &database{}, nil })

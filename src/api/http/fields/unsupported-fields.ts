@@ -185,11 +185,6 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     why: 'limit the serial number with allowed_serial_numbers',
   },
 
-  {
-    at: /^transit\//,
-    names: 'padding_scheme=oaep encrypt_padding_scheme=oaep decrypt_padding_scheme=oaep',
-    why: 'RSA encryption always uses OAEP',
-  },
   { at: /^transit\//, names: 'nonce iv', why: 'the vault chooses every nonce' },
   { at: /^transit\/datakey/, names: 'count=1', why: 'a request returns one key' },
   {

@@ -19,6 +19,7 @@ interface WarnedCall {
  */
 const ADVISING: ReadonlySet<string> = new Set([
   'database.rotateRole',
+  'acme.putCert',
   'cert.putRole',
   'ldap.configure',
   'policy.put',

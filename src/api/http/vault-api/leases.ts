@@ -1,5 +1,6 @@
 import { hasCode, invalidRequest } from '../../../lib/index.ts';
 import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
+import { JsonText } from '../fields/json.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
@@ -52,6 +53,7 @@ async function renew(c: RouteCall): Promise<Reply> {
     isRenewable: renewed.leaseRenewable === true,
     leaseSeconds: seconds(renewed.leaseTtlMs),
     warnings: renewed.warnings ?? [],
+    ...(renewed.data ? { data: new JsonText(renewed.data) } : {}),
   };
 }
 

@@ -138,15 +138,14 @@ function login(): Operation {
           madeBy = stored.madeBy;
           if ((stored.tokenBoundCidrs ?? []).length > 0) boundCidrs = stored.tokenBoundCidrs ?? [];
         }
-        // Without a secret id, only the networks restrict who can log in.
-        if (!role.bindSecretId && !isWithin(boundCidrs, remoteAddress))
-          throw wrongCredentials('The address is not in token_bound_cidrs');
         const meta = { ...metadata, role_name: name };
         // The metadata of secret ids differs between logins, so the alias only gets the name of the role.
         const alias = { name: role.roleId, metadata: { role_name: name } };
         const grant = {
           ...grantOf(role),
           boundCidrs,
+          // Without a secret id, only the networks restrict who can log in.
+          isIssuedAnywhere: role.bindSecretId,
           ...(Object.keys(metadata).length === 0 ? {} : { aliasMetadata: metadata }),
           ...(madeBy === undefined ? {} : { credentialMadeBy: madeBy }),
         };

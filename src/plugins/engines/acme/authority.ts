@@ -30,7 +30,8 @@ const REQUEST_MS_MAX = 15_000;
 /** A server may reject any nonce, and then sends a new one (6.5). */
 const NONCE_TRIES = 10;
 const RETRY_AFTER_MS_MAX = 24 * 3_600_000;
-const DETAIL_LENGTH_MAX = 300;
+/** A CA's error may end with a long link, such as the one that unpauses an account at Let's Encrypt. */
+const DETAIL_LENGTH_MAX = 4096;
 const PROBLEM_TYPE = /^urn:ietf:params:acme:error:(\w{1,64})$/;
 
 const address = z.string().max(2048);

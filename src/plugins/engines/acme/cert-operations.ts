@@ -57,6 +57,7 @@ export function certOperations(): readonly Operation[] {
         renewNow(c, name, { ...renewal, order: undefined });
         return cert;
       },
+      warnings: (_, { domains }) => redundancyWarnings(domains),
     }),
     ...certs.others({
       get: 'Shows a certificate, and how its renewal is going',
@@ -114,6 +115,17 @@ function checked(c: WriteContext, name: string, fields: MessageOf<typeof certFie
   if (keyType === undefined)
     throw invalidRequest(`key_type must be one of ${KEY_TYPES.join(', ')}`);
   return { domains, keyType, destination: claimDestination(c, name, fields.secret) };
+}
+
+/** It is only a warning, because other CAs accept such names. */
+function redundancyWarnings(domains: readonly string[]): readonly string[] {
+  const covered = domains.filter(
+    (domain) => !domain.startsWith('*') && domains.includes(domain.replace(/^[^.]+/, '*')),
+  );
+  if (covered.length === 0) return [];
+  return [
+    `Let's Encrypt rejects names that a wildcard of the same certificate covers: remove ${covered.join(', ')} from domains`,
+  ];
 }
 
 function isSame(a: Cert, b: Cert): boolean {

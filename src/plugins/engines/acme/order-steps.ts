@@ -19,7 +19,7 @@ import { StrongroomError } from '../../../lib/index.ts';
 import { isRefusal, serverUnreachable } from '../../account-rotation/index.ts';
 import { type Authority, describeProblem, type RemoteOrder } from './authority.ts';
 import type { DnsZone } from './dns/providers.ts';
-import { type Cert, type Order, PROVING_MS_MAX, type Proof } from './records.ts';
+import { type Cert, challengeName, type Order, PROVING_MS_MAX, type Proof } from './records.ts';
 
 /** The most names that one step works on, so that it ends within its time. */
 const NAMES_IN_STEP = 8;
@@ -114,14 +114,15 @@ async function prove(step: Step, order: Order): Promise<Progress | undefined> {
     order.proofs.some((proof) => proof.stage === one),
   );
   const changed = new Map<Proof, Proof>();
-  for (const proof of order.proofs.filter((one) => one.stage === stage).slice(0, NAMES_IN_STEP)) {
+  const due = order.proofs.filter((one) => one.stage === stage).slice(0, NAMES_IN_STEP);
+  for (const proof of stage === 'written' ? await visibleAmong(step, due) : due) {
     if (stage === 'planned') {
-      await step.zone(proof.zone).add(proof);
-      changed.set(proof, { ...proof, stage: 'written', writtenAtMs: nowMs });
+      const changeId = await step.zone(proof.zone).add(proof);
+      changed.set(proof, { ...proof, stage: 'written', writtenAtMs: nowMs, changeId });
     } else if (stage === 'visible') {
       await authority.requestCheck(proof.challengeUrl).catch(endOrder);
       changed.set(proof, { ...proof, stage: 'answered' });
-    } else if (await isVisible(step, proof)) changed.set(proof, { ...proof, stage: 'visible' });
+    } else changed.set(proof, { ...proof, stage: 'visible' });
   }
   if (changed.size === 0) return undefined;
   const proofs = order.proofs.map((proof) => changed.get(proof) ?? proof);
@@ -137,18 +138,34 @@ async function proofFor({ authority, zoneNames }: Step, url: string): Promise<re
   const challenge = challenges?.find(({ type }) => type === 'dns-01');
   if (challenge?.token === undefined)
     throw new OrderFailed(`The CA offers no DNS-01 challenge for ${identifier.value}`);
-  const name = `_acme-challenge.${identifier.value}`;
+  const name = challengeName(identifier.value);
   const value = authority.answerTo(challenge.token);
   return [{ zone, name, value, challengeUrl: challenge.url, stage: 'planned', writtenAtMs: 0 }];
 }
 
+/** Clouds are called in turn, because they limit the rate. Nameservers are queried together, because each may time out. */
+async function visibleAmong(step: Step, proofs: readonly Proof[]): Promise<readonly Proof[]> {
+  const applied: Proof[] = [];
+  for (const proof of proofs) {
+    const zone = step.zone(proof.zone);
+    const ageMs = step.nowMs - proof.writtenAtMs;
+    if (ageMs < zone.delayMs) continue;
+    if (await zone.isApplied(proof, ageMs)) applied.push(proof);
+    else requireTimely(step, proof, 'the change is still pending at the provider');
+  }
+  const areVisible = await Promise.all(applied.map((proof) => isVisible(step, proof)));
+  return applied.filter((_, at) => areVisible[at]);
+}
+
 async function isVisible(step: Step, proof: Proof): Promise<boolean> {
-  const zone = step.zone(proof.zone);
-  const waitedMs = step.nowMs - proof.writtenAtMs - zone.delayMs;
-  if (waitedMs < 0) return false;
-  const lacking = await zone.serverWithout(proof);
-  if (lacking === undefined || waitedMs < PROPAGATION_MS_USUAL) return lacking === undefined;
-  throw serverUnreachable(`The record ${proof.name} was written`, `${lacking} does not have it`);
+  const lacking = await step.zone(proof.zone).serverWithout(proof, step.nowMs - proof.writtenAtMs);
+  if (lacking !== undefined) requireTimely(step, proof, `${lacking} does not have it`);
+  return lacking === undefined;
+}
+
+function requireTimely(step: Step, { zone, name, writtenAtMs }: Proof, obstacle: string): void {
+  if (step.nowMs - writtenAtMs - step.zone(zone).delayMs >= PROPAGATION_MS_USUAL)
+    throw serverUnreachable(`The record ${name} was written`, obstacle);
 }
 
 async function whyInvalid(authority: Authority, remote: RemoteOrder): Promise<string> {

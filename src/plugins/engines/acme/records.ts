@@ -81,6 +81,8 @@ export interface Proof extends TxtRecord {
   readonly challengeUrl: string;
   readonly stage: 'planned' | 'written' | 'visible' | 'answered';
   readonly writtenAtMs: number;
+  /** The provider's id for the change that wrote the record. */
+  readonly changeId?: string | undefined;
 }
 
 export interface Order {
@@ -121,6 +123,13 @@ const DOMAIN_LENGTH_MAX = 237;
 export const isDomain = (name: string): boolean =>
   name.length <= DOMAIN_LENGTH_MAX && DOMAIN.test(name) && !/\.\d+$/.test(name);
 
+/** A challenge's name may be a zone of its own, so that the vault needs no right to change other records. */
+const isZone = (name: string): boolean => isDomain(name.replace(/^_acme-challenge\./, ''));
+
+/** The name of the TXT record that proves a domain or its wildcard (RFC 8555 8.4). */
+export const challengeName = (domain: string): string =>
+  `_acme-challenge.${domain.replace(/^\*\./, '')}`;
+
 export const ONLY = 'account';
 export const accounts = new MountRecords<Account>(kinds.account);
 export const renewals = new MountRecords<Renewal>(kinds.renewal);
@@ -137,9 +146,9 @@ export const zones = new NamedRecords<Zone>({
     name: { type: 'string', max: 253, isName: true, about: 'The DNS zone, such as example.com' },
   },
   names: {
-    isName: isDomain,
+    isName: isZone,
     check(name) {
-      if (isDomain(name)) return name;
+      if (isZone(name)) return name;
       throw invalidRequest(
         'Invalid name: it must be a DNS zone in lower case, such as example.com',
       );
@@ -174,9 +183,9 @@ export function requireAccount(c: ReadsMount): Account {
   return found;
 }
 
-/** The longest configured zone that contains a domain; undefined if there is none. */
+/** The longest configured zone that contains a domain's challenge; undefined if there is none. */
 export function zoneOf(c: ReadsMount, domain: string): string | undefined {
-  const labels = domain.split('.');
+  const labels = challengeName(domain).split('.');
   return labels
     .map((_, from) => labels.slice(from).join('.'))
     .find((name) => zones.read(c, name) !== undefined);

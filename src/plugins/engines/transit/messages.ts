@@ -34,6 +34,11 @@ export const associatedData = {
   max: DATA_BYTES_MAX,
   about: 'Data that is authenticated with the message, but not encrypted',
 } as const;
+export const paddingScheme = {
+  type: 'string',
+  max: 16,
+  about: 'For RSA: "oaep" (default), or "pkcs1v15" with a key from another vault or a backup',
+} as const;
 /** The request field with the plaintext. It is optional, so that an empty message differs from a missing one. */
 export const plaintext = {
   type: 'bytes',

@@ -39,6 +39,8 @@ export type Request = hosted.v1.Request.$Properties;
 /** A successful response, whose `json` is an object or empty. */
 export type Response = Received<hosted.v1.Response.$Properties>;
 
+type Failure = Received<hosted.v1.Failure.$Properties>;
+
 /** The patterns of the paths that need `sudo`, and of those that need no token. */
 type PathPatterns = Received<hosted.v1.PathPatterns.$Properties>;
 
@@ -175,7 +177,7 @@ export class Backend {
       [wire.Call, wire.Existence],
       this.#callOf({ ...request, operation: 'create' }),
     );
-    if (failure !== undefined) throw this.#process.error(codeOf(failure), failure.text);
+    if (failure !== undefined) throw this.#errorOf(failure);
     return !isKnown || exists;
   }
 
@@ -191,10 +193,17 @@ export class Backend {
     const data = isEmpty ? {} : jsonObjectIn(response.json);
     if (data === undefined) throw unsupported('data that is no JSON object');
     const refusal = errorIn(data);
-    if (failure !== undefined) throw this.#process.error(codeOf(failure), refusal ?? failure.text);
+    if (failure !== undefined) throw this.#errorOf(failure, refusal);
     if (refusal !== undefined) throw this.#process.error('plugin.refused', refusal);
     const warnings = response?.warnings.slice(0, WARNINGS_MAX) ?? [];
     return response && { ...response, json: isEmpty ? '' : response.json, warnings };
+  }
+
+  /** Retains an HTTP status that the plug-in has chosen, because clients decide by it whether to retry. */
+  #errorOf(failure: Failure, text = failure.text): StrongroomError {
+    const { status } = failure;
+    const details = status >= 400 && status < 600 ? { pluginStatus: status } : {};
+    return this.#process.error(codeOf(failure), text, details);
   }
 
   #callOf(request: Request): hosted.v1.Call.$Properties {
@@ -238,8 +247,9 @@ const FAILURES: ReadonlyMap<number, string> = new Map([
   [8, 'plugin.denied'],
 ]);
 
-function codeOf({ kind, status }: Received<hosted.v1.Failure.$Properties>): string {
+function codeOf({ kind, status }: Failure): string {
   if (status === 403) return 'plugin.denied';
   if (status === 404) return 'plugin.unknown-path';
+  if (status === 429) return 'plugin.rate-limited';
   return FAILURES.get(kind) ?? (status >= 400 && status < 500 ? 'plugin.refused' : 'plugin.failed');
 }

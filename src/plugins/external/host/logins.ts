@@ -10,7 +10,7 @@ import {
   wrongCredentials,
 } from '../../../vault/index.ts';
 import type { LoginResponse, OpenRequest } from '../mount-messages.ts';
-import { isOfPlugin, isOutage } from '../plugin-failure.ts';
+import { isBusy, isOfPlugin, isOutage } from '../plugin-failure.ts';
 import {
   type Backend,
   type MountHost,
@@ -84,7 +84,9 @@ export class Logins {
     // As in Vault, a plug-in that names no groups has not looked them up again.
     const groups = groupsOf(response.login);
     const alias = aliasOf(login);
-    const grant = { policies, ...lifeOf(c.mount, response.login) };
+    const { internalJson, metadata } = response.login;
+    const nextSubject = subjectOf(path, { ...login, internalJson, metadata });
+    const grant = { policies, nextSubject, ...lifeOf(c.mount, response.login) };
     return alias === undefined || groups.length === 0 ? grant : { ...grant, alias, groups };
   }
 
@@ -93,6 +95,10 @@ export class Logins {
     try {
       return await this.#host.withMount(c.mount, c.signal, work);
     } catch (error) {
+      if (isBusy(error))
+        throw pluginError(error.code, 'The auth method is busy; retry later', {
+          details: error.details,
+        });
       if (isOfPlugin(error))
         throw wrongCredentials(
           'The plug-in refused; with plugins.log, the log of the leader says why',
@@ -116,10 +122,6 @@ function grantOf(mount: MountRef, path: string, login: Login): TokenGrant {
       'plugin.denied',
       `Cannot log in: the plug-in grants the policy ${JSON.stringify(refused.slice(0, 128))}, which the mount's option allowed_policies does not list`,
     );
-  // Groups aren't stored, because a renewal would bring back those that the person has left.
-  const subject = JSON.stringify({ path, login: { ...login, groups: [] } } satisfies Subject);
-  if (subject.length > SUBJECT_BYTES_MAX || login.groups.length > GROUPS_MAX)
-    throw unsupported('a very long login');
   if (login.uses < 0 || login.uses > 0xff_ff_ff_ff) throw unsupported('an invalid number of uses');
   const alias = aliasOf(login);
   const name = mount.path.slice('auth/'.length).replaceAll('/', '-');
@@ -128,13 +130,23 @@ function grantOf(mount: MountRef, path: string, login: Login): TokenGrant {
     ...lifeOf(mount, login),
     numUses: login.uses,
     boundCidrs: checkNetworks(login.networks),
+    isIssuedAnywhere: true,
     noDefaultPolicy: login.noDefaultPolicy,
     type: TOKEN_TYPES[login.tokenType] ?? '',
     meta: login.metadata,
     displayName: `${name}-${login.displayName}`.replace(/-$/, '').slice(0, 256),
-    subject,
+    subject: subjectOf(path, login),
     ...(alias && { alias, groups: groupsOf(login) }),
   };
+}
+
+/** @throws StrongroomError `plugin.failed` */
+function subjectOf(path: string, login: Login): string {
+  // Groups aren't stored, because a renewal would bring back those that the person has left.
+  const subject = JSON.stringify({ path, login: { ...login, groups: [] } } satisfies Subject);
+  if (subject.length > SUBJECT_BYTES_MAX || login.groups.length > GROUPS_MAX)
+    throw unsupported('a very long login');
+  return subject;
 }
 
 /** The first policy that the mount may not grant. Without the option `allowed_policies`, it may grant only `default`. */

@@ -222,10 +222,10 @@ export class PluginProcess {
   }
 
   /** An error with the plug-in's own text, which only the caller may see. */
-  error(code: string, text: string): StrongroomError {
+  error(code: string, text: string, details: StrongroomError['details'] = {}): StrongroomError {
     const short = text.slice(0, TEXT_MAX);
     this.note(short);
-    return pluginError(code, short);
+    return pluginError(code, short, { details });
   }
 
   #failed(why: string): StrongroomError {

@@ -123,7 +123,8 @@ export function launch(how: Launch): ChildProcessWithoutNullStreams {
     VAULT_PLUGIN_AUTOMTLS_ENABLED: 'true',
     VAULT_VERSION: VAULT_SPOKEN,
   };
-  const env = { ...Object.fromEntries(own), ...protocol };
+  // Before 1.5, go-plugin ignores PLUGIN_UNIX_SOCKET_DIR, and creates its socket in the temporary folder.
+  const env = { TMPDIR: sockets, ...Object.fromEntries(own), ...protocol };
   const watched = (...before: string[]) => [
     '-c',
     WATCHDOG,

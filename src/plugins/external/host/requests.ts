@@ -116,17 +116,23 @@ export class Requests {
     }
   }
 
-  async renew(c: LeaseContext, { id, data, endsAtMs }: IssuedLease) {
+  async renew(c: LeaseContext, { id, data, endsAtMs }: IssuedLease, incrementMs: number) {
     const secret = data as Secret;
-    const request = aboutLease('renew', secret, id, endsAtMs - c.nowMs);
+    const request = aboutLease('renew', secret, id, Math.min(incrementMs, endsAtMs - c.nowMs));
     const response = await this.#duty(c, (backend) => backend.handle(request));
     if (response?.leased === undefined)
       throw pluginError('plugin.refused', 'The plug-in did not renew the lease');
     const { internalJson, lifetime } = response.leased;
-    if (internalJson.length > LEASE_BYTES_MAX) throw unsupported('a very long secret');
+    requirePlain(response);
+    const ttlMs = msOf(lifetime?.ttl);
+    const renewed = { ...secret, internalJson, json: response.json || secret.json };
+    if (JSON.stringify(renewed).length > LEASE_BYTES_MAX) throw unsupported('a very long secret');
     const maxTtlMs = msOf(lifetime?.maxTtl);
     return {
-      data: { ...secret, internalJson },
+      data: renewed,
+      ttlMs,
+      responseJson: response.json,
+      isLong: response.json.length > RETRIED_BYTES_MAX,
       endsAtMs: maxTtlMs === 0 ? endsAtMs : secret.issuedAtMs + maxTtlMs,
     };
   }

@@ -4,7 +4,7 @@ import { inSeconds } from '../../mounts/tuning.ts';
 import type { ProcedureContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { asDuty } from '../../plugin/duty-context.ts';
-import { type LeaseKind } from '../../plugin/lease-kind.ts';
+import { type LeaseKind, type RenewedLease } from '../../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';
@@ -49,16 +49,21 @@ async function renew(
   const { at, engine, record } = plan;
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
   const lease = { id: idOf(at), data: record.data, endsAtMs };
-  const changed = (await engine.renew?.(asDuty(c, at.mount), lease)) ?? lease;
-  const granted = { data: changed.data, endsAtMs: Math.min(changed.endsAtMs, endsAtMs) };
+  const changed: RenewedLease =
+    (await engine.renew?.(asDuty(c, at.mount), lease, incrementMs)) ?? lease;
+  const wantedMs = incrementMs || Math.min(record.ttlMs, changed.ttlMs || record.ttlMs);
+  const granted = {
+    data: changed.data,
+    endsAtMs: Math.min(changed.endsAtMs, endsAtMs, c.nowMs + wantedMs),
+  };
   if (granted.endsAtMs <= c.nowMs) throw notRenewable('it is past the max TTL');
-  const wantedMs = incrementMs || record.ttlMs;
   const responseOf = (untilMs: number) => {
     const grantedMs = untilMs - c.nowMs;
     return {
       leaseId,
       leaseTtlMs: grantedMs,
       leaseRenewable: true,
+      ...(changed.responseJson ? { data: changed.responseJson } : {}),
       warnings:
         grantedMs < wantedMs
           ? [
@@ -72,7 +77,7 @@ async function renew(
       const renewed = lengthen(storage, at, granted, c.nowMs);
       return endOfLease(storage, deps.authenticator, renewed);
     },
-    { answer: responseOf },
+    changed.isLong === true ? undefined : { answer: responseOf },
   );
   return responseOf(result);
 }

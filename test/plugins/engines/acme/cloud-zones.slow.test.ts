@@ -99,6 +99,23 @@ describe.runIf(hasPebble)('with a zone in a cloud', () => {
     },
   );
 
+  it('the CA is not asked while a change is pending, and the right to read changes is optional', async () => {
+    await using google = await startGoogleIam();
+    await using cloud = await startCloudDns();
+    const credentials = google.addAccount(
+      'dns@shop.iam.gserviceaccount.com',
+      `${google.url}/token`,
+    );
+    await putZone({ provider: 'google', endpoint: cloud.url, zone_id: 'example', credentials });
+    cloud.change = [200, { id: '1', status: 'pending' }];
+    const follow = async () => {
+      for (const [name, texts] of cloud.records) dns.records.set(`TXT ${name}`, texts);
+    };
+    expect((await v.settle('web', follow)).problem).toContain('still pending');
+    cloud.change = [403, { error: { code: 403 } }];
+    await ordered(async (name) => cloud.records.get(name) ?? [], []);
+  });
+
   it.runIf(hasMoto())(
     "Route 53 proves the names, with a key or with the node's identity",
     async () => {

@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Networks } from '../../../../src/lib/index.ts';
 import { nameserversOf } from '../../../../src/plugins/engines/acme/dns/nameservers.ts';
+import { warningOf } from '../../../api/http/http-vault.ts';
 import { startDnsServer } from '../../../harness/dns-server.ts';
 import { startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { hasKnot, type Knot, startKnot } from '../../../harness/servers/knot.ts';
@@ -164,6 +165,33 @@ describe.runIf(hasPebble && hasKnot)('with Pebble and Knot', () => {
     await issued('slow');
   });
 
+  it('a nameserver that is down only delays the order', async () => {
+    const down = await startDnsServer();
+    await down[Symbol.asyncDispose]();
+    const nameservers = [down.address, knot.address];
+    await v.ok('POST acme/zones/example.com', { ...knot.zone, nameservers });
+    await order('lame');
+    const beganAtMs = v.clock.nowMs;
+    await issued('lame');
+    expect(v.clock.nowMs - beganAtMs).toBeGreaterThan(2 * MINUTE_MS);
+  });
+
+  it('the name of a challenge can be a zone of its own, which proves no other name', async () => {
+    const zone = 'acme/zones/_acme-challenge.own.example.org';
+    await v.ok(`POST ${zone}`, knot.zone);
+    await order('own', 'own.example.org,*.own.example.org');
+    expect((await issued('own')).checkHost('a.own.example.org')).toBeDefined();
+    await expect(order('below', 'a.own.example.org')).rejects.toThrow('No zone contains');
+    await expect(v.ok(`DELETE ${zone}`)).rejects.toThrow('has a name in it');
+  });
+
+  it('a name that a wildcard covers gets a warning', async () => {
+    const domains = 'example.com,*.example.com,www.example.com,a.b.example.com';
+    const put = await v.http.ask('POST /v1/acme/certs/both', { domains, secret: 'secret/both' });
+    expect(warningOf(put)).toContain('remove www.example.com from');
+    expect(put.status).toBe(204);
+  });
+
   it('a delay replaces the check of nameservers', async () => {
     await v.ok('POST acme/zones/example.com', {
       ...knot.zone,
@@ -316,12 +344,13 @@ describe.runIf(hasPebble && hasKnot)('with Pebble and Knot', () => {
     });
     await order('second', 'first.example.com');
     await v.step('second');
+    const detail = `Visit https://ca.example/unpause?jwt=${'eyJh.bGciOi_Jz'.repeat(60)}`;
     const body = JSON.stringify({
       type: 'urn:ietf:params:acme:error:rateLimited',
-      detail: 'Later',
+      detail,
     });
     front.fault = () => ({ kind: 'answer', status: 429, body });
-    expect((await v.step('second')).problem).toContain('rateLimited: Later');
+    expect((await v.step('second')).problem).toContain(`rateLimited: ${detail}`);
     expect(await pauseOf('second')).toBeLessThan(MINUTE_MS);
     front.fault = ({ path }) =>
       path.startsWith('/certZ') ? { kind: 'answer', status: 200, body: theirs } : undefined;

@@ -23,6 +23,7 @@ export const azureDns: Provider = {
   needs: ['subscriptionId', 'resourceGroup'],
   credentials: ['tenantId', 'clientId', 'clientSecret'],
   optional: ['useNodeIdentity', 'clientId', 'cloud', 'endpoint'],
+  applyMs: 60_000,
   faultOf({ cloud, subscriptionId, resourceGroup }) {
     if (azureCloud(cloud) === undefined) return `cloud must be one of ${AZURE_CLOUDS.join(', ')}`;
     const areNames = [subscriptionId, resourceGroup].every((one) =>
@@ -30,7 +31,7 @@ export const azureDns: Provider = {
     );
     return areNames ? undefined : 'subscription_id or resource_group is not a name of Azure';
   },
-  async change({ name, zone, clock, environment, signal }, record, isWanted) {
+  async change({ name, zone, clock, environment, signal }, record, isWanted): Promise<undefined> {
     const { tenantId, clientId, clientSecret, endpoint } = zone;
     const cloud = azureCloud(zone.cloud);
     invariant(cloud !== undefined, 'the cloud was checked with the zone');
@@ -44,7 +45,7 @@ export const azureDns: Provider = {
     );
     const api = new RestApi({ service: 'Azure', clock, reach: undefined, hints });
     const group = `subscriptions/${zone.subscriptionId}/resourceGroups/${zone.resourceGroup}`;
-    const relative = record.name.slice(0, -name.length - 1);
+    const relative = record.name.slice(0, -name.length - 1) || '@';
     const url = `${endpoint || cloud.management}/${group}/providers/Microsoft.Network/dnsZones/${name}/TXT/${relative}?${VERSION}`;
     const authorization = `Bearer ${token}`;
     const what = cannotChange(record);

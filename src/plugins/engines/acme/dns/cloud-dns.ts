@@ -2,7 +2,13 @@ import * as z from 'zod';
 import { googleKeyIn, googleToken, requireGoogleAlone } from '../../../../outbound/google/index.ts';
 import { RestApi, serverUnreachable } from '../../../account-rotation/index.ts';
 import type { Zone } from '../records.ts';
-import { cannotChange, changedValues, type Provider, TTL_SECONDS } from './provider.ts';
+import {
+  cannotChange,
+  changedValues,
+  type Provider,
+  TTL_SECONDS,
+  type ZoneContext,
+} from './provider.ts';
 
 const ENDPOINT = 'https://dns.googleapis.com';
 const SCOPES = ['https://www.googleapis.com/auth/ndev.clouddns.readwrite'];
@@ -15,6 +21,7 @@ const listed = z.object({
     .array(z.object({ ttl: z.number().default(0), rrdatas: z.array(z.string()) }))
     .default([]),
 });
+const change = z.object({ id: z.string().regex(/^[\w-]{1,256}$/), status: z.string() });
 
 const keyOf = (zone: Zone) => (zone.useNodeIdentity ? undefined : googleKeyIn(zone.credentials));
 
@@ -23,6 +30,7 @@ export const cloudDns: Provider = {
   needs: ['zoneId'],
   credentials: ['credentials'],
   optional: ['useNodeIdentity', 'projectId', 'endpoint'],
+  applyMs: 120_000,
   faultOf(zone) {
     const key = keyOf(zone);
     if (zone.isOutsideOnly) requireGoogleAlone(key, {});
@@ -31,16 +39,9 @@ export const cloudDns: Provider = {
     const isProject = /^[a-z\d][a-z\d.:-]*$/.test(zone.projectId || (key?.projectId ?? ''));
     return isProject ? undefined : 'project_id must be the id of a project';
   },
-  async change({ zone, clock, environment, signal }, record, isWanted) {
-    const key = keyOf(zone);
-    const { token } = await googleToken(key ?? { kind: 'instance' }, SCOPES, {
-      nowMs: clock.wallMs(),
-      environment,
-    });
-    const api = new RestApi({ service: 'Google', clock, reach: undefined, hints });
-    const project = zone.projectId || key?.projectId;
-    const base = `${zone.endpoint || ENDPOINT}/dns/v1/projects/${project}/managedZones/${zone.zoneId}`;
-    const headers = { authorization: `Bearer ${token}` };
+  async change(c, record, isWanted) {
+    const { signal } = c;
+    const { api, base, headers } = await accessTo(c);
     const what = cannotChange(record);
     const name = `${record.name}.`;
     const url = `${base}/rrsets?name=${name}&type=TXT`;
@@ -50,15 +51,36 @@ export const cloudDns: Provider = {
     if (data === undefined) throw serverUnreachable(what, 'the response is not that of Cloud DNS');
     const { ttl, rrdatas: before } = data.rrsets[0] ?? { ttl: TTL_SECONDS, rrdatas: [] };
     const after = changedValues(before, `"${record.value}"`, isWanted);
-    if (after === undefined) return;
+    if (after === undefined) return undefined;
     const sets = (rrdatas: readonly string[]) =>
       rrdatas.length === 0 ? [] : [{ name, type: 'TXT', ttl, rrdatas }];
     // A change is atomic, and its deletion must match exactly, so it fails if the values have changed meanwhile.
     const json = { deletions: sets(before), additions: sets(after) };
-    await api.send(
+    const { answer } = await api.send(
       what,
       { method: 'POST', url: `${base}/changes`, headers, json, isOnce: true },
       signal,
     );
+    return change.safeParse(answer).data?.id;
+  },
+  async isApplied(c, record, changeId) {
+    const { api, base, headers } = await accessTo(c);
+    const request = { method: 'GET', url: `${base}/changes/${changeId}`, headers } as const;
+    const { answer } = await api.send(cannotChange(record), request, c.signal);
+    return change.safeParse(answer).data?.status === 'done';
   },
 };
+
+async function accessTo({ zone, clock, environment }: ZoneContext) {
+  const key = keyOf(zone);
+  const { token } = await googleToken(key ?? { kind: 'instance' }, SCOPES, {
+    nowMs: clock.wallMs(),
+    environment,
+  });
+  const project = zone.projectId || key?.projectId;
+  return {
+    api: new RestApi({ service: 'Google', clock, reach: undefined, hints }),
+    base: `${zone.endpoint || ENDPOINT}/dns/v1/projects/${project}/managedZones/${zone.zoneId}`,
+    headers: { authorization: `Bearer ${token}` },
+  };
+}

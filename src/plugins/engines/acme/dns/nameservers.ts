@@ -9,6 +9,8 @@ import type { ZoneContext } from './provider.ts';
 const PORT = 53;
 const QUERY = { timeout: 1_500, tries: 2 };
 const NAMESERVERS_MAX = 16;
+/** How long a nameserver that doesn't respond is waited for. It may only be unreachable from this node. */
+const UNREACHABLE_WAIT_MS = 120_000;
 
 interface DnsAddress {
   readonly host: string;
@@ -42,18 +44,24 @@ export async function reachable(
 
 /**
  * Finds a nameserver of the zone that lacks a record. They are asked directly, because a resolver would cache that the
- * record is missing.
- * @throws StrongroomError `account.server-unreachable`
+ * record is missing. Unreachable ones are skipped after a while, because the CA's resolver would query another, too.
+ * @throws StrongroomError `account.server-unreachable` if none responds.
  */
 export async function serverWithout(
   c: ZoneContext,
   record: TxtRecord,
+  ageMs: number,
 ): Promise<string | undefined> {
   const { nameservers, propagationDelayMs } = c.zone;
   if (nameservers.length === 0 && propagationDelayMs > 0) return undefined;
   const servers = nameservers.length > 0 ? nameservers : await nameserversOf(c.name);
-  const haveIt = await Promise.all(servers.map((server) => has(c, server, record)));
-  return servers.find((_, at) => !haveIt[at]);
+  const results = await Promise.allSettled(servers.map((server) => has(c, server, record)));
+  const failures = results.filter((result) => result.status === 'rejected');
+  if (failures.length === servers.length) throw failures[0]?.reason;
+  const isAwaited = results.map((result) =>
+    result.status === 'fulfilled' ? !result.value : ageMs < UNREACHABLE_WAIT_MS,
+  );
+  return servers.find((_, at) => isAwaited[at]);
 }
 
 /** @throws StrongroomError `account.server-unreachable` */

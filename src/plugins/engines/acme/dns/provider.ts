@@ -22,9 +22,18 @@ export interface Provider {
   /**
    * Adds or removes one value, and leaves the others at its name, because they may be other clients' challenges. It can
    * be repeated, and fails if somebody else changes the name meanwhile.
+   * @returns the id for `isApplied`, if there is one.
    * @throws StrongroomError `account.refused`, `account.server-unreachable`
    */
-  change(c: ZoneContext, record: TxtRecord, isWanted: boolean): Promise<void>;
+  change(c: ZoneContext, record: TxtRecord, isWanted: boolean): Promise<string | undefined>;
+  /**
+   * Whether all locations of a cloud's nameservers have a change. A query can't tell, because the CA reaches other
+   * locations at the same addresses.
+   * @throws like `change`
+   */
+  isApplied?(c: ZoneContext, record: TxtRecord, changeId: string): Promise<boolean>;
+  /** How long a change usually takes to reach all locations. The vault waits this long if the cloud doesn't report it. */
+  readonly applyMs?: number;
 }
 
 /** The beginning of error messages. */

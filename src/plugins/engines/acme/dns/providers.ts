@@ -1,8 +1,9 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import { safeAddress } from '../../../../outbound/egress/index.ts';
 import { defaultHttpName } from '../../../../vault/index.ts';
+import { isRefusal } from '../../../account-rotation/index.ts';
 import { credentialFields, zoneFields } from '../fields.ts';
-import type { TxtRecord, Zone, ZoneSettings } from '../records.ts';
+import type { Proof, TxtRecord, Zone, ZoneSettings } from '../records.ts';
 import { azureDns } from './azure-dns.ts';
 import { cloudDns } from './cloud-dns.ts';
 import { dnsAddress, serverWithout } from './nameservers.ts';
@@ -22,10 +23,13 @@ const COMMON = ['provider', 'nameservers', 'propagationDelayMs'];
 export interface DnsZone {
   /** How long to wait after `add`. */
   readonly delayMs: number;
-  add(record: TxtRecord): Promise<void>;
-  remove(record: TxtRecord): Promise<void>;
-  /** A nameserver that doesn't have the record yet; undefined if all have it. */
-  serverWithout(record: TxtRecord): Promise<string | undefined>;
+  /** @returns the provider's id for the change, if it has one. */
+  add(record: TxtRecord): Promise<string | undefined>;
+  remove(record: TxtRecord): Promise<unknown>;
+  /** Whether the provider has finished a change that was made `ageMs` ago. */
+  isApplied(proof: Proof, ageMs: number): Promise<boolean>;
+  /** A nameserver that still has to get the record; undefined if there is none. */
+  serverWithout(record: TxtRecord, ageMs: number): Promise<string | undefined>;
 }
 
 /** Its methods throw StrongroomError `account.refused` or `account.server-unreachable`. */
@@ -35,7 +39,17 @@ export function dnsZone(c: ZoneContext): DnsZone {
     delayMs: c.zone.propagationDelayMs,
     add: (record) => provider.change(c, record, true),
     remove: (record) => provider.change(c, record, false),
-    serverWithout: (record) => serverWithout(c, record),
+    async isApplied(proof, ageMs) {
+      try {
+        if (proof.changeId !== undefined && provider.isApplied !== undefined)
+          return await provider.isApplied(c, proof, proof.changeId);
+      } catch (error) {
+        // Reading a change needs a permission of its own, which is optional.
+        if (!isRefusal(error)) throw error;
+      }
+      return ageMs >= (provider.applyMs ?? 0);
+    },
+    serverWithout: (record, ageMs) => serverWithout(c, record, ageMs),
   };
 }
 

@@ -36,7 +36,7 @@ export const rfc2136: Provider = {
     const isKnown = ALGORITHMS.some((one) => one === algorithmOf(zone));
     return isKnown ? undefined : `tsig_algorithm must be one of ${ALGORITHMS.join(', ')}`;
   },
-  async change(c, record, isWanted) {
+  async change(c, record, isWanted): Promise<undefined> {
     const what = `${cannotChange(record)} at ${c.zone.server}`;
     const { message, mac } = signed(c, update(c.name, record, isWanted));
     const response = await exchange(c, message).catch((error: unknown) => {

@@ -30,6 +30,7 @@ export const route53: Provider = {
   needs: ['zoneId'],
   credentials: ['accessKey', 'secretKey'],
   optional: ['useNodeIdentity', 'credentialSource', 'region', 'endpoint'],
+  applyMs: 60_000,
   faultOf(zone) {
     if (!/^[A-Z\d]{1,32}$/.test(zone.zoneId)) return 'zone_id must look like Z0123456789ABCDEFGHIJ';
     if (!/^[a-z\d-]*$/.test(zone.region)) return 'region must look like us-east-1';
@@ -41,18 +42,25 @@ export const route53: Provider = {
   async change(c, record, isWanted) {
     const name = `${record.name}.`;
     const credentials = await credentialsOf(c, record);
-    const found = await send(c, record, credentials, `?name=${name}&type=TXT&maxitems=1`);
+    const sets = `hostedzone/${c.zone.zoneId}/rrset`;
+    const found = await send(c, record, credentials, `${sets}?name=${name}&type=TXT&maxitems=1`);
     // The list begins at the name, so it has the next one if this doesn't exist.
     const isThere =
       found.textAt(`${FOUND}/Name`) === name && found.textAt(`${FOUND}/Type`) === 'TXT';
     const before = isThere ? found.textsAt(`${FOUND}/ResourceRecords/ResourceRecord/Value`) : [];
     const after = changedValues(before, `"${record.value}"`, isWanted);
-    if (after === undefined) return;
+    if (after === undefined) return undefined;
     const ttl = isThere ? Number(found.textAt(`${FOUND}/TTL`)) : TTL_SECONDS;
     // A batch is atomic, and its deletion must match exactly, so it fails if the values have changed meanwhile.
     const changes = changeXml('DELETE', name, ttl, before) + changeXml('CREATE', name, ttl, after);
     const body = `<ChangeResourceRecordSetsRequest xmlns="${ENDPOINT}/doc/${VERSION}/"><ChangeBatch><Changes>${changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>`;
-    await send(c, record, credentials, '/', body);
+    const change = await send(c, record, credentials, `${sets}/`, body);
+    const id = change.textAt('ChangeResourceRecordSetsResponse/ChangeInfo/Id');
+    return /\w{1,256}$/.exec(id ?? '')?.[0];
+  },
+  async isApplied(c, record, changeId) {
+    const found = await send(c, record, await credentialsOf(c, record), `change/${changeId}`);
+    return found.textAt('GetChangeResponse/ChangeInfo/Status') === 'INSYNC';
   },
 };
 
@@ -83,10 +91,10 @@ async function send(
   { zone, clock, signal }: ZoneContext,
   record: TxtRecord,
   credentials: AwsCredentials,
-  suffix: string,
+  resource: string,
   body = '',
 ): Promise<QueryResponse> {
-  const url = `${zone.endpoint || ENDPOINT}/${VERSION}/hostedzone/${zone.zoneId}/rrset${suffix}`;
+  const url = `${zone.endpoint || ENDPOINT}/${VERSION}/${resource}`;
   const { host, pathname: path, search: query } = new URL(url);
   const method = body === '' ? 'GET' : 'POST';
   const headers = signedHeaders(

@@ -40,6 +40,8 @@ export interface KeyRecord {
   readonly uses?: readonly KeyUse[];
   /** Whether the vault may create new versions of an imported key. */
   readonly mayRotate?: boolean;
+  /** Whether an RSA key may encrypt and decrypt with PKCS #1 v1.5, as it could in the vault that it comes from. */
+  readonly mayUsePkcs1?: boolean;
   readonly rotateMs?: number;
   /** Length of an HMAC key. */
   readonly keyBytes?: number;

@@ -32,6 +32,22 @@ export class KeyInUse {
     return cipherOf(this.record.type) === undefined && this.record.type !== 'hmac' ? 4 : 256;
   }
 
+  /**
+   * Whether a request chooses the padding of PKCS #1 v1.5. With enough such decryptions, a caller can sign with the key
+   * (Bleichenbacher), so keys that were created here never allow it.
+   * @throws StrongroomError `request.invalid`
+   */
+  usesPkcs1(paddingScheme: string): boolean {
+    if (paddingScheme === '') return false;
+    const scheme = paddingScheme.toLowerCase();
+    if (scheme === 'oaep') return false;
+    if (scheme !== 'pkcs1v15') throw invalid('the padding scheme must be "oaep" or "pkcs1v15"');
+    if (this.record.mayUsePkcs1 === true) return true;
+    throw invalid(
+      'the padding scheme "pkcs1v15" is unsafe, and only works with RSA keys from another vault or a backup',
+    );
+  }
+
   /** Rejects a use that the key doesn't support, such as signing. @throws StrongroomError `request.invalid` */
   require(use: KeyUse): void {
     const { type } = this.record;

@@ -2,7 +2,15 @@ import { defineOperation, type Operation, revision } from '../../../../vault/ind
 import type { EncryptionSampling } from '../keys/encryption-count.ts';
 import { invalid } from '../keys/faults.ts';
 import type { KeyInUse } from '../keys/use-key.ts';
-import { associatedData, context, ENGINE, keyFields, keyVersion, plaintext } from '../messages.ts';
+import {
+  associatedData,
+  context,
+  ENGINE,
+  keyFields,
+  keyVersion,
+  paddingScheme,
+  plaintext,
+} from '../messages.ts';
 import { encrypted, encryptWith, newCiphertext } from './encrypt.ts';
 import { encryptingRun } from './encrypting-run.ts';
 
@@ -28,6 +36,7 @@ export function dataKeyOperation(sampling: EncryptionSampling): Operation {
       context,
       associatedData,
       keyVersion,
+      paddingScheme,
     },
     response: {
       revision,
@@ -40,7 +49,7 @@ export function dataKeyOperation(sampling: EncryptionSampling): Operation {
 }
 
 interface DataKeyRequest
-  extends Pick<Parameters<typeof encryptWith>[1], 'context' | 'associatedData'> {
+  extends Pick<Parameters<typeof encryptWith>[1], 'context' | 'associatedData' | 'paddingScheme'> {
   readonly name: string;
   readonly keyVersion: number;
   readonly form: string;

@@ -21,9 +21,17 @@ import { invalid } from '../keys/faults.ts';
 import { isRsa } from '../keys/key-type.ts';
 import { untagged } from '../keys/tagged.ts';
 import { type KeyInUse, useKey } from '../keys/use-key.ts';
-import { associatedData, ciphertext, context, ENGINE, keyFields, plaintext } from '../messages.ts';
+import {
+  associatedData,
+  ciphertext,
+  context,
+  ENGINE,
+  keyFields,
+  paddingScheme,
+  plaintext,
+} from '../messages.ts';
 
-const fields = { ciphertext, context, associatedData } as const;
+const fields = { ciphertext, context, associatedData, paddingScheme } as const;
 const item = message('TransitDecryptItem', { ...fields, ...itemFields });
 const opened = { plaintext: { ...plaintext, unaudited: true } } as const;
 const result = message('TransitDecryptedItem', { ...opened, ...resultFields });
@@ -32,6 +40,7 @@ interface Sealed {
   readonly ciphertext: string;
   readonly context: Uint8Array;
   readonly associatedData: Uint8Array;
+  readonly paddingScheme: string;
 }
 
 export function decryptOperation(managed: ManagedKeys): Operation {
@@ -75,17 +84,24 @@ export function decryptOperation(managed: ManagedKeys): Operation {
 export function decryptWith(key: KeyInUse, request: Sealed): Uint8Array | Promise<Uint8Array> {
   if (request.ciphertext === '') throw invalid('"ciphertext" is required');
   key.require('encrypt');
+  const isPkcs1 = key.usesPkcs1(request.paddingScheme);
   const { version: number, bytes } = untagged(request.ciphertext, 'ciphertext');
   const version = key.forReading(number);
-  if (isRsa(key.record.type)) return decryptRsa(key.privateKey(version), bytes);
+  if (isRsa(key.record.type)) return decryptRsa(key.privateKey(version), bytes, isPkcs1);
   const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
   if (opened === undefined) throw wrongCiphertext();
   return opened;
 }
 
-async function decryptRsa(privateKey: PrivateKey, bytes: Uint8Array): Promise<Uint8Array> {
+async function decryptRsa(
+  privateKey: PrivateKey,
+  bytes: Uint8Array,
+  isPkcs1: boolean,
+): Promise<Uint8Array> {
   try {
-    return await privateKey.decrypt(bytes, { hash: 'sha256' });
+    if (!isPkcs1) return await privateKey.decrypt(bytes, { hash: 'sha256' });
+    if (privateKey.decryptPkcs1 === undefined) throw invalid('keys in an HSM only use OAEP');
+    return privateKey.decryptPkcs1(bytes);
   } catch (error) {
     // Errors of an HSM are passed on unchanged, because they already have a clear message.
     if (error instanceof StrongroomError) throw error;

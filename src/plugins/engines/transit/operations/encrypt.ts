@@ -32,6 +32,7 @@ import {
   ENGINE,
   keyFields,
   keyVersion,
+  paddingScheme,
   plaintext,
   usedVersion,
 } from '../messages.ts';
@@ -39,7 +40,7 @@ import { encryptingRun } from './encrypting-run.ts';
 import { keys } from './keys.ts';
 import { settingsOf } from './settings.ts';
 
-const fields = { plaintext, context, associatedData, keyVersion } as const;
+const fields = { plaintext, context, associatedData, keyVersion, paddingScheme } as const;
 const item = message('TransitEncryptItem', { ...fields, ...itemFields });
 export const newCiphertext = { ...ciphertext, optional: true } as const;
 export const encrypted = {
@@ -53,6 +54,7 @@ interface Message {
   readonly context: Uint8Array;
   readonly associatedData: Uint8Array;
   readonly keyVersion: number;
+  readonly paddingScheme: string;
 }
 
 /** The request fields for a key that an encryption creates because it is missing. */
@@ -138,16 +140,17 @@ export function encryptWith(
   const { plaintext: message, context: by, associatedData: beside } = request;
   if (message === undefined) throw invalid('"plaintext" is required');
   key.require('encrypt');
+  const isPkcs1 = key.usesPkcs1(request.paddingScheme);
   const { number, version } = key.forMaking(request.keyVersion);
   if (!isRsa(type)) {
     const sealed = encrypt(version.cipherKey(by), message, beside, key.random);
     return { ciphertext: tagged(number, sealed), keyVersion: number };
   }
   if (beside.length > 0) throw invalid(`keys of the type ${type} do not support associated data`);
-  const padding = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' };
+  const { addedBytes, ...padding } = isPkcs1 ? PKCS1 : OAEP;
   if (
     message.length >
-    (version.publicKey.asymmetricKeyDetails?.modulusLength ?? 0) / 8 - OAEP_BYTES
+    (version.publicKey.asymmetricKeyDetails?.modulusLength ?? 0) / 8 - addedBytes
   )
     throw invalid(
       `the message is too long for a key of the type ${type}: encrypt it with a data key`,
@@ -156,5 +159,6 @@ export function encryptWith(
   return { ciphertext: tagged(number, sealed), keyVersion: number };
 }
 
-/** The number of bytes that OAEP padding adds to each block (RFC 8017 7.1.1). */
-const OAEP_BYTES = 2 * 32 + 2;
+/** The paddings, with the number of bytes that each adds to a block (RFC 8017 7.1.1, 7.2.1). */
+const OAEP = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256', addedBytes: 66 };
+const PKCS1 = { padding: constants.RSA_PKCS1_PADDING, addedBytes: 11 };

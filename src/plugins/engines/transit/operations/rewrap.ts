@@ -9,12 +9,27 @@ import {
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
 import type { EncryptionSampling } from '../keys/encryption-count.ts';
 import type { KeyInUse } from '../keys/use-key.ts';
-import { associatedData, ciphertext, context, ENGINE, keyFields, keyVersion } from '../messages.ts';
+import {
+  associatedData,
+  ciphertext,
+  context,
+  ENGINE,
+  keyFields,
+  keyVersion,
+  paddingScheme,
+} from '../messages.ts';
 import { decryptWith } from './decrypt.ts';
 import { encrypted, encryptWith, newCiphertext } from './encrypt.ts';
 import { encryptingRun } from './encrypting-run.ts';
 
-const fields = { ciphertext, context, associatedData, keyVersion } as const;
+const fields = {
+  ciphertext,
+  context,
+  associatedData,
+  keyVersion,
+  decryptPaddingScheme: paddingScheme,
+  encryptPaddingScheme: paddingScheme,
+} as const;
 const item = message('TransitRewrapItem', { ...fields, ...itemFields });
 /** The audit log also has the new ciphertext, because someone may rewrap a stolen message before they decrypt it. */
 const rewrapped = { ...encrypted, ciphertext: newCiphertext } as const;
@@ -40,6 +55,8 @@ interface Sealed {
   readonly context: Uint8Array;
   readonly associatedData: Uint8Array;
   readonly keyVersion: number;
+  readonly decryptPaddingScheme: string;
+  readonly encryptPaddingScheme: string;
 }
 interface RewrapRequest extends Sealed {
   readonly name: string;
@@ -55,9 +72,16 @@ async function rewrapRequested(key: KeyInUse, request: RewrapRequest, signal: Ca
 }
 
 async function rewrap(key: KeyInUse, request: Sealed) {
-  const opened = await decryptWith(key, request);
+  const opened = await decryptWith(key, {
+    ...request,
+    paddingScheme: request.decryptPaddingScheme,
+  });
   try {
-    return encryptWith(key, { ...request, plaintext: opened });
+    return encryptWith(key, {
+      ...request,
+      plaintext: opened,
+      paddingScheme: request.encryptPaddingScheme,
+    });
   } finally {
     opened.fill(0);
   }
