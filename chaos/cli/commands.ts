@@ -24,6 +24,7 @@ import { type RunOptions, runScenario } from '../runner/run-scenario.ts';
 import { parseScenario } from '../scenario/parse-scenario.ts';
 import { environmentNames, type Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';
+import { dryRun } from './dry-run.ts';
 import { findScenario } from './library.ts';
 import { listView } from './list-view.ts';
 import { type ConcludeDay, prepareDay } from './prepare-day.ts';
@@ -31,6 +32,7 @@ import { progressLines } from './progress-lines.ts';
 import { simulateSeeds } from './simulate-seeds.ts';
 import { stopRun } from './stop-run.ts';
 import { verdictView } from './verdict-view.ts';
+import { writeTarget } from './write-target.ts';
 
 /** Parent folder of the runs' folders, unless --out is used. */
 const RUNS = 'chaos-runs';
@@ -40,6 +42,10 @@ const SEEDS = 2 ** 31;
 export const chaosCommands: ChaosCommands = {
   async list(console) {
     console.print(await listView(console.columns));
+    return exitStatus.ok;
+  },
+  async target(options, console) {
+    await writeTarget(options, console);
     return exitStatus.ok;
   },
   async run(options, console) {
@@ -106,6 +112,7 @@ interface Staging {
   readonly scenario: Scenario;
   readonly ground: Environment;
   readonly target?: Target;
+  readonly isDry?: boolean;
   readonly conclude?: ConcludeDay;
 }
 
@@ -116,6 +123,12 @@ async function locate(
   live: LiveOptions,
   console: ChaosConsole,
 ): Promise<Staging> {
+  const isDry = live.dryRun === true;
+  if (isDry && live.target === undefined)
+    throw new StrongroomError(
+      'cli.usage',
+      '--dry-run is for a running cluster: name it with --target',
+    );
   if (environment !== 'live') {
     if (live.target !== undefined || live.yes !== undefined)
       throw new StrongroomError('cli.usage', '--target and --yes are for --on live');
@@ -125,8 +138,8 @@ async function locate(
   const names = vocabulary.faults.map((fault) => fault.name);
   const target = await readTarget(live.target, names);
   const fitted = fitScenario(scenario, target);
-  await confirm(target, live.yes, console);
-  return { scenario: fitted, ground: liveEnvironmentOf(target), target };
+  if (!isDry) await confirm(target, live.yes, console);
+  return { scenario: fitted, ground: liveEnvironmentOf(target), target, isDry };
 }
 
 async function confirm(
@@ -146,11 +159,12 @@ async function confirm(
 }
 
 async function runAndShow(
-  { scenario, ground, target, conclude }: Staging,
+  { scenario, ground, target, conclude, isDry }: Staging,
   { seed, workers }: Pick<RunOptions, 'seed' | 'workers'>,
   out: string | undefined,
   console: ChaosConsole,
 ): Promise<number> {
+  if (isDry === true && target !== undefined) return dryRun(scenario, target, console);
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const folder = resolve(out ?? `${RUNS}/${scenario.name}-${stamp}-${seed}`);
   await refuseUsed(folder);

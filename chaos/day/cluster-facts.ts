@@ -1,4 +1,4 @@
-import { clientOf, verifyTarget } from '../environments/live/live-client.ts';
+import { connectTo } from '../environments/live/connection.ts';
 import type { Target } from '../environments/live/target.ts';
 import { missingForHsmLink } from '../environments/processes/hsm-link.ts';
 import { missingForSeal } from '../environments/processes/seal-slots.ts';
@@ -23,9 +23,8 @@ export function localFacts(): ClusterFacts {
 
 /** Queries a running cluster, and changes nothing. */
 export async function liveFacts(target: Target): Promise<ClusterFacts> {
-  await using client = await clientOf(target);
-  await verifyTarget(target, client);
-  const { slots, nodes } = await client.call('seal.status', {}, { timeoutMs: CALL_MS });
+  await using connection = await connectTo(target);
+  const { slots, nodes } = await connection.admin.call('seal.status', {}, { timeoutMs: CALL_MS });
   const slotKinds = slots.map(({ kind }) => kind);
   const unseals =
     slotKinds.some((kind) => kind !== 'shamir') &&
@@ -33,7 +32,10 @@ export async function liveFacts(target: Target): Promise<ClusterFacts> {
   const hasReplica = target.nodes.some(({ kind }) => kind === 'replica');
   const lacks = {
     replica: hasReplica ? undefined : 'the cluster has no read replica',
-    hsm: slotKinds.includes('pkcs11') ? undefined : 'the cluster has no HSM',
+    hsm:
+      slotKinds.includes('pkcs11') || target.hsmAddresses.length > 0
+        ? undefined
+        : 'the cluster has no HSM',
     autoUnseal: unseals ? undefined : 'not every node could unseal itself after a restart',
   };
   return { lacks, slotKinds };

@@ -41,6 +41,10 @@ export type HealStep = Described &
         readonly timeoutMs: number;
         /** The program may wait for the node, which may depend on other undo steps. */
         readonly startsNode?: boolean;
+        /** Its standard input. */
+        readonly input?: string;
+        /** A failure whose output matches this pattern counts as success, because there is nothing to undo. */
+        readonly unless?: string;
       }
     /** Runs strongroom itself. It must succeed. */
     | {
@@ -82,17 +86,28 @@ export async function runStep(step: HealStep): Promise<string | undefined> {
     }
     case 'hook': {
       const [program, ...args] = step.command;
-      return failureOf(
+      const failure = failureOf(
         spawnSync(program, args, {
-          stdio: ['ignore', 'ignore', 'pipe'],
+          env: hookEnvironment(),
+          input: step.input ?? '',
+          stdio: ['pipe', 'ignore', 'pipe'],
           timeout: step.timeoutMs,
           killSignal: 'SIGKILL',
         }),
       );
+      return step.unless !== undefined && new RegExp(step.unless).test(failure ?? '')
+        ? undefined
+        : failure;
     }
     case 'strongroom':
       return runStrongroom(step);
   }
+}
+
+/** The shell that started the game day may contain a token, which other programs must not get. */
+export function hookEnvironment(): NodeJS.ProcessEnv {
+  const { STRONGROOM_TOKEN: _, VAULT_TOKEN: __, ...env } = process.env;
+  return env;
 }
 
 function runStrongroom(step: HealStep & { readonly kind: 'strongroom' }): string | undefined {
@@ -156,8 +171,10 @@ export function shellOf(step: HealStep): string {
       return `[ -n "$(${others})" ] || pkill -F ${quote(step.pidFile)} dockerd 2>/dev/null || true`;
     }
     case 'command':
-    case 'hook':
-      return `${step.command.map(quote).join(' ')} || true`;
+    case 'hook': {
+      const input = 'input' in step ? `printf %s ${quote(step.input ?? '')} | ` : '';
+      return `${input}${step.command.map(quote).join(' ')} || true`;
+    }
     case 'strongroom': {
       const { args, tokenFile } = step;
       const token = tokenFile === undefined ? '' : `STRONGROOM_TOKEN="$(cat ${quote(tokenFile)})" `;

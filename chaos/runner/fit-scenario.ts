@@ -1,4 +1,4 @@
-import { capabilitiesOf } from '../environments/live/live-capabilities.ts';
+import { capabilitiesOf, isBuiltIn } from '../environments/live/live-capabilities.ts';
 import type { Allowance, Target } from '../environments/live/target.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { invalidFile } from '../scenario/problems.ts';
@@ -8,13 +8,20 @@ import { formatDuration } from '../scenario/units.ts';
 import { blastRadiusOf, minorityOf, mostAtOnce, votersHarmed } from './blast-radius.ts';
 
 /**
- * Adapts a scenario to a target: the target's nodes replace the planned ones. Does not contact any node.
+ * Adapts a scenario to a target: the target's nodes replace the planned ones, and its limits for clients are added.
+ * Does not contact any node.
  * @throws StrongroomError `config.invalid` with every step that the target does not support or allow, as
  * `scenario:line:column: why`.
  */
 export function fitScenario(scenario: Scenario, target: Target): Scenario {
   const timeline = scenario.timeline.map((step) => renamed(step, target));
-  const fitted = { ...scenario, timeline, cluster: { ...scenario.cluster, nodes: target.nodes } };
+  const aborts = [...new Set([...scenario.aborts, ...target.stopIf])];
+  const fitted = {
+    ...scenario,
+    timeline,
+    aborts,
+    cluster: { ...scenario.cluster, nodes: target.nodes },
+  };
   const problems = [
     ...tooSmall(scenario, target).map((why) => `${scenario.file}:1:1: ${why}`),
     ...fitted.timeline.flatMap((step) => {
@@ -65,7 +72,10 @@ function refusal(step: TimelineStep, scenario: Scenario, target: Target): string
   const capabilities = capabilitiesOf(target);
   const lacking = faultNamed(step.fault)
     .needs(step.parameters)
-    .filter((need) => !capabilities.has(need));
+    // A platform can block an HSM, but cannot delay it.
+    .filter(
+      (need) => !capabilities.has(need) || (step.fault === 'hsm-slow' && isBuiltIn(target, need)),
+    );
   if (lacking.length === 0) return undefined;
   return `there is no hook for ${step.fault} on "${name}": give ${file} "hooks" for ${lacking.join(', ')}`;
 }

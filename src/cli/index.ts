@@ -6,6 +6,7 @@ export type {
   DayOptions,
   LiveOptions,
   PrometheusOptions,
+  TargetOptions,
 } from './load-chaos.ts';
 export { renderFittedTable } from './output/fitted-table.ts';
 export { renderSection, renderTable, safeForTerminal } from './output/table.ts';

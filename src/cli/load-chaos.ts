@@ -1,4 +1,5 @@
 import { listProgramFolder, packageFolder } from '../lib/index.ts';
+import type { Cli } from './cli.ts';
 import { usageError } from './errors/usage.ts';
 import type { Format, View } from './output/document.ts';
 
@@ -37,6 +38,22 @@ export interface LiveOptions {
   readonly target: string | undefined;
   /** The cluster's name, which confirms the run without a question. */
   readonly yes: string | undefined;
+  /** Only shows the actions and checks the permissions. */
+  readonly dryRun?: boolean;
+}
+
+export interface TargetOptions {
+  readonly file: string;
+  /** Calls the cluster as the user, in the root namespace. */
+  readonly cli: Pick<Cli, 'call'>;
+  readonly caPem: string | undefined;
+  readonly insecurePlaintext: boolean;
+  /** The user for SSH. */
+  readonly ssh: string | undefined;
+  /** The context of kubectl. */
+  readonly context: string | undefined;
+  /** Addresses of the HSM or key service. */
+  readonly hsm: readonly string[];
 }
 
 export interface DayOptions extends Pick<ChaosRunOptions, 'out' | 'live'> {
@@ -74,6 +91,7 @@ export interface ReportOptions {
  */
 export interface ChaosCommands {
   list(console: ChaosConsole): Promise<number>;
+  target(options: TargetOptions, console: ChaosConsole): Promise<number>;
   run(options: ChaosRunOptions, console: ChaosConsole): Promise<number>;
   day(options: DayOptions, console: ChaosConsole): Promise<number>;
   simulate(options: SimulateOptions, console: ChaosConsole): Promise<number>;

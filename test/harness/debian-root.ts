@@ -8,7 +8,17 @@ import { toolsFolder } from '../../scripts/release/tools.ts';
 import { exclusively } from './exclusively.ts';
 
 /** Neither Node nor a compiler is among them. */
-const PACKAGES = ['dbus', 'systemd', 'systemd-container', 'softhsm2', 'rpm', 'groff-base'];
+const PACKAGES = [
+  'dbus',
+  'systemd',
+  'systemd-container',
+  'softhsm2',
+  'rpm',
+  'groff-base',
+  'ssh',
+  'sudo',
+  'nftables',
+];
 
 /** Returns a minimal Debian from `debootstrap`, which is built once. It needs root. */
 export function debianRoot(packages = PACKAGES, suite = aptSource()?.suite ?? ''): Promise<string> {

@@ -3,6 +3,12 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { programVersion } from '../../src/lib/index.ts';
+import {
+  exceedLimit,
+  holdStandardDay,
+  type Installation,
+  killRunner,
+} from '../harness/game-day.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
 import {
   hasKubelets,
@@ -82,6 +88,20 @@ const noted = (words: RegExp) =>
     .filter((line) => line.startsWith('  ') && words.test(line))
     .join('\n');
 
+/** The operator has only the manual's Role, and their machine cannot resolve the names of pods. */
+const installation: Installation = {
+  sh: (script) =>
+    sh(
+      `export PATH=$PWD/bin:$PATH STRONGROOM_ADDR=localhost:8200 STRONGROOM_CACERT=ca.pem KUBECONFIG=$PWD/limited\n${script}`,
+    ),
+  leftovers: () =>
+    sh(`kubectl get pods -o jsonpath='{.items[*].status.ephemeralContainerStatuses[*].state.running}'
+      for node in $(grep -ls 'server.-c./etc/strongroo[m]' /proc/[0-9]*/cmdline | cut -d/ -f3); do
+        nsenter --target $node --net --mount /usr/sbin/nft list tables || echo restarting
+        ls /proc/$node/root/tmp/strongroom-chaos 2> /dev/null || true
+      done`),
+};
+
 describe.runIf(hasKubelets())('the release on real kubelets', () => {
   let hasFailed = false;
 
@@ -156,6 +176,39 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     await sh(script, rootToken);
     expect(await sh('kubectl exec strongroom-1 -- strongroom status')).toMatch(/sealed +false/);
   });
+
+  it('finds in the dry run of a game day that Pod Security would refuse its containers', async () => {
+    const manual = samplesOf(readFileSync('docs/guides/game-days/targets.md', 'utf8'));
+    const rules = parse(manual.find(({ text }) => text.includes('apiGroups'))?.text ?? '');
+    await apply({
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'Role',
+      metadata: { name: 'chaos' },
+      rules,
+    });
+    await sh(`kubectl create serviceaccount chaos
+      kubectl create rolebinding chaos --role=chaos --serviceaccount=vault:chaos
+      cp kubeconfig limited
+      kubectl --kubeconfig=limited config set-credentials admin --token=$(kubectl create token chaos --duration=3h)`);
+    const label = 'kubectl label namespace vault pod-security.kubernetes.io/enforce';
+    await sh(`install -D '${await releaseFile('executable')}' bin/strongroom; ${label}=baseline
+      while sleep 2; do kubectl port-forward strongroom-2 8200 || true; done > /dev/null 2>&1 &`);
+    await eventually(() => installation.sh('strongroom chaos target strict.yaml')).toContain(
+      'Wrote',
+    );
+    expect(
+      await installation.sh(
+        'strongroom chaos day --target strict.yaml --dry-run || echo status $?',
+      ),
+    ).toMatch(/violates PodSecurity.*status 3/s);
+    await sh(`${label}-`);
+  });
+
+  it('passes the standard game day without hooks', () => holdStandardDay(installation));
+
+  it("is healthy again after a game day's runner was killed", () => killRunner(installation));
+
+  it('stops a game day whose clients suffer more than allowed', () => exceedLimit(installation));
 
   it("loses no write when the leader's pod is deleted", async () => {
     await sh(`

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { exceedLimit, holdStandardDay, killRunner } from '../harness/game-day.ts';
 import { bootMachines, type Machine } from '../harness/machines.ts';
 import { releaseFile, releaseFolder } from '../harness/release.ts';
 import { hasRoot } from '../harness/requirements.ts';
@@ -27,7 +28,7 @@ async function machines(count: number, more: Record<string, string> = {}) {
     '/carried': carried,
     ...more,
   };
-  const all = await bootMachines(HOSTS.slice(0, count), shared);
+  const all = await bootMachines([...HOSTS, 'laptop.example.org'].slice(0, count), shared);
   return { all, first: all[0] as Machine, others: all.slice(1), carried };
 }
 
@@ -49,29 +50,35 @@ async function untilVoters(at: Machine, versions: readonly string[]) {
     .toEqual(versions.map((version) => `voter unsealed true ${version}`));
 }
 
+/** Follows the manual. @returns the commands that it has run on the first machine. */
+async function installCluster(first: Machine, others: readonly Machine[]) {
+  const install = `apt-get install -y ${await inRelease('deb')}`;
+  for (const { sh } of [first, ...others]) await sh(`test -z "$(which node c++)"; ${install}`);
+  await first.sh(MAKE_TOKEN);
+  const [found = '', joins = ''] =
+    readFileSync('docs/getting-started/first-cluster.md', 'utf8').match(
+      /(?<=^sudo )strongroom setup (?:.*\\\n)*.*/gm,
+    ) ?? [];
+  const withPin = (command: string) => `cd /carried; echo 12345678 | ${command} --hsm-pin - 2>&1`;
+  const printed = (await first.sh(withPin(found))).match(/(?<=sudo )strongroom setup .*/g) ?? [];
+  expect(printed[0]).toBe(joins.replace(/\\\n */g, ''));
+  for (const [at, { sh }] of others.entries())
+    expect(await sh(withPin(printed[at] ?? ''))).toContain('is unsealed');
+  await untilVoters(first, ['0.2.0', '0.2.0', '0.2.0']);
+  return { install, setUp: withPin(found) };
+}
+
 describe.runIf(hasRoot())('on a Debian without Node', () => {
   test('the commands of the manual give three nodes that unseal themselves, and a new package keeps them', async () => {
     const { all, first, others } = await machines(3);
-    const install = `apt-get install -y ${await inRelease('deb')}`;
-    for (const { sh } of all) await sh(`test -z "$(which node c++)"; ${install}`);
-    await first.sh(MAKE_TOKEN);
-    const [found = '', joins = ''] =
-      readFileSync('docs/getting-started/first-cluster.md', 'utf8').match(
-        /(?<=^sudo )strongroom setup (?:.*\\\n)*.*/gm,
-      ) ?? [];
-    const withPin = (command: string) => `cd /carried; echo 12345678 | ${command} --hsm-pin - 2>&1`;
-    const printed = (await first.sh(withPin(found))).match(/(?<=sudo )strongroom setup .*/g) ?? [];
-    expect(printed[0]).toBe(joins.replace(/\\\n */g, ''));
-    for (const [at, { sh }] of others.entries())
-      expect(await sh(withPin(printed[at] ?? ''))).toContain('is unsealed');
-    await untilVoters(first, ['0.2.0', '0.2.0', '0.2.0']);
+    const { install, setUp } = await installCluster(first, others);
     await first.sh(`${AS_OPERATOR} echo -n s3cret | strongroom kv put secret/db password=-`);
 
     const state =
       'cat /etc/strongroom/node.yaml /etc/strongroom/hsm-pin; systemctl show -p MainPID -p UnitFileState strongroom';
     const before = await first.sh(state);
     expect(await first.sh(`${install} --reinstall`)).toContain('until you restart it');
-    expect(await first.sh(withPin(found))).toContain('Nobody was invited');
+    expect(await first.sh(setUp)).toContain('Nobody was invited');
     expect(await first.sh(state)).toBe(before);
     // The replaced file is not what the running node starts its processes from.
     await first.sh(`mv /usr/bin/strongroom /usr/bin/kept; cp /bin/false /usr/bin/strongroom
@@ -93,6 +100,36 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     await first.sh('apt-get purge -y strongroom; ! systemctl is-active strongroom');
     await first.sh('test -s /etc/strongroom/node.yaml; test -s /var/lib/strongroom/format.json');
   });
+
+  test('a game day needs only SSH and sudo, and its faults end without the runner', async () => {
+    const { all, first } = await machines(4);
+    const nodes = all.slice(0, 3);
+    const laptop = all[3] as Machine;
+    await installCluster(first, nodes.slice(1));
+    await laptop.sh(`install /release/${basename(await releaseFile('executable'))} /usr/local/bin/strongroom
+      mkdir -p .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub /carried
+      ssh-keyscan -T 60 -t ed25519 ${HOSTS.join(' ')} > .ssh/known_hosts; echo 'User ops' > .ssh/config`);
+    const onNodes = async (script: string) =>
+      (await Promise.all(nodes.map(({ sh }) => sh(script)))).join('');
+    await onNodes(`useradd --create-home ops
+      install -D -m 644 /carried/id_ed25519.pub /home/ops/.ssh/authorized_keys`);
+    const sh = (script: string) => laptop.sh(AS_OPERATOR + script);
+    const leftovers = () =>
+      onNodes("nft list tables; systemctl list-units --all --no-legend 'strongroom-chaos-*'");
+
+    await sh('strongroom chaos target wrong.yaml');
+    const day = 'strongroom chaos day --target wrong.yaml';
+    expect(await sh(`${day} --dry-run || echo status $?`)).toMatch(
+      /sudo: a password is required.*status 3/s,
+    );
+    await onNodes("echo 'ops ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/ops");
+    await sh("sed -i 's/host: vault-2/host: vault-3/' wrong.yaml");
+    await expect(sh(`${day} --yes wrong`)).rejects.toThrow('this host runs another node');
+
+    await holdStandardDay({ sh, leftovers });
+    await killRunner({ sh, leftovers });
+    await exceedLimit({ sh, leftovers });
+  }, 2_400_000);
 
   test('an npm installation of 7405ab97 is upgraded node by node, with its data and its configuration', async () => {
     const old = await buildRelease('7405ab97');

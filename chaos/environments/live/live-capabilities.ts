@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { hookEnvironment } from '../../heal/heal-step.ts';
 import type { Capability } from '../capabilities.ts';
 import { hookNames } from './hook-kinds.ts';
 import type { Target } from './target.ts';
@@ -17,9 +18,33 @@ const bySignal: readonly Capability[] = ['process.kill', 'process.pause', 'proce
 /** All capabilities that a target could offer. */
 export const liveCapabilities: ReadonlySet<Capability> = new Set([...byApi, ...hookNames]);
 
-/** The capabilities of this target through the API, signals, and its operator's commands. */
-export function capabilitiesOf({ local, hooks }: Target): ReadonlySet<Capability> {
-  return new Set([...byApi, ...(local === undefined ? [] : bySignal), ...hooks.keys()]);
+/** The capabilities of this target through the API, signals, its platform, and its operator's commands. */
+export function capabilitiesOf(target: Target): ReadonlySet<Capability> {
+  const { local, hooks } = target;
+  return new Set([
+    ...byApi,
+    ...(local === undefined ? byPlatform(target) : bySignal),
+    ...hooks.keys(),
+  ]);
+}
+
+/** Whether the target's platform provides a capability, and no hook replaces it. */
+export const isBuiltIn = (target: Target, capability: Capability) =>
+  byPlatform(target).includes(capability) &&
+  ![...target.hooks.keys()].some((name) => name === capability);
+
+function byPlatform({ systemd, kubernetes }: Target): readonly Capability[] {
+  const both = [
+    'process.kill',
+    'process.stop',
+    'network.cut',
+    'network.loss',
+    'network.bandwidth',
+    'hsm.link',
+  ] as const;
+  // In a pod, the node is process 1, which ignores SIGSTOP.
+  if (kubernetes !== undefined) return both;
+  return systemd === undefined ? [] : [...both, 'process.pause'];
 }
 
 const STDERR_MAX = 200;
@@ -30,10 +55,8 @@ const STDERR_MAX = 200;
  */
 export async function runCommand(command: readonly string[], timeoutMs: number): Promise<void> {
   const [program = '', ...args] = command;
-  // The shell that started the game day may contain a token, which these commands must not get.
-  const { STRONGROOM_TOKEN: _, ...env } = process.env;
   const child = spawn(program, args, {
-    env,
+    env: hookEnvironment(),
     stdio: ['ignore', 'ignore', 'pipe'],
     timeout: timeoutMs,
     killSignal: 'SIGKILL',

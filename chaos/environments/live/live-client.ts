@@ -1,9 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { connect, type StrongroomClient } from '../../../src/client/index.ts';
+import { connect, type ResponseOf, type StrongroomClient } from '../../../src/client/index.ts';
 import { encodingFault, plainLines, StrongroomError, savedText } from '../../../src/lib/index.ts';
 import { differingBuilds } from '../differing-builds.ts';
 import type { VaultClient } from '../environment.ts';
-import { nodeAddresses } from '../node-addresses.ts';
 import type { Target } from './target.ts';
 
 const CALL_MS = 10_000;
@@ -11,19 +10,31 @@ const CALL_MS = 10_000;
 /**
  * Sends cluster-wide operations outside the run's namespace. Other calls are linearizable unless they say otherwise,
  * because the checks rely on that, and the cluster's operator may have allowed local reads.
+ * @param routes replaces the advertised address in a call to one node.
  */
-export function withinNamespace(client: StrongroomClient): VaultClient {
+export function withinNamespace(
+  client: StrongroomClient,
+  routes: ReadonlyMap<string, string>,
+): VaultClient {
+  const route = (options?: { readonly address?: string | undefined }) =>
+    options?.address === undefined
+      ? {}
+      : { address: routes.get(options.address) ?? options.address };
   const call: VaultClient['call'] = (operation, payload, options) =>
     client.call(
       operation,
       payload,
       /^(?:cluster|seal|audit)\./.test(operation)
-        ? { ...options, namespace: '' }
-        : { ...options, consistency: options?.consistency ?? { kind: 'linearizable' } },
+        ? { ...options, ...route(options), namespace: '' }
+        : {
+            ...options,
+            ...route(options),
+            consistency: options?.consistency ?? { kind: 'linearizable' },
+          },
     );
   return {
     call,
-    watch: (request, options) => client.watch(request, options),
+    watch: (request, options) => client.watch(request, { ...options, ...route(options) }),
     saveSnapshot: (options) => client.saveSnapshot({ ...options, namespace: '' }),
     close: () => client.close(),
   };
@@ -64,13 +75,13 @@ function textIn(file: string): string {
 
 /**
  * Verifies the cluster's identity and that its nodes match the target file.
- * @returns the API address of each node.
+ * @returns its members.
  * @throws StrongroomError `cli.usage` if they differ; other errors come from the cluster.
  */
 export async function verifyTarget(
   target: Target,
   admin: StrongroomClient,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ResponseOf<'cluster.status'>['members']> {
   const { name, file, clusterId, nodes, stopFile } = target;
   if (stopFile !== undefined && existsSync(stopFile))
     throw refused(`${stopFile} is there: remove it to allow runs again`);
@@ -97,7 +108,7 @@ export async function verifyTarget(
     throw refused(
       `the nodes of "${name}" run differing builds (${unlike}): bring all to one, or say "may-mix-builds: true" in ${file}`,
     );
-  return nodeAddresses(admin);
+  return members;
 }
 
 const refused = (why: string) => new StrongroomError('cli.usage', `Nothing was done: ${why}`);

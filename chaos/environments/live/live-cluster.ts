@@ -2,15 +2,20 @@ import { randomBytes } from 'node:crypto';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StrongroomClient } from '../../../src/client/index.ts';
-import { hasCode, sleep } from '../../../src/lib/index.ts';
+import { errorMessage, hasCode, StrongroomError, sleep } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
+import type { Capability } from '../capabilities.ts';
 import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
 import type { FaultControls } from '../fault-controls.ts';
 import { machineClock } from '../machine-clock.ts';
 import { type Observation, observationOf } from '../observation.ts';
 import { observeNode } from '../observe-node.ts';
-import { clientOf, verifyTarget, withinNamespace } from './live-client.ts';
+import { type Connection, connectTo } from './connection.ts';
+import { clientOf, withinNamespace } from './live-client.ts';
 import { LiveControls } from './live-controls.ts';
+import { commandInPod } from './platforms/kubernetes.ts';
+import { PlatformControls } from './platforms/platform-controls.ts';
+import { checkNodes } from './preflight.ts';
 import { localAuditFile } from './read-target.ts';
 import type { Target } from './target.ts';
 
@@ -32,6 +37,8 @@ export class LiveCluster implements Cluster {
   readonly namespace: string;
   readonly #target: Target;
   readonly #healPlan: HealPlan;
+  readonly #connection: Connection;
+  readonly #platform: PlatformControls | undefined;
   readonly #controls: LiveControls;
   readonly #clients: StrongroomClient[] = [];
   readonly #admin: StrongroomClient;
@@ -41,44 +48,36 @@ export class LiveCluster implements Cluster {
    * Verifies the cluster's identity and nodes, and creates the namespace.
    * @throws StrongroomError `cli.usage` if they differ from the target file; other errors come from the cluster.
    */
-  static async open(target: Target, healPlan: HealPlan): Promise<LiveCluster> {
-    const admin = await clientOf(target);
+  static async open(
+    target: Target,
+    healPlan: HealPlan,
+    needs: ReadonlySet<Capability>,
+  ): Promise<LiveCluster> {
+    const cluster = new LiveCluster(await connectTo(target), healPlan);
     try {
-      const addresses = await verifyTarget(target, admin);
-      const namespace = `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
-      const cluster = new LiveCluster(target, healPlan, { admin, addresses, namespace });
-      try {
-        await cluster.#makeNamespace();
-      } catch (error) {
-        // The token may not create a namespace, so there is nothing to delete.
-        if (hasCode(error, 'auth.permission-denied')) healPlan.remove(NAMESPACE_STEP);
-        else await cluster.#deleteNamespace().catch(() => undefined);
-        throw error;
-      }
+      await cluster.#prepare(needs);
+      await cluster.#makeNamespace();
       return cluster;
     } catch (error) {
-      await admin.close();
+      // The token may not create a namespace, so there is nothing to delete.
+      if (hasCode(error, 'auth.permission-denied')) healPlan.remove(NAMESPACE_STEP);
+      await cluster[Symbol.asyncDispose]();
       throw error;
     }
   }
 
-  private constructor(
-    target: Target,
-    healPlan: HealPlan,
-    parts: {
-      readonly admin: StrongroomClient;
-      readonly addresses: ReadonlyMap<string, string>;
-      readonly namespace: string;
-    },
-  ) {
+  private constructor(connection: Connection, healPlan: HealPlan) {
+    const { target, platform } = connection;
+    this.#connection = connection;
     this.#target = target;
     this.#healPlan = healPlan;
-    this.#admin = parts.admin;
-    this.#addresses = parts.addresses;
-    this.namespace = parts.namespace;
+    this.#admin = connection.admin;
+    this.#addresses = connection.addresses;
+    this.#platform = platform && new PlatformControls(platform, connection, healPlan);
+    this.namespace = `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
     this.nodes = target.nodes;
     const untilUp = (node: string) => this.#untilUp(node);
-    this.#controls = new LiveControls({ target, healPlan, untilUp });
+    this.#controls = new LiveControls({ target, healPlan, untilUp, platform: this.#platform });
     this.controls = this.#controls.controls;
     this.aftermath = {
       plan: (id, what, command) => this.#plan(`fault ${id}`, what, command),
@@ -95,7 +94,7 @@ export class LiveCluster implements Cluster {
       ...(token === undefined ? {} : { token }),
     });
     this.#clients.push(client);
-    return withinNamespace(client);
+    return withinNamespace(client, this.#connection.routes);
   }
 
   async observe(): Promise<Observation> {
@@ -130,12 +129,35 @@ export class LiveCluster implements Cluster {
     await Promise.all(this.#clients.map((client) => client.close()));
     // If the namespace cannot be deleted now, the step stays in the plan.
     await this.#deleteNamespace().catch(() => undefined);
-    await this.#admin.close();
+    await this.#platform?.close().catch(() => undefined);
+    await this.#connection[Symbol.asyncDispose]();
+  }
+
+  async #prepare(needs: ReadonlySet<Capability>): Promise<void> {
+    if (this.#platform === undefined) return;
+    const problems = (await checkNodes(this.#connection, needs)).flatMap(({ on, what, problem }) =>
+      problem === undefined ? [] : [`${on}: cannot ${what}: ${problem}`],
+    );
+    if (problems.length > 0)
+      throw new StrongroomError('cli.usage', `Nothing was done: ${problems.join('\n')}`);
+    await this.#platform.prepare(needs).catch((cause: unknown) => {
+      throw new StrongroomError('cli.usage', `No fault was injected: ${errorMessage(cause)}`, {
+        cause,
+      });
+    });
   }
 
   #plan(id: string, what: string, command: Parameters<UndoCommands['plan']>[2]): void {
-    const { addresses, caFile, tokenFile, insecurePlaintext } = this.#target;
+    const { addresses, caFile, tokenFile, insecurePlaintext, kubernetes } = this.#target;
     const { args, ...rest } = command;
+    if (kubernetes !== undefined) {
+      const inPod = {
+        kind: 'hook',
+        command: commandInPod(this.#target, kubernetes, args),
+      } as const;
+      this.#healPlan.add({ id, what, ...inPod, timeoutMs: UP_MS, startsNode: true, ...rest });
+      return;
+    }
     const connection = [
       '--address',
       addresses.join(','),
@@ -160,6 +182,7 @@ export class LiveCluster implements Cluster {
   }
 
   async #deleteNamespace(): Promise<void> {
+    if (!this.#healPlan.steps.some(({ id }) => id === NAMESPACE_STEP)) return;
     try {
       await this.#admin.call('namespace.delete', { path: this.namespace });
     } catch (error) {

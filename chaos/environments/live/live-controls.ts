@@ -1,13 +1,16 @@
 import type { HealPlan } from '../../heal/heal-plan.ts';
-import type { FaultControls, LinkShape, ProcessControl } from '../fault-controls.ts';
+import type { FaultControls, LinkChange, LinkShape, ProcessControl } from '../fault-controls.ts';
 import type { HookName } from './hook-kinds.ts';
 import { allOf, HookSwitch } from './hook-switch.ts';
+import { isBuiltIn } from './live-capabilities.ts';
 import { LocalProcesses } from './local-processes.ts';
+import type { PlatformControls } from './platforms/platform-controls.ts';
 import type { Target, TargetNode } from './target.ts';
 
 interface Parts {
   readonly target: Target;
   readonly healPlan: HealPlan;
+  readonly platform: PlatformControls | undefined;
   /** Resolves when a node responds again. */
   readonly untilUp: (node: string) => Promise<void>;
 }
@@ -15,7 +18,7 @@ interface Parts {
 /** Layer name for faults that can only be on or off. */
 const ONLY = 'only';
 
-/** The fault controls of a running cluster, which use signals and its operator's commands. */
+/** The fault controls of a running cluster, which use its operator's commands, or else its platform or signals. */
 export class LiveControls {
   readonly controls: FaultControls;
   readonly #parts: Parts;
@@ -25,7 +28,7 @@ export class LiveControls {
   readonly #away = new Set<string>();
 
   constructor(parts: Parts) {
-    const { target, healPlan } = parts;
+    const { target, healPlan, platform } = parts;
     this.#parts = parts;
     this.#switches = new Map(
       [...target.hooks].map(([name, hook]) => [name, new HookSwitch(name, hook, healPlan)]),
@@ -35,16 +38,11 @@ export class LiveControls {
     this.controls = {
       process: this.#process(),
       network: {
-        addLayer: (layer, changes) =>
-          allOf(
-            changes.map(
-              ({ from, to, shape }) =>
-                () =>
-                  this.#layLink(layer, from, to, shape),
-            ),
-          ),
-        removeLayer: (layer) =>
-          this.#removeLayer(layer, ['network.cut', 'network.delay', ...lossy]),
+        addLayer: (layer, changes) => this.#layLinks(layer, changes),
+        removeLayer: async (layer) => {
+          await this.#removeLayer(layer, ['network.cut', 'network.delay', ...lossy]);
+          await platform?.restoreLinks(layer);
+        },
       },
       audit: {
         addLayer: (layer, nodes, { writes }) =>
@@ -53,11 +51,16 @@ export class LiveControls {
       },
       hsm: {
         addLayer: (layer, nodes, { blocked, delayMs }) =>
-          this.#layNodes('hsm.link', layer, nodes, {
-            how: blocked ?? 'slow',
-            delay: String(delayMs ?? 0),
-          }),
-        removeLayer: (layer) => this.#removeLayer(layer, ['hsm.link']),
+          platform !== undefined && blocked !== undefined && isBuiltIn(target, 'hsm.link')
+            ? platform.blockHsm(layer, nodes, blocked)
+            : this.#layNodes('hsm.link', layer, nodes, {
+                how: blocked ?? 'slow',
+                delay: String(delayMs ?? 0),
+              }),
+        removeLayer: async (layer) => {
+          await this.#removeLayer(layer, ['hsm.link']);
+          await platform?.restoreHsm(layer);
+        },
         endSessions: noHook,
         removeToken: noHook,
         returnToken: noHook,
@@ -75,6 +78,7 @@ export class LiveControls {
     return allOf([
       ...[...this.#switches.values()].map((one) => () => one.heal()),
       async () => this.#local?.heal(),
+      async () => this.#parts.platform?.heal(),
       ...[...this.#away].map((node) => () => this.#untilBack(node)),
     ]);
   }
@@ -91,19 +95,22 @@ export class LiveControls {
       return byHand() ?? noHook();
     };
     const local = this.#local;
+    const { platform } = this.#parts;
     return {
-      kill: (node) => on('process.kill', node, () => local?.kill(node)),
-      stop: (node) => on('process.stop', node, () => local?.stop(node)),
-      pause: (node) => on('process.pause', node, () => local?.pause(node)),
+      kill: (node) =>
+        on('process.kill', node, () => local?.kill(node) ?? platform?.end(node, 'kill')),
+      stop: (node) =>
+        on('process.stop', node, () => local?.stop(node) ?? platform?.end(node, 'stop')),
+      pause: (node) => on('process.pause', node, () => (local ?? platform)?.pause(node)),
       start: async (node) => {
         await this.#switches.get('process.kill')?.removeLayer(node, ONLY);
         await this.#switches.get('process.stop')?.removeLayer(node, ONLY);
-        await local?.start(node);
+        await (local ?? platform)?.start(node);
         await this.#untilBack(node);
       },
       resume: async (node) => {
         await this.#switches.get('process.pause')?.removeLayer(node, ONLY);
-        await local?.resume(node);
+        await (local ?? platform)?.resume(node);
         await this.#untilBack(node);
       },
     };
@@ -124,7 +131,15 @@ export class LiveControls {
     );
   }
 
-  async #layLink(layer: string, from: string, to: string, shape: LinkShape): Promise<void> {
+  #layLinks(layer: string, changes: readonly LinkChange[]): Promise<void> {
+    const { target, platform } = this.#parts;
+    const kinds = changes.flatMap(({ shape }) => commandsOf(shape));
+    if (platform !== undefined && kinds.every(([name]) => isBuiltIn(target, name)))
+      return platform.changeLinks(layer, changes);
+    return allOf(changes.map((change) => () => this.#layLink(layer, change)));
+  }
+
+  async #layLink(layer: string, { from, to, shape }: LinkChange): Promise<void> {
     const words = {
       from,
       to,

@@ -14,12 +14,12 @@ export function liveEnvironmentOf(target: Target | undefined): Environment {
     unavailable: () =>
       Promise.resolve(
         target === undefined
-          ? 'name the cluster with --target FILE; see docs/guides/game-days/scenarios.md'
+          ? 'name the cluster with --target FILE; see docs/guides/game-days/README.md'
           : undefined,
       ),
-    start: (_shape, { healPlan }) => {
+    start: (_shape, { healPlan, needs }) => {
       if (target === undefined) throw new Error('A running cluster has to be named');
-      return LiveCluster.open(target, healPlan);
+      return LiveCluster.open(target, healPlan, needs);
     },
   };
 }

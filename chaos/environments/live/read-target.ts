@@ -8,6 +8,8 @@ import {
   rootTokenFile,
 } from '../../../src/cli/local-cluster/index.ts';
 import { isOpenToOthers, unknownWord } from '../../../src/lib/index.ts';
+import { type Assertion, parseAssertion } from '../../scenario/assertion.ts';
+import { type Measure, measures } from '../../scenario/measures.ts';
 import type { Problems } from '../../scenario/problems.ts';
 import { parseYaml, readText } from '../../scenario/read-yaml.ts';
 import { type HookName, placeholdersIn, wordsOf } from './hook-kinds.ts';
@@ -53,12 +55,16 @@ function validate(file: string, reading: Reading, faults: readonly string[]): Ta
   const running = local?.nodes.map((node) => readyOf(node)?.clusterId).find((id) => id);
   if (local !== undefined && raw.cluster === undefined && running === undefined)
     problems.at(['local'], 'no node of that cluster runs: start it with "strongroom up --detach"');
+  const [kind, second] = (['local', 'systemd', 'kubernetes'] as const).filter((one) => one in raw);
+  if (second !== undefined) problems.at([second], `cannot be combined with "${kind}"`);
+  // The runner forwards a port to each pod.
+  const known = raw.kubernetes === undefined ? local?.nodes.map((one) => one.apiAddress) : [];
   return {
     file,
     name: raw.name,
     clusterId:
       raw.cluster ?? (local === undefined ? wanted('cluster', raw.cluster, '') : (running ?? '')),
-    addresses: wanted('addresses', raw.addresses ?? local?.nodes.map((one) => one.apiAddress), []),
+    addresses: wanted('addresses', raw.addresses ?? known, []),
     caFile: caFile(reading),
     insecurePlaintext: raw['insecure-plaintext'] || local?.options.insecurePlaintext === true,
     tokenFile: tokenFile(reading, wanted('token-file', tokenPath(reading, data), '')),
@@ -71,9 +77,31 @@ function validate(file: string, reading: Reading, faults: readonly string[]): Ta
         hook === undefined ? [] : [[name as HookName, readHook(reading, name as HookName, hook)]],
       ),
     ),
+    systemd: raw.systemd && { user: raw.systemd.user, dataDir: raw.systemd['data-dir'] },
+    kubernetes: raw.kubernetes,
+    hsmAddresses: raw['hsm-addresses'],
+    undoAfterMs: raw['undo-after'],
+    stopIf: readLimits(reading, faults),
     local,
     stopFile: raw['stop-file'] === undefined ? undefined : at(raw['stop-file']),
   };
+}
+
+function readLimits({ raw, problems }: Reading, faults: readonly string[]): readonly Assertion[] {
+  return raw['stop-if'].flatMap((sentence, index) => {
+    const parsed = parseAssertion(sentence, faults);
+    const problem = parsed.ok ? uselessLimit(parsed.value) : parsed.problem;
+    if (problem !== undefined) problems.at(['stop-if', index], problem);
+    return parsed.ok ? [parsed.value] : [];
+  });
+}
+
+/** Returns the reason if a limit could not stop a run reliably. */
+function uselessLimit({ measure, forMs = 0, text }: Assertion): string | undefined {
+  const { afterFault }: Measure = measures[measure];
+  if (afterFault === true)
+    return `${measure} is only known after the run: use write-rate or replica-lag`;
+  return forMs < 1_000 ? `"${text}" needs a time of 1s or more, such as "for 10s"` : undefined;
 }
 
 function nodesOf({ raw, problems, local }: Reading): readonly TargetNode[] {

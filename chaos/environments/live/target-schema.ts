@@ -4,6 +4,9 @@ import { hookNames } from './hook-kinds.ts';
 
 const LIST_MAX = 200;
 const HOOK_MS = 30_000;
+const UNDO_MS = 60_000;
+const UNDO_MS_MIN = 20_000;
+const UNDO_MS_MAX = 3_600_000;
 
 const word = z
   .string()
@@ -65,6 +68,32 @@ export const targetSchema = z.strictObject({
   'may-harm-majority': z.boolean().default(false),
   'may-mix-builds': z.boolean().default(false),
   hooks: z.partialRecord(z.enum(hookNames as [string, ...string[]]), hook).default({}),
+  systemd: z
+    .strictObject({
+      user: z
+        .string()
+        .max(255)
+        .regex(/^\w[\w.@-]*$/, 'must be a user name')
+        .optional(),
+      'data-dir': path.default('/var/lib/strongroom'),
+    })
+    .optional(),
+  kubernetes: z
+    .strictObject({ context: path.optional(), namespace: word, image: path.optional() })
+    .optional(),
+  'hsm-addresses': z
+    .array(
+      z
+        .string()
+        .max(255)
+        .regex(/^(?:\w[\w.-]*|\[[\da-fA-F:.]+\]):\d{1,5}$/, 'must be host:port'),
+    )
+    .max(LIST_MAX)
+    .default([]),
+  'undo-after': duration()
+    .refine((ms) => ms >= UNDO_MS_MIN && ms <= UNDO_MS_MAX, 'must be from 20s to 1h')
+    .default(UNDO_MS),
+  'stop-if': z.array(z.string().max(255)).max(LIST_MAX).default([]),
   'stop-file': path.optional(),
 });
 

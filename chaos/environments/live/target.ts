@@ -1,4 +1,5 @@
 import type { LocalCluster } from '../../../src/cli/local-cluster/index.ts';
+import type { Assertion } from '../../scenario/assertion.ts';
 import type { FilePosition, PlannedNode } from '../../scenario/scenario.ts';
 import type { HookName } from './hook-kinds.ts';
 
@@ -29,6 +30,19 @@ export interface Hook {
   readonly timeoutMs: number;
 }
 
+export interface SystemdSettings {
+  /** The user for SSH. By default, its configuration decides. */
+  readonly user: string | undefined;
+  readonly dataDir: string;
+}
+
+export interface KubernetesSettings {
+  readonly context?: string | undefined;
+  readonly namespace: string;
+  /** The image of the ephemeral containers. The default is the pod's own. */
+  readonly image?: string | undefined;
+}
+
 /** A validated target file: a running cluster and the faults that are allowed on it. */
 export interface Target {
   readonly file: string;
@@ -46,6 +60,14 @@ export interface Target {
   /** Allows nodes with different builds, as during an upgrade. */
   readonly mayMixBuilds: boolean;
   readonly hooks: ReadonlyMap<HookName, Hook>;
+  readonly systemd: SystemdSettings | undefined;
+  readonly kubernetes: KubernetesSettings | undefined;
+  /** Where the nodes reach their HSM or key service, as `host:port`. */
+  readonly hsmAddresses: readonly string[];
+  /** How long after its last contact with the runner a node undoes a built-in fault. */
+  readonly undoAfterMs: number;
+  /** Abort conditions for every run, besides those of its scenario. */
+  readonly stopIf: readonly Assertion[];
   /** A cluster of `strongroom up` on this machine, whose processes receive signals. */
   readonly local: LocalCluster | undefined;
   /** If this file exists, the current run ends at once and no other run can start. */

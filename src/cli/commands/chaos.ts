@@ -4,8 +4,12 @@ import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { type ChaosConsole, type LiveOptions, loadChaos } from '../load-chaos.ts';
+import { resolveTarget } from '../requests/target.ts';
 
 const scenarioArg = { '<scenario>': 'name in the library, or a file' };
+const dryRunFlag = {
+  '--dry-run': flag.switch('with --target: only show each action and check the permissions'),
+};
 const folderArg = { '<folder>': 'the folder of the run' };
 
 /** `strongroom chaos`: runs fault scenarios against clusters that may break. */
@@ -18,11 +22,35 @@ export const chaosCommands: CommandTable = {
     about: 'list scenarios, faults, workloads, checks and environments',
     run: async (cli) => (await loadChaos()).list(consoleOf(cli)),
   },
+  'chaos target': {
+    about: "write a target file and a token for game days, from the cluster's members",
+    args: { '<file>': 'such as staging.yaml; an existing one keeps its settings' },
+    flags: {
+      '--ssh <user>': "for the packages: the user on the nodes; default: SSH's configuration",
+      '--context <name>': "for the Helm chart: kubectl's context; default: the current one",
+      '--hsm <host:port>': flag.list('a network HSM or key service to block in an outage'),
+    },
+    run: async (cli, file: string) => {
+      const { io, options } = cli;
+      const { caPem, insecurePlaintext } = resolveTarget(io, options);
+      const request = {
+        file,
+        cli: cli.at(''),
+        caPem,
+        insecurePlaintext,
+        ssh: options.text('ssh'),
+        context: options.text('context'),
+        hsm: options.list('hsm'),
+      };
+      return (await loadChaos()).target(request, consoleOf(cli));
+    },
+  },
   'chaos day': {
     about: 'hold the standard game day and write its report; exit status 3 if it fails',
     flags: {
       '--target <file>': 'the running cluster; default: a throw-away cluster on this machine',
       '--yes <name>': 'the name of that cluster, instead of typing it',
+      ...dryRunFlag,
       '--out <folder>': 'folder for the report and the record',
       '--compare <folder>': "an earlier day; default: the cluster's latest in chaos-runs",
       '--prometheus <url>': 'check the alerts of this Prometheus; faults then last longer',
@@ -59,6 +87,7 @@ export const chaosCommands: CommandTable = {
       '--out <folder>': 'folder for the record',
       '--target <file>': 'with --on live: the running cluster, and what may be done to it',
       '--yes <name>': 'with --on live: the name of the cluster, instead of typing it',
+      ...dryRunFlag,
     },
     run: async (cli, scenario: string) => {
       const { options } = cli;
@@ -131,6 +160,7 @@ export const chaosCommands: CommandTable = {
 const liveOf = ({ options }: Cli): LiveOptions => ({
   target: options.text('target'),
   yes: options.text('yes'),
+  dryRun: options.flag('dry-run'),
 });
 
 function consoleOf(cli: Cli): ChaosConsole {

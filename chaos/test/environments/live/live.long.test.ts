@@ -197,7 +197,7 @@ process.kill(pid, signal);
     );
     const [first] = cluster.nodes;
     // The token has only the permissions that the documentation lists for a game day.
-    const page = readFileSync(new URL('docs/guides/game-days/README.md', root), 'utf8');
+    const page = readFileSync(new URL('docs/guides/game-days/targets.md', root), 'utf8');
     const text = /```hcl\n([^`]*)```/.exec(page)?.[1] ?? '';
     await client.call('policy.put', { name: 'game-day', policy: text });
     const { token } = await client.call('token.create', { policies: ['game-day'] });

@@ -1,4 +1,4 @@
-import { chmodSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { newFolder, staging, targetOf } from '../../target-files.ts';
@@ -31,6 +31,15 @@ test('a target file names the cluster, the allowed faults with their bounds, and
   expect(target.nodes[3]).toMatchObject({ name: 'r1', host: 'r1', region: 'west' });
 });
 
+test("the manual's target file and hooks are valid", async () => {
+  const page = readFileSync('docs/guides/game-days/targets.md', 'utf8');
+  for (const name of ['staging.token', 'staging-ca.pem'])
+    writeFileSync(join(folder, name), '', { mode: 0o600 });
+  const target = await targetOf(folder, page.match(/(?<=```yaml\n)\w[^`]*/g)?.join('') ?? '');
+  expect(target.stopIf).toHaveLength(2);
+  expect([...target.hooks.keys()]).toEqual(['process.kill']);
+});
+
 test.each([
   ['a fault that is not there', 'allow: [kil]', '10:9: unknown fault "kil": did you mean kill?'],
   ['an unknown field', 'allow: []\nallowed: []', '11:1: unknown field "allowed"'],
@@ -39,6 +48,24 @@ test.each([
     'a node that is not there',
     'allow:\n  - { fault: kill, nodes: [a9] }',
     '11:28: unknown node "a9"',
+  ],
+  [
+    'two platforms',
+    'allow: []\nsystemd: {}\nkubernetes: { namespace: a }',
+    '12:13: cannot be combined with "systemd"',
+  ],
+  ['an option as the user', 'allow: []\nsystemd: { user: -oProxyCommand=id }', '11:18: '],
+  ['a path as the namespace', 'allow: []\nkubernetes: { namespace: a/../b }', '11:26: '],
+  ['a deadline that a slow command would miss', 'allow: []\nundo-after: 1s', '11:13: '],
+  [
+    'a limit without a time',
+    'allow: []\nstop-if: [error-rate > 1%]',
+    '11:11: "error-rate > 1%" needs a time',
+  ],
+  [
+    'a limit that could never stop a run',
+    'allow: []\nstop-if: [write-recovery > 1s for 5s]',
+    '11:11: write-recovery is only known after the run',
   ],
   ['a wrong time', 'allow:\n  - { fault: kill, longest: soon }', '11:29: '],
   [

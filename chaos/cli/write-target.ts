@@ -1,0 +1,168 @@
+import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
+import { parse, resolve } from 'node:path';
+import { type Document, parseDocument } from 'yaml';
+import type { ChaosConsole, TargetOptions } from '../../src/cli/index.ts';
+import { writeSecret } from '../../src/cli/local-cluster/index.ts';
+import { parseAddress } from '../../src/client/address.ts';
+import type { ResponseOf } from '../../src/client/index.ts';
+import { errorMessage, StrongroomError, shellWord } from '../../src/lib/index.ts';
+import { runTool } from '../environments/live/platforms/run-tool.ts';
+import { type TargetFile, targetSchema } from '../environments/live/target-schema.ts';
+import { policyFor } from '../environments/live/token-policy.ts';
+import { parseYaml, readText } from '../scenario/read-yaml.ts';
+import { formatDuration } from '../scenario/units.ts';
+
+type Member = ResponseOf<'cluster.status'>['members'][number];
+
+const TOKEN_MS = 8 * 3_600_000;
+const DEFAULTS = `# What a game day may do. Everything else is refused.
+allow:
+  - transfer-leadership
+  - rolling-restart
+  - { fault: kill, at-once: 1, longest: 5m }
+  - { fault: partition, at-once: 1, longest: 5m }
+  - { fault: bandwidth, at-once: 1, longest: 5m }
+  - { fault: loss, at-once: 1, longest: 5m }
+  - { fault: hsm-unreachable, at-once: 1, longest: 5m }
+
+# A run stops and heals as soon as its clients see one of these.
+stop-if:
+  - write-rate < 1/s for 30s
+  - error-rate > 25% for 30s
+
+# A node undoes its faults if it has not heard from the runner for this long.
+undo-after: 60s
+`;
+
+/**
+ * Writes a target file from the cluster's members, with the CA and a new token beside it. An existing file keeps the
+ * team's settings and comments.
+ * @throws StrongroomError `cli.usage`, `cli.file-unwritable` or `config.invalid` before any change; errors of the cluster.
+ */
+export async function writeTarget(options: TargetOptions, console: ChaosConsole): Promise<void> {
+  const { file, cli, caPem } = options;
+  const { dir, name: stem } = parse(resolve(file));
+  const text = existsSync(file) ? await readText(file, 'target') : undefined;
+  const previous = text === undefined ? undefined : parseYaml(file, text, targetSchema).raw;
+  requireWritable(dir);
+  if (text !== undefined) requireWritable(file);
+  const { clusterId, members } = await cli.call('cluster.status', {});
+  if (previous !== undefined && previous.cluster !== clusterId)
+    throw refused(`${file} is not for the cluster ${clusterId}: name another file`);
+
+  const name =
+    previous?.name ??
+    (stem
+      .toLowerCase()
+      .match(/[a-z0-9]+/g)
+      ?.join('-') ||
+      'cluster');
+  const tokenFile = previous?.['token-file'] ?? `${stem}.token`;
+  const caFile = previous?.['ca-file'] ?? `${stem}-ca.pem`;
+  const taken = [tokenFile, caFile]
+    .map((one) => resolve(dir, one))
+    .find((one) => existsSync(one) || one === resolve(file));
+  if (previous === undefined && taken !== undefined)
+    throw refused(`${taken} would be overwritten: remove it, or name another file`);
+  const document: Document = parseDocument(text ?? `name: new\n\n${DEFAULTS}`);
+  document.set('name', name);
+  document.set('cluster', clusterId);
+  document.set('token-file', tokenFile);
+  if (caPem !== undefined) document.set('ca-file', caFile);
+  if (options.insecurePlaintext) document.set('insecure-plaintext', true);
+  if (options.hsm.length > 0) document.set('hsm-addresses', options.hsm);
+  await describeMembers(document, members, previous, options);
+  const written = document.toString({ lineWidth: 0 });
+  const { allow } = parseYaml(file, written, targetSchema).raw;
+
+  const policy = `game-day-${name}`;
+  await cli.call('policy.put', {
+    name: policy,
+    policy: policyFor(allow.map(({ fault }) => fault)),
+  });
+  const { token, ttlMs } = await cli.call('token.create', {
+    policies: [policy],
+    displayName: policy,
+    ttlMs: TOKEN_MS,
+    renewable: false,
+  });
+  writeSecret(resolve(dir, tokenFile), token);
+  if (caPem !== undefined) writeFileSync(resolve(dir, caFile), caPem);
+  writeFileSync(file, written);
+  console.print({
+    document: { file, name, nodes: members.map((one) => one.name), policy, tokenFile, ttlMs },
+    table: () => `Wrote ${file} for the ${members.length} members of "${name}". Read what it allows.
+Its token has the policy ${policy}, and expires in ${formatDuration(ttlMs)}. Next:
+
+  strongroom chaos day --target ${shellWord(file)} --dry-run\n`,
+  });
+}
+
+async function describeMembers(
+  document: Document,
+  members: readonly Member[],
+  previous: TargetFile | undefined,
+  { ssh, context }: TargetOptions,
+): Promise<void> {
+  const hostOf = ({ apiAddress }: Member) => parseAddress(apiAddress).host;
+  // The chart's pods advertise POD.RELEASE-internal.NAMESPACE.svc.
+  const namespaces = new Set(
+    members.map((one) => /^[^.]+\.[^.]+-internal\.([^.]+)\.svc$/.exec(hostOf(one))?.[1]),
+  );
+  const [namespace] = namespaces;
+  // A file without a platform has hooks, which it keeps.
+  const setsPlatform = previous === undefined || (ssh ?? context) !== undefined;
+  if (setsPlatform && namespaces.size > 1)
+    throw refused(
+      'the members are neither all machines nor all pods of one namespace: write a target file with hooks',
+    );
+  if (namespace === undefined ? context !== undefined : ssh !== undefined)
+    throw refused(
+      `the members are ${namespace === undefined ? 'not pods of the chart: leave out --context' : 'pods: leave out --ssh'}`,
+    );
+  if (setsPlatform && namespace === undefined)
+    document.set('systemd', { ...previous?.systemd, user: ssh });
+  else if (setsPlatform)
+    document.set('kubernetes', {
+      ...previous?.kubernetes,
+      context: context ?? (await currentContext()),
+      namespace,
+    });
+
+  if (!document.has('kubernetes'))
+    document.set(
+      'addresses',
+      members.map((one) => one.apiAddress),
+    );
+  const nodes = members.map((member) => ({
+    name: member.name,
+    host: document.has('kubernetes') ? undefined : hostOf(member),
+    ...previous?.nodes?.find(({ name }) => name === member.name),
+    kind: member.kind === 'replica' ? 'replica' : 'voter',
+    region: member.region || undefined,
+  }));
+  document.set(
+    'nodes',
+    nodes.map((node) => document.createNode(node, { flow: true })),
+  );
+}
+
+/** The file names the context, so a run stays with its cluster if somebody switches to another one. */
+async function currentContext(): Promise<string | undefined> {
+  const config = ['kubectl', 'config', 'view', '-o', 'jsonpath={.current-context}'];
+  const context = await runTool(config).catch((error: unknown) => {
+    throw refused(errorMessage(error));
+  });
+  // In a pod, kubectl needs none.
+  return context.trim() || undefined;
+}
+
+function requireWritable(path: string): void {
+  try {
+    accessSync(path, constants.W_OK);
+  } catch (cause) {
+    throw new StrongroomError('cli.file-unwritable', `Cannot write to ${path}`, { cause });
+  }
+}
+
+const refused = (why: string) => new StrongroomError('cli.usage', `Nothing was written: ${why}`);
