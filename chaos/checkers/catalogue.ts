@@ -6,7 +6,6 @@ import type { Checker } from './checker.ts';
 import { loginsCounted, openedOnce } from './counted-uses.ts';
 import { chainFollowed, loginsMatchLeases, neverRefused } from './database-logins.ts';
 import { exactlyOnce } from './exactly-once.ts';
-import { faultsFelt } from './faults-felt.ts';
 import { linearizable } from './linearizable.ts';
 import { listAppend } from './list-append.ts';
 import { messagesOpen } from './messages-open.ts';
@@ -43,7 +42,6 @@ export const checkers: readonly Checker[] = [
   filesDelivered,
   auditComplete,
   sameState,
-  faultsFelt,
   sealSound,
   restoredElsewhere,
   backupsGoOn,

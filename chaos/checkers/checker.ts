@@ -14,8 +14,6 @@ export interface JudgedHistory {
 export interface InjectedFault {
   readonly id: string;
   readonly nodes: readonly string[];
-  /** Whether the fault had an effect on a node. Absent if that is unknown. */
-  readonly felt?: boolean;
   readonly fault?: string;
   readonly parameters?: unknown;
   /** It was in effect between these times, unless it has an error. */

@@ -4,6 +4,7 @@ import type { HealPlan } from '../heal/heal-plan.ts';
 import type { ClusterShape, EnvironmentName, PlannedNode } from '../scenario/scenario.ts';
 import type { Capability } from './capabilities.ts';
 import type { FaultControls } from './fault-controls.ts';
+import type { Instruments } from './instruments.ts';
 import type { Observation } from './observation.ts';
 
 /** The part of the product's client that workloads and faults use. The simulation has its own implementation. */
@@ -26,14 +27,19 @@ export interface Cluster extends AsyncDisposable {
   /** All timers of a run use this clock. In the simulation it is simulated. */
   readonly clock: Clock;
   readonly controls: FaultControls;
+  /** A fault whose evidence needs a missing instrument fails the run. */
+  readonly instruments?: Instruments;
   /** Returns a client, which is closed with the cluster. */
   client(options?: VaultClientOptions): Promise<VaultClient>;
   /** Returns the CAs that clients trust, as PEM. */
   trusted?(): Promise<string>;
   /** Lets later clients and joining nodes trust these CAs, too. */
   trust?(pem: string): Promise<void>;
-  /** Queries every node, with a timeout. A node that does not respond counts as down and never causes an error. */
-  observe(): Promise<Observation>;
+  /**
+   * Queries every node, with a timeout. A node that does not respond counts as down and never causes an error.
+   * @param only the nodes of interest. The others may be left out, which saves the wait for them.
+   */
+  observe(only?: readonly string[]): Promise<Observation>;
   /**
    * Returns the files of a node's audit log on this machine, oldest first. Absent if the environment cannot access
    * them. Returns undefined if the cluster's operator does not give access, which the verdict mentions.

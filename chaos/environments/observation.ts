@@ -13,6 +13,12 @@ export interface NodeObservation {
   readonly seal: string;
   /** Version and build of the node's program. Absent if the node did not report it or the environment has no builds. */
   readonly version?: string;
+  /** The members that did not respond to this node. Absent if all did. */
+  readonly unreachable?: readonly string[];
+  /** Set for a learner that is not meant to vote, as after a switch of regions. */
+  readonly isDemoted?: true;
+  /** Why the node does not serve clients, in its own words. */
+  readonly trouble?: string;
 }
 
 /** The state of the cluster at one moment. */
@@ -38,4 +44,19 @@ export function observationOf(nodes: readonly NodeObservation[]): Observation {
     commit: Math.max(0, ...nodes.map((node) => node.commit)),
     nodes,
   };
+}
+
+/** The roles of a healthy node. Candidates, and learners that are catching up, do not help a majority. */
+const roles: readonly string[] = ['leader', 'follower', 'replica'];
+
+/** Returns undefined if there is a leader, and the node is unsealed, in a healthy role, and has applied `commit`. */
+export function whyBehind(seen: Observation, node: string, commit: number): string | undefined {
+  const own = seen.nodes.find(({ name }) => name === node);
+  if (own?.up !== true) return `${node} did not respond`;
+  if (own.seal !== 'unsealed') return `the seal of ${node} was "${own.seal}"`;
+  if (seen.leader === undefined) return 'there was no leader';
+  if (!roles.includes(own.role) && own.isDemoted !== true) return `${node} was a ${own.role}`;
+  return own.applied < commit
+    ? `${node} was ${seen.commit - own.applied} entries behind`
+    : undefined;
 }

@@ -24,7 +24,24 @@ export async function observeNode(
     const own = status.members.find((member) => member.node === status.node);
     if (own === undefined) return { ...silent, ...lag, up: true, seal: 'unknown' };
     const { role, term, commit, applied, lagMs, lagEntries, sealState: seal, version } = own;
-    return { name, up: true, role, term, commit, applied, lagMs, lagEntries, seal, version };
+    const unreachable = status.members
+      .filter((one) => one.role === 'unreachable')
+      .map((one) => one.name);
+    return {
+      name,
+      up: true,
+      role,
+      term,
+      commit,
+      applied,
+      lagMs,
+      lagEntries,
+      seal,
+      version,
+      ...(unreachable.length === 0 ? {} : { unreachable }),
+      ...(own.kind === 'learner' ? { isDemoted: true } : {}),
+      ...(own.healthy ? {} : { trouble: own.reason }),
+    };
   } catch (error) {
     // A node that cannot write its audit log refuses to answer, but it is up.
     if (hasCode(error, 'audit.sink-failed'))

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { auditFails } from '../evidence/disks.ts';
 import { control, defineFault } from './fault.ts';
 
 /** Breaks the audit log. A vault that cannot log a request must refuse it. */
@@ -9,8 +10,8 @@ export const auditSink = defineFault({
   targets: 'nodes',
   lasting: true,
   parameters: z.strictObject({ is: z.enum(['full', 'hanging']) }),
-  felt: /Audit records could not be written/,
   needs: () => ['audit.sink'],
+  evidence: auditFails,
   async inject({ cluster, id, nodes, parameters, undo }) {
     const audit = control(cluster, 'audit');
     undo('let the audit log be written', () => audit.removeLayer(id));

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { Capability } from '../environments/capabilities.ts';
+import { backupsFail } from '../evidence/services.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;
@@ -15,7 +16,6 @@ const shared = {
   targets: 'none',
   lasting: true,
   parameters,
-  felt: /The backup is not proved/,
   needs: (): readonly Capability[] => ['backups.store'],
 } as const;
 
@@ -23,6 +23,7 @@ export const backupStoreAway = defineFault({
   ...shared,
   name: 'backup-store-away',
   summary: 'makes the backup storage unavailable, like a share that is not mounted',
+  evidence: backupsFail,
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
     injection.undo('restore the backup storage', () => store.bringBack());
@@ -36,6 +37,7 @@ export const backupsDamaged = defineFault({
   ...shared,
   name: 'backups-damaged',
   summary: 'changes a byte of each new backup as soon as it lies there',
+  evidence: backupsFail,
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
     injection.undo('let backups be as they were written', () => store.spare());
@@ -53,13 +55,14 @@ async function waitForOutcome({ cluster, signal }: Injection): Promise<string> {
   const client = await cluster.client();
   try {
     const deadline = cluster.clock.monotonicMs() + OUTCOME_WAIT_MS;
-    for (;;) {
+    while (!signal.aborted) {
       const { last } = await client.call('cluster.backups', {}, { timeoutMs: CALL_MS });
       if (last?.result === 'failed') return last.reason;
       if (cluster.clock.monotonicMs() > deadline)
         throw new Error('The status does not report that backups fail');
       await sleep(cluster.clock, AGAIN_MS, signal);
     }
+    return 'the run ended before a backup failed';
   } finally {
     await client.close();
   }

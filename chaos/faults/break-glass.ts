@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { hasCode, sleep } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import { nodeAddresses } from '../environments/node-addresses.ts';
+import { openedByShares } from '../evidence/seals.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { newCustodians } from './new-custodians.ts';
 import { type SealView, untilSeal } from './seal.ts';
@@ -38,6 +39,7 @@ export const breakGlass = defineFault<Parameters>({
   lasting: true,
   parameters: parameters as z.ZodType<Parameters>,
   needs: () => ['cluster.seal', 'hsm.link', 'process.kill'],
+  evidence: openedByShares(SLOT),
   async inject(injection) {
     const { cluster, id, nodes, undo, parameters: wanted } = injection;
     const link = control(cluster, 'hsm');

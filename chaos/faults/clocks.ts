@@ -1,10 +1,12 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
+import { clocksDrift, clocksMoved } from '../evidence/clocks.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
 const clocks = { danger: 'disruptive', targets: 'nodes', lasting: true } as const;
 const needs = () => ['clock.offset'] as const;
+const movedBy = clocksMoved(({ by }: { readonly by: number }) => by);
 
 const signed = z.enum(['ahead', 'back']).default('ahead');
 
@@ -18,6 +20,7 @@ export const clockJump = defineFault({
   summary: 'moves the wall clock of nodes, ahead or back',
   parameters: z.strictObject({ by: duration(), to: signed }),
   needs,
+  evidence: movedBy,
   async inject(injection) {
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);
@@ -36,6 +39,7 @@ export const clockSkew = defineFault({
   summary: 'lets the clocks of nodes run fast or slow, the wall clock and the monotonic one',
   parameters: z.strictObject({ drift: z.number().min(DRIFT_MIN).max(DRIFT_MAX) }),
   needs,
+  evidence: clocksDrift,
   async inject(injection) {
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);
@@ -54,6 +58,7 @@ export const clockStrobe = defineFault({
     every: duration().refine((ms) => ms >= STROBE_MS_MIN, `must be ${STROBE_MS_MIN}ms or more`),
   }),
   needs,
+  evidence: movedBy,
   async inject(injection) {
     const { cluster, id, nodes, parameters, undo } = injection;
     const over = new AbortController();
@@ -85,6 +90,7 @@ export const certificateExpiry = defineFault({
   summary: 'takes nodes to a time at which the certificates of all have ended',
   parameters: z.strictObject({ after: duration().default(YEAR_MS) }),
   needs,
+  evidence: clocksMoved(({ after }: { readonly after: number }) => after),
   async inject(injection) {
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);

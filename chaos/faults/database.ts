@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { serviceCutOff, serviceDown } from '../evidence/services.ts';
 import { control, defineFault } from './fault.ts';
 
 const ofDatabase = {
@@ -13,6 +14,7 @@ export const databaseAway = defineFault({
   ...ofDatabase,
   name: 'database-away',
   summary: 'ends the database whose logins the vault makes, as a crash does, until it is healed',
+  evidence: serviceDown('database'),
   async inject({ cluster, undo }) {
     const database = control(cluster, 'database');
     undo('start the database again', () => database.start());
@@ -25,6 +27,7 @@ export const databaseCutOff = defineFault({
   ...ofDatabase,
   name: 'database-cut-off',
   summary: 'keeps all bytes between the nodes and that database from arriving',
+  evidence: serviceCutOff('database'),
   async inject({ cluster, undo }) {
     const database = control(cluster, 'database');
     undo('connect the database again', () => database.connect());

@@ -1,13 +1,12 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { DiskControl } from '../environments/fault-controls.ts';
+import { damageNoticed } from '../evidence/disks.ts';
+import { membersReplaced } from '../evidence/members.ts';
 import { duration, formatDuration } from '../scenario/units.ts';
-import { control, defineFault, type Injection } from './fault.ts';
+import { control, defineFault, type Injection, repeatUntilSeen } from './fault.ts';
 import { untilHealthy } from './healthy.ts';
 
-/** Matches the log of a node that refused its disk, or noticed missing data and caught up. */
-const felt =
-  /log-corrupt|store\.corrupt|does not vote until|Moved the state aside|Rebuilding the state|last writes of the state were damaged|torn/i;
 const destructive = { danger: 'destructive', targets: 'nodes' } as const;
 const needs = () => ['process.kill', 'disk.bytes'] as const;
 const part = z.enum(['log', 'state']).default('log');
@@ -47,18 +46,26 @@ async function damage(
   }
 }
 
+/** Damage can hit bytes that a node never reads again. Each attempt has its own copy of the disk. */
+function damageUntilSeen(injection: Injection, harm: Parameters<typeof damage>[1]): Promise<void> {
+  let attempt = 0;
+  return repeatUntilSeen(injection, () =>
+    damage({ ...injection, id: `${injection.id}-${++attempt}` }, harm),
+  );
+}
+
 const BITS_MAX = 10_000;
 
 export const flipBits = defineFault({
   ...destructive,
   name: 'flip-bits',
-  felt,
   summary: 'flips bits on the disks of nodes, which may refuse them until the heal',
   lasting: true,
   parameters: z.strictObject({ part, bits: z.int().min(1).max(BITS_MAX).default(1) }),
   needs,
+  evidence: damageNoticed,
   inject: (injection) =>
-    damage(injection, (disk, node) =>
+    damageUntilSeen(injection, (disk, node) =>
       disk.flipBits(node, injection.parameters.part, injection.parameters.bits, injection.random),
     ),
 });
@@ -68,13 +75,13 @@ const TAIL_MAX = 64 * 1024 * 1024;
 export const cutTail = defineFault({
   ...destructive,
   name: 'truncate-tail',
-  felt,
   summary: 'cuts the last bytes off the newest file of nodes, as a torn write does',
   lasting: true,
   parameters: z.strictObject({ part, bytes: z.int().min(1).max(TAIL_MAX) }),
   needs,
+  evidence: damageNoticed,
   inject: (injection) =>
-    damage(injection, (disk, node) =>
+    damageUntilSeen(injection, (disk, node) =>
       disk.cutTail(node, injection.parameters.part, injection.parameters.bytes),
     ),
 });
@@ -82,11 +89,11 @@ export const cutTail = defineFault({
 export const rollBackDisk = defineFault({
   ...destructive,
   name: 'roll-back-disk',
-  felt,
   summary: 'gives nodes the disks that they had a while ago, as an old copy of a machine does',
   lasting: true,
   parameters: z.strictObject({ by: duration() }),
   needs,
+  evidence: damageNoticed,
   async inject(injection) {
     const { cluster, nodes, id, parameters, signal, undo } = injection;
     const disk = control(cluster, 'disk');
@@ -118,6 +125,7 @@ export const replaceDisk = defineFault({
   lasting: false,
   parameters: z.strictObject({}),
   needs,
+  evidence: membersReplaced,
   async inject(injection) {
     const { cluster, nodes, undo } = injection;
     const disk = control(cluster, 'disk');

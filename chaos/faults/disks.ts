@@ -1,18 +1,14 @@
 import { z } from 'zod';
+import { spaceShort, syncsFail, syncsSlow } from '../evidence/disks.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 
-/** Matches the log of a node that exits because it cannot store data durably. */
-const ended = /disk-failed|Raft stopped on this node|ENOSPC|EIO/;
-/** Also matches the log of a node that stops accepting data before its disk is full. */
-const full = new RegExp(`${ended.source}|The disk is nearly full`);
 const disks = { targets: 'nodes', lasting: true } as const;
 const FREE_MAX = 1024 ** 3;
 
 export const diskFull = defineFault({
   ...disks,
   name: 'disk-full',
-  felt: full,
   summary: 'leaves nodes no space on their disks',
   danger: 'disruptive',
   parameters: z.strictObject({
@@ -20,6 +16,7 @@ export const diskFull = defineFault({
     free: z.int().min(0).max(FREE_MAX).default(0),
   }),
   needs: () => ['disk.full'],
+  evidence: spaceShort,
   async inject({ cluster, id, nodes, parameters, undo }) {
     const disk = control(cluster, 'disk');
     const processes = control(cluster, 'process');
@@ -33,11 +30,11 @@ export const diskFull = defineFault({
 export const failedSync = defineFault({
   ...disks,
   name: 'fsync-fails',
-  felt: ended,
   summary: 'lets every fsync of nodes fail, after which they cannot trust their disks',
   danger: 'disruptive',
   parameters: z.strictObject({}),
   needs: () => ['disk.sync', 'process.kill'],
+  evidence: syncsFail,
   async inject({ cluster, id, nodes, undo }) {
     const disk = control(cluster, 'disk');
     const processes = control(cluster, 'process');
@@ -54,6 +51,7 @@ export const slowSync = defineFault({
   danger: 'mild',
   parameters: z.strictObject({ by: duration() }),
   needs: () => ['disk.sync'],
+  evidence: syncsSlow,
   async inject({ cluster, id, nodes, parameters, undo }) {
     const disk = control(cluster, 'disk');
     undo('let fsync be quick', () => disk.removeSyncLayer(id));

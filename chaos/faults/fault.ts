@@ -3,6 +3,7 @@ import type { Random } from '../../src/lib/index.ts';
 import type { Capability } from '../environments/capabilities.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { FaultControls } from '../environments/fault-controls.ts';
+import type { FaultEvidence } from '../evidence/evidence.ts';
 
 /**
  * How dangerous a fault is to a production cluster. Operators choose what a game day may use.
@@ -23,8 +24,10 @@ export interface Injection<Parameters = unknown> {
   /** The leader at the time of the injection, if there is one. */
   readonly leader: string | undefined;
   readonly signal: AbortSignal;
-  /** Reports whether the fault had an effect, for faults that leave no trace in a log. */
-  readonly witness: (felt: boolean) => void;
+  /** Names of created things, by which the fault's evidence finds them. Absent if no evidence is sought. */
+  readonly clues?: Map<string, string>;
+  /** Waits for the fault's evidence. Absent if none is sought. */
+  readonly isSeenWithin?: (ms: number) => Promise<boolean>;
   /** Adds details to the record that the parameters do not show, such as which bytes were changed. */
   readonly note: (what: string) => void;
   /**
@@ -46,8 +49,8 @@ export interface Fault<Parameters = unknown> {
   readonly parameters: z.ZodType<Parameters>;
   /** Capabilities that the environment must have. */
   readonly needs: (parameters: Parameters) => readonly Capability[];
-  /** Matches a log line of a node that was affected. Absent if the fault leaves no trace in logs. */
-  readonly felt?: RegExp;
+  /** What must be observable while the fault lasts, and after its heal. A run without it does not pass. */
+  readonly evidence: FaultEvidence<NoInfer<Parameters>>;
   /** Injects the fault and resolves when it is in effect. */
   readonly inject: (injection: Injection<Parameters>) => Promise<void>;
 }
@@ -56,6 +59,7 @@ export interface Fault<Parameters = unknown> {
 export function defineFault<Parameters>(fault: Fault<Parameters>): Fault {
   return {
     ...fault,
+    evidence: fault.evidence as FaultEvidence,
     needs: (parameters) => fault.needs(parameters as Parameters),
     inject: (injection) => fault.inject(injection as Injection<Parameters>),
   };
@@ -72,4 +76,18 @@ export function control<Name extends keyof FaultControls>(
   const found = cluster.controls[name];
   if (found === undefined) throw new Error(`The ground has no control "${name}"`);
   return found as NonNullable<FaultControls[Name]>;
+}
+
+const ATTEMPTS_MAX = 5;
+const ATTEMPT_SEEN_MS = 5_000;
+
+/** Repeats an action that can miss by chance. The fault's evidence must be sought `from: 'start'`. */
+export async function repeatUntilSeen(
+  { isSeenWithin, signal }: Injection,
+  action: () => Promise<unknown>,
+): Promise<void> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX && !signal.aborted; attempt++) {
+    await action();
+    if ((await isSeenWithin?.(ATTEMPT_SEEN_MS)) !== false) return;
+  }
 }

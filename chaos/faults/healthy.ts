@@ -1,10 +1,9 @@
 import { sleep } from '../../src/lib/index.ts';
+import { whyBehind } from '../environments/observation.ts';
 import type { Injection } from './fault.ts';
 
 const HEALTHY_MS = 120_000;
 const POLL_MS = 100;
-/** The roles of a healthy node. Candidates, and learners that are catching up, do not help a majority. */
-const roles: readonly string[] = ['leader', 'follower', 'replica'];
 
 /**
  * Resolves when a leader is known and these nodes are unsealed, in a healthy role, and have applied what was committed
@@ -19,17 +18,8 @@ export async function untilHealthy(
   const deadline = cluster.clock.monotonicMs() + HEALTHY_MS;
   const { commit } = await cluster.observe();
   while (!signal.aborted) {
-    const { leader, nodes: seen } = await cluster.observe();
-    const isWell = (name: string) =>
-      seen.some(
-        (one) =>
-          one.name === name &&
-          one.up &&
-          one.seal === 'unsealed' &&
-          roles.includes(one.role) &&
-          one.applied >= commit,
-      );
-    if (leader !== undefined && nodes.every(isWell)) return;
+    const seen = await cluster.observe();
+    if (nodes.every((node) => whyBehind(seen, node, commit) === undefined)) return;
     if (cluster.clock.monotonicMs() > deadline)
       throw new Error(`${nodes.join(', ')}: not healthy within ${HEALTHY_MS} ms`);
     await sleep(cluster.clock, POLL_MS, signal);

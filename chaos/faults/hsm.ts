@@ -1,31 +1,24 @@
 import { z } from 'zod';
+import { affected } from '../evidence/evidence.ts';
+import { hsmCallsSlow, sessionsLost, slotsFail, waitingForHsm } from '../evidence/seals.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 
-/** Logged by a node that could not open its slot, or whose HSM agent was stopped because of that. */
-const felt = /A seal slot does not open|Stopped the HSM agent|Waiting to unseal/;
 const hsm = { danger: 'disruptive', targets: 'maybe', lasting: true } as const;
-
-/** Returns the nodes that the fault affects: all of them if the scenario has no "on". */
-const chosen = (injection: {
-  readonly nodes: readonly string[];
-  readonly cluster: { readonly nodes: readonly { readonly name: string }[] };
-}) =>
-  injection.nodes.length > 0 ? injection.nodes : injection.cluster.nodes.map((node) => node.name);
 
 export const hsmUnreachable = defineFault({
   ...hsm,
   name: 'hsm-unreachable',
-  felt,
   summary: 'cuts the way of nodes to the HSM: silently, or with refusal',
   parameters: z.strictObject({ refuse: z.boolean().default(false) }),
   needs: () => ['hsm.link'],
+  evidence: slotsFail,
   async inject(injection) {
     const { cluster, id, parameters, undo } = injection;
     const link = control(cluster, 'hsm');
     undo('let the HSM be reached', () => link.removeLayer(id));
     const blocked = parameters.refuse ? 'refuse' : 'drop';
-    await link.addLayer(id, chosen(injection), { blocked });
+    await link.addLayer(id, affected(injection), { blocked });
   },
 });
 
@@ -36,11 +29,12 @@ export const hsmSlow = defineFault({
   danger: 'mild',
   parameters: z.strictObject({ by: duration() }),
   needs: () => ['hsm.link'],
+  evidence: hsmCallsSlow,
   async inject(injection) {
     const { cluster, id, parameters, undo } = injection;
     const link = control(cluster, 'hsm');
     undo('let the HSM be quick', () => link.removeLayer(id));
-    await link.addLayer(id, chosen(injection), { delayMs: parameters.by });
+    await link.addLayer(id, affected(injection), { delayMs: parameters.by });
   },
 });
 
@@ -53,19 +47,20 @@ export const hsmSessionLost = defineFault({
   parameters: z.strictObject({}),
   needs: () => ['hsm.token'],
   // A node notices the lost session when it next proves that it could unseal, up to 30 seconds later.
+  evidence: sessionsLost,
   async inject(injection) {
-    injection.witness((await control(injection.cluster, 'hsm').endSessions(chosen(injection))) > 0);
+    await control(injection.cluster, 'hsm').endSessions(affected(injection));
   },
 });
 
 export const hsmTokenRemoved = defineFault({
   ...hsm,
   name: 'hsm-token-removed',
-  felt,
   summary: 'takes the token out of the HSM, for all nodes',
   targets: 'none',
   parameters: z.strictObject({}),
   needs: () => ['hsm.token'],
+  evidence: slotsFail,
   async inject({ cluster, undo }) {
     const token = control(cluster, 'hsm');
     undo('put the token back', () => token.returnToken());
@@ -79,8 +74,8 @@ export const hsmWrongPin = defineFault({
   summary: 'gives nodes a wrong PIN, and ends their sessions so that they try it',
   targets: 'nodes',
   parameters: z.strictObject({}),
-  felt: /hsm\.pin-[a-z-]+/,
   needs: () => ['hsm.token'],
+  evidence: slotsFail,
   async inject({ cluster, nodes, undo }) {
     const token = control(cluster, 'hsm');
     for (const node of nodes) {
@@ -97,11 +92,11 @@ export const hsmWrongPin = defineFault({
 export const unsealStorm = defineFault({
   ...hsm,
   name: 'unseal-storm',
-  felt,
   summary: 'ends all nodes, starts them while the HSM is away, and brings it back with the heal',
   targets: 'none',
   parameters: z.strictObject({ refuse: z.boolean().default(true) }),
   needs: () => ['hsm.link', 'process.kill'],
+  evidence: waitingForHsm,
   async inject({ cluster, id, parameters, undo }) {
     const link = control(cluster, 'hsm');
     const processes = control(cluster, 'process');

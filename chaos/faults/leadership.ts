@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { newLeader } from '../evidence/nodes.ts';
 import { defineFault } from './fault.ts';
 
 const TRANSFER_MS = 5_000;
@@ -12,6 +13,7 @@ export const transferLeadership = defineFault({
   lasting: false,
   parameters: z.strictObject({}),
   needs: () => ['cluster.admin'],
+  evidence: newLeader,
   async inject({ cluster, leader }) {
     if (leader === undefined) throw new Error('No leader to hand over');
     const client = await cluster.client({ prefer: leader });

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { Cluster, VaultClient } from '../environments/environment.ts';
 import type { DatabaseControl, DatabaseLogin } from '../environments/fault-controls.ts';
+import { loginWorks } from '../evidence/services.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
@@ -24,18 +25,20 @@ export const leakedLogin = defineFault<Parameters>({
   lasting: false,
   parameters: parameters as z.ZodType<Parameters>,
   needs: () => ['database.server', 'cluster.admin'],
+  evidence: loginWorks,
   async inject(injection) {
     const { cluster } = injection;
     const database = control(cluster, 'database');
     const client = await cluster.client();
     const login = await client.call('database.login', { mount, name: 'reader' });
-    await database.query('SELECT 1', [], login);
     const takesBack = async () => {
       const { leases } = await client.call('leak.findLogin', { username: login.username });
       for (const leaseId of leases) await client.call('lease.revoke', { leaseId });
     };
-    await timed(injection, 'the leaked login', takesBack, () => isRefused(database, login));
-    await client.close();
+    revokeLater(injection, login, async () => {
+      await timed(injection, 'the leaked login', takesBack, () => isRefused(database, login));
+      await client.close();
+    });
   },
 });
 
@@ -47,6 +50,7 @@ export const leaver = defineFault<Parameters>({
   lasting: false,
   parameters: parameters as z.ZodType<Parameters>,
   needs: () => ['database.server', 'cluster.admin'],
+  evidence: loginWorks,
   async inject(injection) {
     const { cluster, id } = injection;
     const database = control(cluster, 'database');
@@ -54,17 +58,32 @@ export const leaver = defineFault<Parameters>({
     const name = `leaver-${id.toLowerCase().replace(/[^a-z0-9]/g, '')}`;
     const theirs = await clientOf(cluster, client, name);
     const login = await theirs.call('database.login', { mount, name: 'reader' });
-    await database.query('SELECT 1', [], login);
     const isOut = async () =>
       (await isRefused(database, login)) &&
       (await theirs.call('token.lookupSelf', {}).then(
         () => false,
         () => true,
       ));
-    await timed(injection, 'the leaver', () => client.call('leaver.end', { name }), isOut);
-    await Promise.all([theirs.close(), client.close()]);
+    revokeLater(injection, login, async () => {
+      await timed(injection, 'the leaver', () => client.call('leaver.end', { name }), isOut);
+      await Promise.all([theirs.close(), client.close()]);
+    });
   },
 });
+
+/** The revocation is the heal, so it begins as soon as the database has shown that the login works. */
+function revokeLater(
+  { clues, undo }: Injection,
+  login: DatabaseLogin,
+  revoke: () => Promise<void>,
+): void {
+  let revoking: Promise<void> | undefined;
+  undo('revoke the login', () => {
+    revoking ??= revoke();
+    return revoking;
+  });
+  clues?.set('username', login.username).set('password', login.password);
+}
 
 /** Returns a client for a new user who may get database logins. */
 async function clientOf(cluster: Cluster, client: VaultClient, name: string): Promise<VaultClient> {

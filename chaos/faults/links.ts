@@ -1,5 +1,7 @@
 import { z } from 'zod';
 import type { LinkShape } from '../environments/fault-controls.ts';
+import { slowTransfers, slowTrips, stalledTrips } from '../evidence/round-trips.ts';
+import { inTraffic } from '../evidence/traffic.ts';
 import { bandwidth, duration, ratio } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
@@ -27,6 +29,11 @@ export const delay = defineFault({
   summary: 'holds everything on links for a while, with jitter',
   parameters: delayParameters,
   needs: () => ['network.delay'],
+  evidence: inTraffic(
+    'delayedMs',
+    ({ by, jitter }: z.output<typeof delayParameters>) => Math.max(by, jitter / 4),
+    slowTrips,
+  ),
   inject: (injection) =>
     shapeLinks(injection, {
       delayMs: injection.parameters.by,
@@ -35,6 +42,7 @@ export const delay = defineFault({
 });
 
 const shareParameters = z.strictObject({ of: ratio() });
+const shareOf = ({ of }: z.output<typeof shareParameters>) => of;
 
 export const loss = defineFault({
   ...links,
@@ -42,6 +50,7 @@ export const loss = defineFault({
   summary: 'loses a share of what links carry; over a proxy that is waiting and resets',
   parameters: shareParameters,
   needs: () => ['network.loss'],
+  evidence: inTraffic('lost', shareOf, stalledTrips),
   inject: (injection) => shapeLinks(injection, { lossRatio: injection.parameters.of }),
 });
 
@@ -53,6 +62,7 @@ export const slowLinks = defineFault({
   summary: 'bounds the bytes a second of links',
   parameters: bandwidthParameters,
   needs: () => ['network.bandwidth'],
+  evidence: inTraffic('pacedMs', ({ to }: { readonly to: number }) => 1_000 / to, slowTransfers),
   inject: (injection) => shapeLinks(injection, { bytesPerSecond: injection.parameters.to }),
 });
 
@@ -62,6 +72,7 @@ export const duplicate = defineFault({
   summary: 'delivers a share of packets twice',
   parameters: shareParameters,
   needs: () => ['network.duplicate'],
+  evidence: inTraffic('duplicated', shareOf),
   inject: (injection) => shapeLinks(injection, { duplicateRatio: injection.parameters.of }),
 });
 
@@ -71,6 +82,7 @@ export const reorder = defineFault({
   summary: 'delivers a share of packets out of order',
   parameters: shareParameters,
   needs: () => ['network.reorder'],
+  evidence: inTraffic('reordered', shareOf),
   inject: (injection) => shapeLinks(injection, { reorderRatio: injection.parameters.of }),
 });
 
@@ -80,5 +92,6 @@ export const corrupt = defineFault({
   summary: 'flips a bit in a share of what links carry',
   parameters: shareParameters,
   needs: () => ['network.corrupt'],
+  evidence: inTraffic('corrupted', shareOf),
   inject: (injection) => shapeLinks(injection, { corruptRatio: injection.parameters.of }),
 });

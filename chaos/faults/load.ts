@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import { mountOnce } from '../environments/mount-once.ts';
+import { manyRequests, manyTokens, secretRewritten } from '../evidence/load.ts';
 import { duration } from '../scenario/units.ts';
 import { defineFault } from './fault.ts';
 
@@ -31,9 +32,11 @@ export const leaseStorm = defineFault({
     expire: duration().default(5_000),
   }),
   needs: () => ['cluster.load', 'cluster.admin'],
-  async inject({ cluster, parameters, signal, undo }) {
+  evidence: manyTokens,
+  async inject({ cluster, parameters, signal, undo, clues }) {
     const client = await cluster.client();
     const parent = await client.call('token.create', { ttlMs: OWN_TTL_MS, displayName: 'storm' });
+    clues?.set('accessor', parent.accessor);
     const own = await cluster.client({ token: parent.token });
     let isRevoked = false;
     undo('revoke the tokens that are left', async () => {
@@ -60,6 +63,7 @@ export const clientStorm = defineFault({
   lasting: true,
   parameters: z.strictObject({ clients: z.int().min(1).max(1_000).default(100) }),
   needs: () => ['cluster.load'],
+  evidence: manyRequests('token.lookupSelf'),
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
@@ -94,6 +98,7 @@ export const signatureFlood = defineFault({
   lasting: true,
   parameters: z.strictObject({ clients: z.int().min(1).max(1_000).default(64) }),
   needs: () => ['cluster.load', 'cluster.admin', 'hsm.keys'],
+  evidence: manyRequests('transit.sign'),
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
@@ -123,6 +128,7 @@ export const signatureFlood = defineFault({
 });
 
 const VALUE_MAX = 512 * 1024;
+const filled = (id: string, key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
 
 export const fillLog = defineFault({
   name: 'fill-log',
@@ -139,10 +145,11 @@ export const fillLog = defineFault({
     pause: duration().default(5),
   }),
   needs: () => ['log.short', 'cluster.load'],
+  evidence: secretRewritten((id) => filled(id, 0)),
   async inject({ cluster, id, parameters, random, undo }) {
     const over = new AbortController();
     const client = await cluster.client();
-    const secret = (key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
+    const secret = (key: number) => filled(id, key);
     let filling = Promise.resolve();
     let isClosed = false;
     undo('remove what was written', async () => {
@@ -176,6 +183,7 @@ export const snapshotPressure = defineFault({
   lasting: true,
   parameters: z.strictObject({ pause: duration().default(100) }),
   needs: () => ['cluster.snapshot'],
+  evidence: manyRequests('cluster.saveSnapshot'),
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const client = await cluster.client();

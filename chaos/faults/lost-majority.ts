@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { membersWrittenOff } from '../evidence/members.ts';
 import { control, defineFault } from './fault.ts';
 
 /**
@@ -13,6 +14,7 @@ export const loseForGood = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['process.kill', 'disk.bytes', 'membership.recover'],
+  evidence: membersWrittenOff,
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
     const disks = control(cluster, 'disk');

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { Cluster } from '../environments/environment.ts';
+import { extraMember, votesLost } from '../evidence/members.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 
@@ -17,6 +18,7 @@ export const membershipChurn = defineFault({
     stays: duration().default(1_000),
   }),
   needs: () => ['membership.change'],
+  evidence: extraMember,
   async inject({ cluster, parameters, undo }) {
     const membership = control(cluster, 'membership');
     const over = new AbortController();
@@ -50,6 +52,7 @@ export const demote = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['membership.roles'],
+  evidence: votesLost,
   async inject({ cluster, id, nodes, undo }) {
     const client = await cluster.client();
     const { members } = await client.call('cluster.status', {}, { timeoutMs: CHANGE_MS });

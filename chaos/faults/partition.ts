@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { LinkChange } from '../environments/fault-controls.ts';
+import { linksAre } from '../evidence/cut-links.ts';
+import { type Scene, steadily } from '../evidence/evidence.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { cutDirections, type Direction, partitionShapes } from './partition-shapes.ts';
@@ -31,6 +33,18 @@ export const partition = defineFault<Parameters>({
   lasting: true,
   parameters: parameters as z.ZodType<Parameters>,
   needs: () => ['network.cut'],
+  evidence: {
+    watch(scene) {
+      const { cluster } = scene;
+      const links = changesOf(scene);
+      const { flapping } = scene.parameters;
+      const open = () => linksAre(cluster, links, 'open');
+      return {
+        during: linksAre(cluster, links, 'cut'),
+        after: flapping === undefined ? open() : steadily(cluster, 2 * flapping, () => open()()),
+      };
+    },
+  },
   async inject(injection) {
     const { cluster, id, undo } = injection;
     const network = control(cluster, 'network');
@@ -47,7 +61,9 @@ export const partition = defineFault<Parameters>({
   },
 });
 
-function changesOf(injection: Injection<Parameters>): readonly LinkChange[] {
+function changesOf(
+  injection: Pick<Scene<Parameters>, 'cluster' | 'nodes' | 'parameters' | 'random'>,
+): readonly LinkChange[] {
   const { cluster, nodes: chosen, parameters: wanted, random } = injection;
   const directions = cutDirections(wanted.shape, {
     nodes: cluster.nodes.map((node) => node.name),
@@ -63,12 +79,14 @@ function changesOf(injection: Injection<Parameters>): readonly LinkChange[] {
 }
 
 async function flap(
-  { cluster, id }: Injection<Parameters>,
+  { cluster, id, isSeenWithin }: Injection<Parameters>,
   changes: readonly LinkChange[],
   everyMs: number,
   over: AbortSignal,
 ): Promise<void> {
   const network = control(cluster, 'network');
+  // The first cut lasts until the nodes report it, because they would not notice a short one.
+  await isSeenWithin?.(Number.POSITIVE_INFINITY);
   for (let isCut = true; ; isCut = !isCut) {
     await sleep(cluster.clock, everyMs, over);
     if (over.aborted) return;

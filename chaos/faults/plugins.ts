@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { Cluster, VaultClient } from '../environments/environment.ts';
 import { TROUBLED_MOUNT } from '../environments/fault-controls.ts';
-import { control, defineFault } from './fault.ts';
+import { pluginGone, pluginTroubled } from '../evidence/services.ts';
+import { control, defineFault, repeatUntilSeen } from './fault.ts';
 
 const CALL_MS = 1_000;
 
@@ -18,7 +19,9 @@ export const pluginFault = defineFault({
     'lets the external plug-in of one mount crash, hang in three requests, or flood its node',
   targets: 'none',
   parameters: z.strictObject({ is: z.enum(['crash', 'hang', 'flood']) }),
-  async inject({ cluster, parameters, undo }) {
+  evidence: pluginTroubled,
+  async inject(injection) {
+    const { cluster, parameters, undo } = injection;
     // A flood never ends by itself. After the other faults, the node has to restart the plug-in.
     if (parameters.is === 'flood')
       undo('reload the plug-in', () =>
@@ -27,7 +30,9 @@ export const pluginFault = defineFault({
         ),
       );
     const requests = Array.from({ length: parameters.is === 'hang' ? 3 : 1 });
-    await Promise.all(requests.map(() => provoke(cluster, parameters.is)));
+    await repeatUntilSeen(injection, () =>
+      Promise.all(requests.map(() => provoke(cluster, parameters.is))),
+    );
   },
 });
 
@@ -37,14 +42,15 @@ export const pluginMissing = defineFault({
   summary: 'removes the file of an external plug-in from nodes, and lets its process crash',
   targets: 'nodes',
   parameters: z.strictObject({}),
-  felt: /is missing in plugins\.folder/,
-  async inject({ cluster, nodes, undo }) {
+  evidence: pluginGone,
+  async inject(injection) {
+    const { cluster, nodes, undo } = injection;
     const plugins = control(cluster, 'plugins');
     for (const node of nodes) {
       undo('put the file back', () => plugins.install(node));
       await plugins.remove(node);
     }
-    await provoke(cluster, 'crash');
+    await repeatUntilSeen(injection, () => provoke(cluster, 'crash'));
   },
 });
 

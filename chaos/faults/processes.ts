@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nodesDown } from '../evidence/nodes.ts';
 import { control, defineFault } from './fault.ts';
 
 /** Kills nodes with SIGKILL. The heal starts them again with their existing data. */
@@ -10,6 +11,7 @@ export const kill = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['process.kill'],
+  evidence: nodesDown,
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
@@ -26,6 +28,7 @@ export const powerCut = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['process.power', 'process.kill'],
+  evidence: nodesDown,
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
@@ -42,6 +45,7 @@ export const pause = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['process.pause'],
+  evidence: nodesDown,
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`let ${node} go on`, () => processes.resume(node));

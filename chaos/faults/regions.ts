@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { switchRegion as switchTo } from '../../src/client/index.ts';
 import { sleep } from '../../src/lib/index.ts';
+import { regionLeads } from '../evidence/members.ts';
 import { defineFault } from './fault.ts';
 
 const TAKEN_MS = 60_000;
@@ -15,6 +16,7 @@ export const switchRegion = defineFault({
   lasting: true,
   parameters: z.strictObject({ region: z.string().min(1).max(64) }),
   needs: () => ['membership.roles'],
+  evidence: regionLeads,
   async inject({ cluster, id, parameters: { region }, undo }) {
     const client = await cluster.client();
     const before = await client.call('cluster.status', {});

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { Capability } from '../environments/capabilities.ts';
+import { buildsChanged, nodesRestarted } from '../evidence/nodes.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { untilHealthy } from './healthy.ts';
@@ -36,6 +37,7 @@ export const rollingRestart = defineFault({
   lasting: false,
   parameters: z.strictObject(pause),
   needs: () => ['process.stop'],
+  evidence: nodesRestarted,
   async inject(injection) {
     const processes = control(injection.cluster, 'process');
     await oneByOne(injection, async (node) => {
@@ -54,6 +56,7 @@ export const upgrade = defineFault({
   lasting: true,
   parameters: z.strictObject(pause),
   needs: (): readonly Capability[] => ['process.stop', 'process.build'],
+  evidence: buildsChanged,
   async inject(injection) {
     const { cluster, undo } = injection;
     const processes = control(cluster, 'process');

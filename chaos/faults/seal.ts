@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { errorMessage, hasCode, sleep } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import { nodeAddresses } from '../environments/node-addresses.ts';
+import { allSealed, keyChanged } from '../evidence/seals.ts';
 import { defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;
@@ -37,6 +38,7 @@ export const rotate = defineFault<Rotation>({
   lasting: true,
   parameters: rotateParameters as z.ZodType<Rotation>,
   needs: () => ['cluster.seal'],
+  evidence: keyChanged,
   async inject({ cluster, parameters, undo }) {
     const client = await cluster.client();
     let isThrough = false;
@@ -91,6 +93,7 @@ export const seal = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['cluster.seal'],
+  evidence: allSealed,
   async inject({ cluster, id, undo }) {
     const client = await cluster.client();
     const addresses = await nodeAddresses(client);

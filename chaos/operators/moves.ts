@@ -191,7 +191,6 @@ async function inject(
       ...turn,
       ...choice,
       parameters: chosen.parameters.parse(choice.parameters),
-      witness() {},
       undo: (what, action) => undos.unshift(() => repeat(turn, what, action)),
     });
     if (chosen.lasting)

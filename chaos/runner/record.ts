@@ -86,7 +86,7 @@ export interface FaultRecord {
   readonly injectedAt: number;
   /** Time when the fault was in effect. */
   readonly effectiveAt: number;
-  /** Start and end of the heal. Absent if the fault does not last. */
+  /** Start and end of the heal. Absent if the fault does not last. A heal without evidence has no end. */
   readonly healedAt?: number;
   readonly healthyAt?: number;
   /** Time until every client could write again. 0 if no client was held up, null if some client never wrote again. */

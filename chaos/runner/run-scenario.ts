@@ -145,7 +145,7 @@ async function refuseUnfit(
   if (why !== undefined)
     throw new StrongroomError('cli.usage', `Cannot run on ${environment.name}: ${why}`, {
       details: {
-        next: 'in a clone, "node scripts/setup.mjs --system --test --chaos" installs all that scenarios need',
+        next: 'docs/guides/game-days/scenarios.md#local-processes lists what each fault needs',
       },
     });
 }
@@ -179,6 +179,7 @@ function recordOf(
     objectives: run.objectives,
     aborted: run.aborted,
     checks: run.checks,
+    ...(run.ending === undefined ? {} : { ending: run.ending }),
     verdict: run.verdict(),
   };
 }

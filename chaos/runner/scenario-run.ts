@@ -4,12 +4,14 @@ import { checkerNamed } from '../checkers/catalogue.ts';
 import type { Judgement } from '../checkers/checker.ts';
 import { differingBuilds } from '../environments/differing-builds.ts';
 import type { Cluster } from '../environments/environment.ts';
+import { back } from '../evidence/nodes.ts';
 import { History } from '../history/history.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { workloadNamed } from '../workloads/catalogue.ts';
 import { buildsOf, changesBuilds } from './builds.ts';
-import { Injector, occurrencesOf } from './injector.ts';
+import { Injector, type InjectorParts, occurrencesOf } from './injector.ts';
+import { Lookout } from './lookout.ts';
 import { judgeAssertion, type Measured } from './measure.ts';
 import type { Progress } from './progress.ts';
 import type {
@@ -20,6 +22,7 @@ import type {
   Phase,
   PhaseRecord,
   Sample,
+  Sighting,
   Verdict,
   WorkloadRecord,
 } from './record.ts';
@@ -34,9 +37,12 @@ const STEADY_LOOKS = 5;
 /** Time limit for the final reads of all workloads. */
 const CONCLUDE_MS = 120_000;
 
+/** How long the members may take to come back after the settling time. It is short if a heal was awaited in vain. */
+const ENDING_MS = { healed: 120_000, unhealed: 10_000 };
+
 export type PhaseTimes = readonly PhaseRecord[];
 
-interface RunDeps {
+interface RunDeps extends Pick<InjectorParts, 'faultNamed' | 'waitMs'> {
   readonly seed: number;
   readonly signal: AbortSignal;
   readonly progress: Progress;
@@ -52,6 +58,7 @@ export class ScenarioRun {
   readonly checks: CheckRecord[] = [];
   faults: readonly FaultRecord[] = [];
   aborted: AssertionRecord | undefined;
+  ending: Sighting | undefined;
   workerReads = 0;
   readonly #scenario: Scenario;
   readonly #cluster: Cluster;
@@ -189,6 +196,9 @@ export class ScenarioRun {
       cluster: this.#cluster,
       now: () => this.#now(),
       progress: this.#parts.progress,
+      interrupted: this.#parts.signal,
+      faultNamed: this.#parts.faultNamed,
+      waitMs: this.#parts.waitMs,
     });
     const occurrences = occurrencesOf(timeline, this.#parts.seed);
     try {
@@ -201,7 +211,15 @@ export class ScenarioRun {
   }
 
   async #settle(): Promise<void> {
-    await sleep(this.#cluster.clock, this.#scenario.settleMs, this.#parts.signal);
+    const { signal, waitMs } = this.#parts;
+    await sleep(this.#cluster.clock, this.#scenario.settleMs, signal);
+    if (this.#interrupted) return;
+    const isUnhealed = this.faults.some(({ evidence }) => evidence?.heal?.seen === false);
+    const deadline = this.#now() + (waitMs?.heal ?? ENDING_MS[isUnhealed ? 'unhealed' : 'healed']);
+    using lookout = new Lookout(this.#cluster.clock, () => this.#now());
+    lookout.start(back(this.#cluster));
+    const ending = await lookout.until(() => deadline, signal);
+    if (!this.#interrupted) this.ending = ending;
   }
 
   async #check(): Promise<void> {

@@ -1,5 +1,5 @@
 import { formatQuantity, measures } from '../scenario/measures.ts';
-import type { AssertionRecord, CheckRecord, FaultRecord, Verdict } from './record.ts';
+import type { AssertionRecord, CheckRecord, FaultRecord, Sighting, Verdict } from './record.ts';
 import { neverRecovered } from './recovery.ts';
 
 interface Findings {
@@ -7,6 +7,7 @@ interface Findings {
   readonly objectives: readonly AssertionRecord[];
   readonly aborted: AssertionRecord | undefined;
   readonly faults: readonly FaultRecord[];
+  readonly ending: Sighting | undefined;
   readonly checks: readonly CheckRecord[];
   /** Describes nodes with different builds if the scenario expected a single one. */
   readonly unlikeBuilds: string | undefined;
@@ -30,11 +31,8 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
       (one) => `no steady state to begin with: ${formatAssertion(one)}`,
     ),
     ...(found.aborted === undefined ? [] : [`aborted: ${formatAssertion(found.aborted)}`]),
-    ...found.faults.flatMap(({ fault, nodes, error }) =>
-      error === undefined
-        ? []
-        : [`${[fault, nodes.join(', ')].join(' ').trim()} went wrong: ${error}`],
-    ),
+    ...found.faults.flatMap(objectionsTo),
+    ...(found.ending?.seen === false ? [`not every member is back: ${found.ending.what}`] : []),
     ...neverRecovered(found.faults).map(
       ({ fault, nodes, healedAt }) =>
         `some client never wrote again after ${healedAt === undefined ? '' : 'the heal of '}${[fault, nodes.join(', ')].join(' ').trim()}`,
@@ -55,6 +53,18 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
   if (notChecked.length > 0 && notChecked.length === found.checks.length)
     return { kind: 'failed', because: notChecked.map((one) => `nothing was checked: ${one}`) };
   return notChecked.length === 0 ? { kind: 'passed' } : { kind: 'passed', notChecked };
+}
+
+/** A fault counts only if the cluster showed both it and its heal. */
+function objectionsTo({ fault, nodes, error, evidence }: FaultRecord): readonly string[] {
+  const name = [fault, nodes.join(', ')].join(' ').trim();
+  if (error !== undefined) return [`${name} went wrong: ${error}`];
+  const unless = (sighting: Sighting | undefined, claim: string) =>
+    sighting?.seen === true ? [] : [`no evidence ${claim}: ${sighting?.what ?? 'none was sought'}`];
+  return [
+    ...unless(evidence?.injection, `of ${name}`),
+    ...unless(evidence?.heal, `that ${name} was healed`),
+  ];
 }
 
 const failed = (assertions: readonly AssertionRecord[]) => assertions.filter((one) => !one.holds);

@@ -103,10 +103,14 @@ function readWorkloads(
   });
 }
 
+/** Older files name this check. The runner now requires evidence of every fault by itself. */
+const BUILT_IN_CHECK = 'faults-felt';
+
 function readChecks(raw: ScenarioFile, words: Vocabulary, problems: Problems): readonly string[] {
   // An unknown workload was already reported. It is unclear which checkers would judge it.
   const known = raw.workloads.every(({ use }) => words.workloads.some((one) => one.name === use));
   raw.checks.forEach((name, at) => {
+    if (name === BUILT_IN_CHECK) return;
     const checker = words.checkers.find((one) => one.name === name);
     if (checker === undefined) {
       const names = words.checkers.map((one) => one.name);
@@ -120,5 +124,5 @@ function readChecks(raw: ScenarioFile, words: Vocabulary, problems: Problems): r
       problems.at(['checks', at], `${name} has nothing to judge: add the workload ${needed}`);
     }
   });
-  return raw.checks;
+  return raw.checks.filter((name) => name !== BUILT_IN_CHECK);
 }

@@ -52,6 +52,8 @@ export interface TimelineStep {
   readonly untilMs: number;
   /** Time until the heal. If undefined, the fault ends at once or at the end of the timeline. */
   readonly forMs: number | undefined;
+  /** The longest time that a target allows the fault to last, even if the cluster has not shown it yet. */
+  readonly longestMs?: number | undefined;
   /** Waits until all earlier faults are healed. The rest of the timeline waits, too. */
   readonly afterHealed: boolean;
   /** Seed for the fault's random choices. If undefined, it is derived from the run's seed and the step's position. */

@@ -30,5 +30,4 @@ objectives:
 
 checks:
   - linearizable
-  - faults-felt
   - backups-go-on

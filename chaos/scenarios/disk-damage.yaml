@@ -40,4 +40,3 @@ objectives:
 
 checks:
   - linearizable
-  - faults-felt

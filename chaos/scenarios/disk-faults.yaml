@@ -33,4 +33,3 @@ objectives:
 
 checks:
   - linearizable
-  - faults-felt

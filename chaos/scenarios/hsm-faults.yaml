@@ -42,4 +42,3 @@ objectives:
 
 checks:
   - linearizable
-  - faults-felt

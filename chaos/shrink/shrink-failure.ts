@@ -106,6 +106,10 @@ function waysOfFailing({
     ...checks.filter((check) => check.kind !== 'ok').map((check) => `${check.name} ${check.kind}`),
   ];
   if (grave.length > 0) return grave;
-  // The measured figure differs in each run.
-  return verdict.because.map((one) => one.replace(/ \((?:measured|nothing).*\)$/, ''));
+  // The measured figure and the observations differ in each run.
+  return verdict.because.map((one) =>
+    one
+      .replace(/ \((?:measured|nothing).*\)$/, '')
+      .replace(/^(no evidence.*?|not every member.*?): .*/, '$1'),
+  );
 }

@@ -8,6 +8,7 @@ import type {
   Transport,
   TransportHandlers,
 } from '../../src/raft/index.ts';
+import type { Traffic } from '../environments/instruments.ts';
 import { exponential } from './draws.ts';
 import type { ProcessTime, Scheduler } from './scheduler.ts';
 import { SimulatedConnections } from './simulated-connections.ts';
@@ -67,6 +68,8 @@ export class SimulatedNetwork {
   readonly #linkFaults: (from: NodeId, to: NodeId) => LinkFaults | undefined;
   readonly connections: SimulatedConnections;
   delivered = 0;
+  /** Returns the counters of a link, if statistics are wanted. */
+  trafficOf: ((from: NodeId, to: NodeId) => Traffic | undefined) | undefined;
 
   constructor(
     scheduler: Scheduler,
@@ -159,7 +162,7 @@ export class SimulatedNetwork {
     return this.#linkFaults(from, to)?.isBlocked === true;
   }
 
-  #delayMs(from: NodeId, to: NodeId): number {
+  #delayMs(from: NodeId, to: NodeId, traffic?: Traffic): number {
     // Exponentially distributed: most messages are fast, and some are overtaken by many others.
     const slowMs = this.#slow.size === 0 ? 0 : (this.#slow.get(`${from}>${to}`) ?? 0);
     const delayMs = 0.1 + slowMs + exponential(this.#random, this.#faults.delayMsMean);
@@ -168,6 +171,10 @@ export class SimulatedNetwork {
     const jitterMs = (2 * this.#random.float() - 1) * link.jitterMs;
     const isOvertaken = this.#random.float() < link.reorderRatio;
     const lateMs = isOvertaken ? this.#random.float() * REORDER_MS : 0;
+    if (traffic !== undefined) {
+      traffic.delayedMs += Math.max(0, link.delayMs + jitterMs);
+      if (isOvertaken) traffic.reordered += 1;
+    }
     return Math.max(0.1, delayMs + link.delayMs + jitterMs + lateMs);
   }
 
@@ -188,15 +195,21 @@ export class SimulatedNetwork {
     const { from, to } = message;
     this.#onSend(message);
     this.#greet(from, to, sender);
-    if (this.isCut(from, to) || this.#isLost(from, to)) {
+    const isCut = this.isCut(from, to);
+    const traffic = isCut ? undefined : this.trafficOf?.(from, to);
+    if (traffic !== undefined) traffic.packets += 1;
+    if (isCut || this.#isLost(from, to)) {
+      if (traffic !== undefined) traffic.lost += 1;
       // Sometimes the sender notices the failure.
       const isNoticed =
         this.#random.below(4) === 0 || this.#linkFaults(from, to)?.isRefused === true;
       if (isNoticed) this.#reportUnreachable(from, to, sender.time);
       return;
     }
+    this.#deliver(message, sender.incarnation, traffic);
+    if (!this.#isDoubled(from, to)) return;
     this.#deliver(message, sender.incarnation);
-    if (this.#isDoubled(from, to)) this.#deliver(message, sender.incarnation);
+    if (traffic !== undefined) traffic.duplicated += 1;
   }
 
   #sendPledges(sender: Endpoint, from: NodeId, to: NodeId, pledges: readonly PeerPledge[]): void {
@@ -246,9 +259,9 @@ export class SimulatedNetwork {
     time.after(this.#delayMs(from, to), () => this.#endpoints.get(from)?.handlers.unreachable(to));
   }
 
-  #deliver(message: Message, incarnation: number): void {
+  #deliver(message: Message, incarnation: number, traffic?: Traffic): void {
     const wire = this.#faults.encodes ? encodeMessages([message]) : undefined;
-    this.#scheduler.after(this.#delayMs(message.from, message.to), () => {
+    this.#scheduler.after(this.#delayMs(message.from, message.to, traffic), () => {
       const endpoint = this.#endpoints.get(message.to);
       if (endpoint === undefined || this.isCut(message.from, message.to)) return;
       if (endpoint.time.isFrozen && this.#faults.losesWhilePaused) return;

@@ -1,5 +1,10 @@
 import type { SeededRandom } from '../../src/lib/index.ts';
-import { type Logger, quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
+import {
+  type Logger,
+  type Metrics,
+  quietLogger,
+  quietMetrics,
+} from '../../src/lib/telemetry/index.ts';
 import type { TraceEvent } from '../../src/raft/core/index.ts';
 import {
   type Entry,
@@ -33,6 +38,7 @@ export interface NodeWorld {
   readonly onStatus: (node: SimulatedNode) => void;
   readonly onEnded: (node: SimulatedNode, because: unknown) => void;
   readonly logger?: Logger;
+  readonly metrics?: Metrics;
   readonly trace?: (event: TraceEvent) => void;
 }
 
@@ -120,7 +126,7 @@ export class SimulatedNode {
         transport: this.#world.transportOf(this.id, time, incarnation),
         stateMachine: machine,
         log: logger?.child({ node: this.id }) ?? quietLogger,
-        metrics: quietMetrics,
+        metrics: this.#world.metrics ?? quietMetrics,
         soon: time.soon,
         loopLoad: () => load,
         tuning: this.#world.tuning,
@@ -187,6 +193,10 @@ export class SimulatedNode {
 
   monotonicMs(): number {
     return this.#time?.clock.monotonicMs() ?? 0;
+  }
+
+  wallMs(): number {
+    return this.#time?.clock.wallMs() ?? 0;
   }
 
   /** Runs `callback` in this process. It never runs if the process has ended, and waits if the process is paused. */

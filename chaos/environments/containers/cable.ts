@@ -2,6 +2,7 @@ import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StartedTestContainer } from 'testcontainers';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
+import type { LinkTraffic } from '../instruments.ts';
 import type { Containers } from './containers.ts';
 import {
   emptyTable,
@@ -16,6 +17,7 @@ import {
 } from './link-plan.ts';
 import { networkOf, type PlacedHost, type PlannedHost } from './network-plan.ts';
 import type { Router } from './router.ts';
+import { PRINT_COUNTERS, tcpCounters } from './tcp-counters.ts';
 
 const START_MS = 15_000;
 
@@ -114,6 +116,11 @@ export class Cable {
     const change = this.#changing.then(() => this.#shape(all));
     this.#changing = change.catch(() => undefined);
     return change;
+  }
+
+  async traffic(): Promise<LinkTraffic> {
+    const text = await this.#parts.containers.run(this.container, PRINT_COUNTERS);
+    return { from: this.host.name, to: this.host.name, ...tcpCounters(text) };
   }
 
   async #shape(all: readonly Between[]): Promise<void> {

@@ -1,4 +1,5 @@
 import type { LinkChange, LinkShape } from '../fault-controls.ts';
+import type { LinkTraffic } from '../instruments.ts';
 import { baseLayer, type ClusterNetwork } from '../processes/cluster-network.ts';
 import type { Between, Cable } from './cable.ts';
 import { wholeOf } from './link-plan.ts';
@@ -26,6 +27,10 @@ export class CabledNetwork implements ClusterNetwork {
 
   async removeFaults(): Promise<void> {
     for (const layer of this.#layers.keys()) if (layer !== baseLayer) await this.removeLayer(layer);
+  }
+
+  traffic(nodes: readonly string[]): Promise<readonly LinkTraffic[]> {
+    return Promise.all(nodes.flatMap((name) => this.#cables.get(name)?.traffic() ?? []));
   }
 
   async #apply(touched: readonly LinkChange[]): Promise<void> {

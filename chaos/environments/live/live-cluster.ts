@@ -7,6 +7,7 @@ import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { Capability } from '../capabilities.ts';
 import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
 import type { FaultControls } from '../fault-controls.ts';
+import { callOnly, type Instruments } from '../instruments.ts';
 import { machineClock } from '../machine-clock.ts';
 import { type Observation, observationOf } from '../observation.ts';
 import { observeNode } from '../observe-node.ts';
@@ -97,10 +98,16 @@ export class LiveCluster implements Cluster {
     return withinNamespace(client, this.#connection.routes);
   }
 
-  async observe(): Promise<Observation> {
+  get instruments(): Instruments {
+    return { callAt: (node) => callOnly(async () => this.#admin, this.#addresses.get(node) ?? '') };
+  }
+
+  async observe(
+    only: readonly string[] = this.nodes.map(({ name }) => name),
+  ): Promise<Observation> {
     return observationOf(
       await Promise.all(
-        this.nodes.map(({ name }) => observeNode(this.#admin, name, this.#addresses.get(name))),
+        only.map((name) => observeNode(this.#admin, name, this.#addresses.get(name))),
       ),
     );
   }

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { strongroomProgram } from '../../heal/program-files.ts';
 import type { AgentControl, AgentFile, AgentLogin } from '../fault-controls.ts';
 import type { LocalCluster } from './local-cluster.ts';
+import { hasFileSizeLimit, isSilentThrough } from './system-signs.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
 /** Space on an almost full disk: less than any file of a program needs. */
@@ -23,12 +24,21 @@ export class ChaosAgent implements AgentControl, AsyncDisposable {
   readonly #program: string;
   readonly #proxies: readonly TcpProxy[];
   #child: ChildProcess | undefined;
+  /** The latest process, even if it was killed. */
+  #latest: ChildProcess | undefined;
+  readonly #nodePorts: readonly number[];
   #isFull = false;
 
   static async prepare({ folder, caFile, addresses, program }: LocalCluster): Promise<ChaosAgent> {
     const ports = addresses.map((address) => Number(address.split(':').pop()));
     const proxies = await Promise.all(ports.map((port) => TcpProxy.listen({ port })));
-    return new ChaosAgent(join(folder, 'agent'), caFile, program ?? strongroomProgram, proxies);
+    return new ChaosAgent(
+      join(folder, 'agent'),
+      caFile,
+      program ?? strongroomProgram,
+      proxies,
+      ports,
+    );
   }
 
   private constructor(
@@ -36,7 +46,9 @@ export class ChaosAgent implements AgentControl, AsyncDisposable {
     caFile: string,
     program: string,
     proxies: readonly TcpProxy[],
+    nodePorts: readonly number[],
   ) {
+    this.#nodePorts = nodePorts;
     this.#program = program;
     this.#folder = folder;
     this.#files = join(folder, 'files');
@@ -86,6 +98,7 @@ export class ChaosAgent implements AgentControl, AsyncDisposable {
       env: { PATH: process.env['PATH'] },
     });
     this.#child = child;
+    this.#latest = child;
     // This process writes the log, because the agent itself may have no disk space.
     const log = createWriteStream(this.logFile, { flags: 'a' });
     child.stdout.pipe(log, { end: false });
@@ -102,6 +115,21 @@ export class ChaosAgent implements AgentControl, AsyncDisposable {
     const ended = once(child, 'exit');
     child.kill('SIGKILL');
     await ended;
+  }
+
+  isDown(): Promise<boolean> {
+    return Promise.resolve(this.#latest?.exitCode !== null || this.#latest.signalCode !== null);
+  }
+
+  async isCutOff(): Promise<boolean> {
+    const routes = this.#proxies.map(({ port }, at) =>
+      isSilentThrough(port, this.#nodePorts[at] ?? port),
+    );
+    return (await Promise.all(routes)).some(Boolean);
+  }
+
+  isOutOfSpace(): Promise<boolean> {
+    return hasFileSizeLimit(this.#latest?.pid ?? 0);
   }
 
   cutOff(): Promise<void> {

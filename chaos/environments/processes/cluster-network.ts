@@ -1,10 +1,12 @@
 import type { ClusterShape } from '../../scenario/scenario.ts';
 import type { LinkChange, NetworkControl } from '../fault-controls.ts';
+import type { LinkTraffic } from '../instruments.ts';
 
 /** The network of a cluster that was started for the run. */
 export interface ClusterNetwork extends NetworkControl {
   /** Removes all layers except `baseLayer`. */
   removeFaults(): Promise<void>;
+  traffic(nodes: readonly string[]): Promise<readonly LinkTraffic[]>;
 }
 
 /** The layer with the network's normal properties, which are not faults. */

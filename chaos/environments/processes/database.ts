@@ -7,8 +7,10 @@ import {
 } from '../../../src/cli/local-cluster/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { DatabaseControl, DatabaseLogin } from '../fault-controls.ts';
+import { isSilentThrough } from './system-signs.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
+const INVALID_PASSWORD = '28P01';
 const OBSERVER = { username: 'observer', password: 'observer' } as const;
 
 /** A PostgreSQL server that runs next to the nodes. The vault creates its logins. */
@@ -84,6 +86,29 @@ export class ChaosDatabase implements DatabaseControl, AsyncDisposable {
       return (await client.query(text, [...values])).rows as Record<string, unknown>[];
     } finally {
       client.end().catch(() => {});
+    }
+  }
+
+  isDown(): Promise<boolean> {
+    return this.#failsWith('ECONNREFUSED', OBSERVER);
+  }
+
+  isCutOff(): Promise<boolean> {
+    return isSilentThrough(this.port, this.#ownPort);
+  }
+
+  async accepts(login: DatabaseLogin): Promise<boolean> {
+    return !(await this.#failsWith(INVALID_PASSWORD, login));
+  }
+
+  /** @throws any other error of a query. */
+  async #failsWith(code: string, login: DatabaseLogin): Promise<boolean> {
+    try {
+      await this.query('SELECT 1', [], login);
+      return false;
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && error.code === code) return true;
+      throw error;
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Random } from '../../../src/lib/index.ts';
+import { noTraffic } from '../instruments.ts';
 import type { LinkState } from './link-state.ts';
 
 /** Linux retransmits a lost segment after at least this time, and doubles the time with each attempt. */
@@ -23,12 +24,17 @@ export function arrival(
   lastDueAt: number,
   bytes: number,
   random: Random,
+  traffic = noTraffic(),
 ): number | undefined {
   const jitter = state.jitterMs * (2 * chance(random) - 1);
-  const sent = Math.max(now + Math.max(0, state.delayMs + jitter), lastDueAt);
+  const delayMs = Math.max(0, state.delayMs + jitter);
+  const pacedMs = (bytes / state.bytesPerSecond) * 1_000;
   const waited = retransmits(state.lossRatio, bytes, random);
+  traffic.delayedMs += delayMs;
+  traffic.pacedMs += pacedMs;
+  if (waited !== 0) traffic.lost += 1;
   if (waited === undefined) return undefined;
-  return sent + (bytes / state.bytesPerSecond) * 1_000 + waited;
+  return Math.max(now + delayMs, lastDueAt) + pacedMs + waited;
 }
 
 function retransmits(lossRatio: number, bytes: number, random: Random): number | undefined {

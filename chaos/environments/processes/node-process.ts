@@ -15,6 +15,7 @@ import { InvariantError } from '../../../src/lib/index.ts';
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import { strongroomProgram } from '../../heal/program-files.ts';
 import { executableOf } from './other-build.ts';
+import { isStopped } from './system-signs.ts';
 
 /** Timeout for a node's start. It is long, because ten nodes may start at once on a busy machine. */
 const READY_MS = 180_000;
@@ -101,6 +102,12 @@ export class NodeProcess implements NodeFiles {
 
   get running(): boolean {
     return this.#launched?.running ?? false;
+  }
+
+  /** False if the system does not say, as for a container. */
+  async isPaused(): Promise<boolean> {
+    const pid = this.#launched?.pid;
+    return pid !== undefined && (await isStopped(pid));
   }
 
   /**

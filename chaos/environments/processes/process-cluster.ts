@@ -5,6 +5,7 @@ import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { PlannedNode } from '../../scenario/scenario.ts';
 import type { Cluster, VaultClient, VaultClientOptions } from '../environment.ts';
 import type { FaultControls } from '../fault-controls.ts';
+import { callOnly, type Instruments } from '../instruments.ts';
 import { machineClock } from '../machine-clock.ts';
 import { type NodeObservation, type Observation, observationOf } from '../observation.ts';
 import { observeNode } from '../observe-node.ts';
@@ -36,6 +37,7 @@ export class ProcessCluster implements Cluster {
   readonly clock = machineClock;
   readonly nodes: readonly PlannedNode[];
   readonly controls: FaultControls;
+  readonly instruments: Instruments;
   readonly startSecond?: NonNullable<Cluster['startSecond']>;
   readonly #local: LocalCluster;
   readonly #network: ClusterNetwork;
@@ -63,6 +65,12 @@ export class ProcessCluster implements Cluster {
     this.#membership = new Membership(local);
     const { faults, hsm, space, backups } = interposers;
     const node = (name: string) => this.#node(name);
+    this.instruments = {
+      callAt: (name) => callOnly(() => this.#observerClient(), node(name).ready.apiAddress),
+      traffic: () => network.traffic(nodes.map(({ name }) => name)),
+      ...(database === undefined ? {} : { database }),
+      ...(agent === undefined ? {} : { agent }),
+    };
     this.controls = {
       process: processControl(node, local.folder),
       network: this.#network,
@@ -98,12 +106,11 @@ export class ProcessCluster implements Cluster {
     this.#observer = undefined;
   }
 
-  async observe(): Promise<Observation> {
-    this.#observer ??= await this.#local.client();
-    const observer = this.#observer;
-    return observationOf(
-      await Promise.all(this.nodes.map((node) => this.#observeNode(observer, node.name))),
-    );
+  async observe(
+    only: readonly string[] = this.nodes.map(({ name }) => name),
+  ): Promise<Observation> {
+    const observer = await this.#observerClient();
+    return observationOf(await Promise.all(only.map((name) => this.#observeNode(observer, name))));
   }
 
   async workerReads(): Promise<number> {
@@ -162,9 +169,15 @@ export class ProcessCluster implements Cluster {
     this.#healPlan.remove('folder');
   }
 
-  #observeNode(observer: StrongroomClient, name: string): Promise<NodeObservation> {
+  async #observerClient(): Promise<StrongroomClient> {
+    this.#observer ??= await this.#local.client();
+    return this.#observer;
+  }
+
+  async #observeNode(observer: StrongroomClient, name: string): Promise<NodeObservation> {
     const process = this.#node(name);
-    return observeNode(observer, name, process.running ? process.ready.apiAddress : undefined);
+    const canRespond = process.running && !(await process.isPaused());
+    return observeNode(observer, name, canRespond ? process.ready.apiAddress : undefined);
   }
 
   /** Ids follow the order of joining, which is the order in the plan. */

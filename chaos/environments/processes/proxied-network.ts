@@ -1,4 +1,5 @@
 import type { LinkChange, LinkShape } from '../fault-controls.ts';
+import { type LinkTraffic, noTraffic } from '../instruments.ts';
 import { baseLayer, type ClusterNetwork } from './cluster-network.ts';
 import type { LinkState } from './link-state.ts';
 import type { TcpProxy } from './tcp-proxy.ts';
@@ -16,6 +17,9 @@ export class ProxiedNetwork implements ClusterNetwork {
     const before = this.#layers.get(layer) ?? [];
     this.#layers.set(layer, changes);
     this.#apply([...before, ...changes]);
+    // Packets from before the network had its normal properties would distort what is usual.
+    if (layer === baseLayer)
+      for (const { from, to } of changes) Object.assign(this.#proxy(from, to).traffic, noTraffic());
     return Promise.resolve();
   }
 
@@ -28,6 +32,15 @@ export class ProxiedNetwork implements ClusterNetwork {
 
   async removeFaults(): Promise<void> {
     for (const layer of this.#layers.keys()) if (layer !== baseLayer) await this.removeLayer(layer);
+  }
+
+  traffic(nodes: readonly string[]): Promise<readonly LinkTraffic[]> {
+    const links = nodes.flatMap((from) =>
+      nodes
+        .filter((to) => to !== from)
+        .map((to) => ({ from, to, ...this.#proxy(from, to).traffic })),
+    );
+    return Promise.resolve(links);
   }
 
   /** Each direction uses two proxies, because a node sends requests through one and responses through the other. */

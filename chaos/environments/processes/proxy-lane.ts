@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Random } from '../../../src/lib/index.ts';
+import type { Traffic } from '../instruments.ts';
 import type { LinkState } from './link-state.ts';
 import { arrival, corrupted } from './lossy-link.ts';
 
@@ -13,13 +14,21 @@ export class Lane {
   readonly #state: () => LinkState;
   readonly #abort: () => void;
   readonly #random: Random;
+  readonly #traffic: Traffic;
   readonly #queue: { readonly chunk: Buffer | 'end'; readonly dueAt: number }[] = [];
   #heldBytes = 0;
   #lastDueAt = 0;
   #timer: NodeJS.Timeout | undefined;
 
   /** @param abort closes the connection, because later bytes could no longer be delivered in order. */
-  constructor(from: Socket, to: Socket, state: () => LinkState, abort: () => void, random: Random) {
+  constructor(
+    from: Socket,
+    to: Socket,
+    state: () => LinkState,
+    abort: () => void,
+    { random, traffic }: { readonly random: Random; readonly traffic: Traffic },
+  ) {
+    this.#traffic = traffic;
     this.#to = to;
     this.#state = state;
     this.#abort = abort;
@@ -65,11 +74,15 @@ export class Lane {
 
   #take(chunk: Buffer | 'end'): void {
     const state = this.#state();
+    const bytes = chunk === 'end' ? 0 : chunk.length;
+    if (state.kind !== 'stall') {
+      this.#traffic.packets += 1;
+      this.#traffic.bytes += bytes;
+    }
     if (state.kind === 'pass' && this.#queue.length === 0) {
       pass(this.#to, chunk);
       return;
     }
-    const bytes = chunk === 'end' ? 0 : chunk.length;
     this.#heldBytes += bytes;
     // A peer that keeps writing into a dead link would otherwise fill this process's memory.
     if (this.#heldBytes > HELD_BYTES_MAX) {
@@ -78,7 +91,9 @@ export class Lane {
     }
     const now = performance.now();
     const arrives =
-      state.kind === 'shaped' ? arrival(state, now, this.#lastDueAt, bytes, this.#random) : now;
+      state.kind === 'shaped'
+        ? arrival(state, now, this.#lastDueAt, bytes, this.#random, this.#traffic)
+        : now;
     if (arrives === undefined) {
       this.#abort();
       return;
@@ -88,6 +103,7 @@ export class Lane {
       state.kind === 'shaped' && chunk !== 'end'
         ? corrupted(chunk, state.corruptRatio, this.#random)
         : chunk;
+    if (sent !== chunk) this.#traffic.corrupted += 1;
     this.#queue.push({ chunk: sent, dueAt: this.#lastDueAt });
     if (this.#timer === undefined) this.wake();
   }

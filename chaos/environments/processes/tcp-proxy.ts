@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { type Random, SeededRandom } from '../../../src/lib/index.ts';
+import { noTraffic, type Traffic } from '../instruments.ts';
 import type { LinkState } from './link-state.ts';
 import { Lane } from './proxy-lane.ts';
 
@@ -13,6 +14,8 @@ export type Endpoint = { readonly port: number } | { readonly path: string };
 export class TcpProxy implements AsyncDisposable {
   /** The proxy's TCP port; 0 if it listens on a Unix socket. */
   readonly port: number;
+  /** What has happened to the chunks of both directions. */
+  readonly traffic = noTraffic();
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();
   readonly #states: Record<Direction, LinkState> = {
@@ -84,7 +87,7 @@ export class TcpProxy implements AsyncDisposable {
     const far = connect({ ...onLoopback(target), allowHalfOpen: true });
     // Each connection has a separate generator, so its random values do not depend on the timing of others.
     const random = new SeededRandom(this.#random.below(2 ** 32));
-    const pair = new Pair(socket, far, this.#states, random);
+    const pair = new Pair(socket, far, this.#states, random, this.traffic);
     for (const one of [socket, far]) one.on('data', (chunk) => this.onBytes?.(chunk));
     this.#pairs.add(pair);
     void pair.closed.then(() => this.#pairs.delete(pair));
@@ -109,13 +112,14 @@ class Pair {
     far: Socket,
     states: Readonly<Record<Direction, LinkState>>,
     random: Random,
+    traffic: Traffic,
   ) {
     this.#sockets = [near, far];
     const reset = () => this.reset();
     const chance = () => new SeededRandom(random.below(2 ** 32));
     this.lanes = {
-      forth: new Lane(near, far, () => states.forth, reset, chance()),
-      back: new Lane(far, near, () => states.back, reset, chance()),
+      forth: new Lane(near, far, () => states.forth, reset, { random: chance(), traffic }),
+      back: new Lane(far, near, () => states.back, reset, { random: chance(), traffic }),
     };
     this.closed = new Promise((resolve) => {
       let open = 2;

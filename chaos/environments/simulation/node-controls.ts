@@ -35,7 +35,13 @@ export class ProcessSwitch implements ProcessControl {
   /** Resolves when the node serves or has exited. `healAll` starts nodes that exited during their start. */
   async start(node: string): Promise<void> {
     const machine = this.#of(node);
+    // A start that began earlier may fail because of a fault that has been healed since.
+    if (machine.phase === 'starting') await this.#untilStarted(machine);
     machine.start();
+    await this.#untilStarted(machine);
+  }
+
+  async #untilStarted(machine: SimulatedNode): Promise<void> {
     while (machine.phase === 'starting')
       await new Promise<void>((resolve) => this.#scheduler.after(START_POLL_MS, resolve));
   }

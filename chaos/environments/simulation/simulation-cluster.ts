@@ -20,6 +20,7 @@ import { type NodeObservation, type Observation, observationOf } from '../observ
 import { KvHistory } from './kv-history.ts';
 import { ClockLayers, ProcessSwitch, SyncLayers } from './node-controls.ts';
 import { SimulatedClient } from './simulated-client.ts';
+import { SimulatedInstruments } from './simulated-instruments.ts';
 import { SimulatedLinks } from './simulated-links.ts';
 import { SimulatedVault } from './simulated-vault.ts';
 
@@ -47,6 +48,8 @@ export class SimulationCluster implements Cluster {
   readonly nodes: readonly PlannedNode[];
   readonly clock: Clock;
   readonly controls: FaultControls;
+  readonly instruments: SimulatedInstruments;
+  readonly #network: SimulatedNetwork;
   readonly #scheduler = new Scheduler();
   readonly #checker = new Checker();
   readonly #kv = new KvHistory();
@@ -82,6 +85,9 @@ export class SimulationCluster implements Cluster {
       (message) => this.#guard(() => this.#checker.sent(message)),
       (from, to) => this.#links.of(nameOf(from), nameOf(to)),
     );
+    this.#network = network;
+    this.instruments = new SimulatedInstruments(names, this.#machines, () => this.clock);
+    network.trafficOf = this.instruments.trafficOf;
     const voters = names.map((_, at) => (at + 1) as NodeId);
     const bootstrap = { voters, learners: [], removed: [] };
     for (const [at, name] of names.entries()) {
@@ -183,6 +189,7 @@ export class SimulationCluster implements Cluster {
       tuning: { logKeepBytes: 64 * 1024, persistBytes: 32 * 1024, segmentBytesMax: 32 * 1024 },
       transportOf: (node, time, incarnation) => network.transportOf(node, time, incarnation),
       diskFate: (operation) => this.#diskFate(name, operation),
+      metrics: this.instruments.metricsOf(name),
       skewPercent: 0,
       onApply: (node, entry, digest) => {
         this.#kv.applied(entry);
@@ -216,6 +223,10 @@ export class SimulationCluster implements Cluster {
     if (node === undefined || status === undefined || !node.answers)
       return { name, up: false, seal: 'unknown', ...nothing };
     const { role, term, commit, applied } = status;
+    // A real node queries each member, which needs both directions of their link.
+    const reaches = ({ id, answers }: SimulatedNode) =>
+      answers && !this.#network.isCut(node.id, id) && !this.#network.isCut(id, node.id);
+    const unreachable = [...this.#machines].flatMap(([peer, one]) => (reaches(one) ? [] : [peer]));
     return {
       name,
       up: true,
@@ -226,6 +237,7 @@ export class SimulationCluster implements Cluster {
       lagMs: 0,
       lagEntries: 0,
       seal: 'unsealed',
+      ...(unreachable.length === 0 ? {} : { unreachable }),
     };
   }
 

@@ -93,7 +93,6 @@ async function inject(name: string, fake: FakeControls, nodes: readonly string[]
     random: new SeededRandom(1),
     leader: 'voter-1',
     signal: new AbortController().signal,
-    witness: () => {},
     note: () => {},
     undo: (_, action) => steps.unshift(action),
   });

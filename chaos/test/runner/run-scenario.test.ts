@@ -164,11 +164,14 @@ test('a run gives up on a healed cluster that no longer answers, and records tha
 });
 
 test('an abort condition ends the timeline early and heals', async () => {
-  const { record, done } = await run({ electionMs: 60_000 }, { text: text.replace('10s', '60s') });
+  const { record, done } = await run(
+    { electionMs: 60_000 },
+    { text: text.replace('10s', '60s').replace('for: 5s', 'for: 50s') },
+  );
   expect(record.aborted?.text).toBe('error-rate > 50% for 2s');
   expect(done.slice(0, 3)).toEqual(['kill voter-1', 'start voter-1', 'heal all']);
   const timeline = record.phases.find((one) => one.phase === 'timeline');
-  expect((timeline?.to ?? 0) - (timeline?.from ?? 0)).toBeLessThan(30_000);
+  expect((record.faults[0]?.healedAt ?? Infinity) - (timeline?.from ?? 0)).toBeLessThan(30_000);
 });
 
 test('an interrupted run heals at once and says that it proves nothing', async () => {
@@ -284,7 +287,7 @@ test('different builds are reported but accepted if the operator or the scenario
 const withoutLimits = text.replace(/objectives:[\s\S]*(?=checks:)/, '');
 
 test('a run after whose last heal some client never writes again has failed', async () => {
-  const { record } = await run({ electionMs: 60_000 }, { text: withoutLimits });
+  const { record } = await run({ electionMs: 200_000 }, { text: withoutLimits });
   expect(record.faults[0]?.recovery?.heal).toBeNull();
   expect(JSON.stringify(record.verdict)).toContain(
     'some client never wrote again after the heal of kill voter-1',

@@ -88,8 +88,7 @@ test.each(seededFaults)(
 );
 
 test('every checker of the product has a seeded fault that it must catch', () => {
-  // This checker judges a scenario's faults and not the product, so it never reports a violation.
-  const caught = new Set(['faults-felt']);
+  const caught = new Set<string>();
   for (const { trials } of seededFaults)
     for (const name of trials.flatMap((trial) => trial.by)) caught.add(name);
   expect(checkers.map((checker) => checker.name).filter((name) => !caught.has(name))).toEqual([]);

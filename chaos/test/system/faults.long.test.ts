@@ -40,10 +40,7 @@ test.skipIf(disks !== undefined)(
     expect(err).toContain('>>> audit-sink');
     const { faults, checks } = await readRecord(folder);
     // The objectives are times and rates, which a busy machine may miss.
-    expect(checks.map(({ name, kind }) => `${name} ${kind}`)).toEqual([
-      'linearizable ok',
-      'faults-felt ok',
-    ]);
+    expect(checks.map(({ name, kind }) => `${name} ${kind}`)).toEqual(['linearizable ok']);
     expect(faults.map((one) => one.error)).toEqual(faults.map(() => undefined));
     // A node that cannot sync its log exits and logs the reason.
     expect(faults.find((one) => one.fault === 'fsync-fails')).toMatchObject({ felt: true });

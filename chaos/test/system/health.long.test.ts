@@ -177,7 +177,6 @@ describe.skipIf(missing !== undefined)('all health checks agree with what a clie
           random,
           leader,
           signal: over.signal,
-          witness: () => {},
           note: () => {},
           undo: (_, action) => undos.unshift(action),
         });

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/vault/sdk/framework"
@@ -127,13 +128,23 @@ func (e *engine) describe(_ context.Context, r *logical.Request, _ string) (*log
 	}}, nil
 }
 
+// What "fault/state" reports, so that a scenario can see that its fault has happened.
+var (
+	process       = fmt.Sprint(time.Now().UnixNano())
+	hangs, floods atomic.Int32
+)
+
 func fault(ctx context.Context, r *logical.Request, name string) (*logical.Response, error) {
 	switch name {
+	case "state":
+		return &logical.Response{Data: map[string]interface{}{"process": process, "hang": hangs.Load(), "flood": floods.Load()}}, nil
 	case "crash":
 		os.Exit(7)
 	case "hang":
+		hangs.Add(1)
 		time.Sleep(time.Hour)
 	case "flood":
+		floods.Add(1)
 		for range 8 {
 			go func() {
 				for {

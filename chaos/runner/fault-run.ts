@@ -1,0 +1,235 @@
+import { errorMessage, SeededRandom, sleep } from '../../src/lib/index.ts';
+import type { Cluster } from '../environments/environment.ts';
+import type { Levels, Probe, Probes } from '../evidence/evidence.ts';
+import type { Fault } from '../faults/fault.ts';
+import type { TimelineStep } from '../scenario/scenario.ts';
+import { chooseNodes } from './choose-nodes.ts';
+import { Lookout } from './lookout.ts';
+import type { Progress } from './progress.ts';
+import type { FaultRecord, Sighting } from './record.ts';
+import type { TimelineClock } from './timeline-clock.ts';
+
+/** How long a fault waits for its target, because there may be no leader at the moment. */
+const CHOOSE_MS = 60_000;
+const CHOOSE_EVERY_MS = 100;
+/** The longest time that a Node timer supports. The end of the timeline always comes earlier. */
+const FOREVER_MS = 2 ** 31 - 1;
+/** How long the cluster may take to show a fault beyond its planned time, and to show its heal. */
+const WAIT_MS = { injection: 30_000, heal: 120_000 };
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** One planned injection of a fault. */
+export interface Occurrence {
+  readonly id: string;
+  readonly step: TimelineStep;
+  readonly atMs: number;
+  /** A separate seed, so the random choices of this fault do not depend on anything else in the run. */
+  readonly seed: number;
+}
+
+/** What all injections of a timeline share. */
+export interface FaultRunParts {
+  readonly cluster: Cluster;
+  readonly now: () => number;
+  readonly progress: Progress;
+  readonly records: FaultRecord[];
+  readonly timeline: TimelineClock;
+  /** The injections that have begun, and are not undone yet. */
+  readonly active: Set<FaultRun>;
+  /** Ends the planned time of every fault. */
+  readonly over: AbortSignal;
+  /** Heals every fault at once, seen or not. */
+  readonly aborted: AbortSignal;
+  /** Also ends the wait for evidence of heals. */
+  readonly interrupted: AbortSignal;
+  /** Replaces the time limits for evidence. */
+  readonly waitMs?: Partial<typeof WAIT_MS> | undefined;
+}
+
+/** One injection, from the choice of its nodes to the evidence of its heal. No other code judges evidence of faults. */
+export class FaultRun {
+  readonly #occurrence: Occurrence;
+  readonly #fault: Fault;
+  readonly #parts: FaultRunParts;
+  readonly #record: Mutable<FaultRecord>;
+  readonly #undos: { readonly what: string; readonly action: () => Promise<void> }[] = [];
+  readonly #clues = new Map<string, string>();
+  /** Whether the fault ends without any progress of the timeline or of its own evidence. */
+  #endsByItself = true;
+
+  constructor(occurrence: Occurrence, fault: Fault, parts: FaultRunParts) {
+    const { id, step } = occurrence;
+    this.#occurrence = occurrence;
+    this.#fault = fault;
+    this.#parts = parts;
+    const times = { injectedAt: parts.now(), effectiveAt: parts.now() };
+    this.#record = { id, fault: step.fault, parameters: step.parameters, nodes: [], ...times };
+  }
+
+  get isHealing(): boolean {
+    return this.#record.healedAt !== undefined;
+  }
+
+  /** Records why the fault could not be injected. */
+  fail(error: string): void {
+    const { records } = this.#parts;
+    this.#record.error = error;
+    if (!records.includes(this.#record)) records.push(this.#record);
+  }
+
+  /** @returns false if the cluster did not show the heal. */
+  async run(usual: Levels): Promise<boolean> {
+    const { active, interrupted } = this.#parts;
+    const record = this.#record;
+    active.add(this);
+    const probes = await this.#inject(usual).catch((error: unknown) => {
+      this.fail(errorMessage(error));
+      return undefined;
+    });
+    this.#endsByItself = true;
+    await this.#undo();
+    active.delete(this);
+    if (probes === undefined || record.error !== undefined || interrupted.aborted) return true;
+    const injection =
+      record.evidence?.injection ?? this.#judge(await this.#await(probes.during, 'injection'));
+    const heal = await this.#await(probes.after, 'heal');
+    if (interrupted.aborted) return true;
+    record.evidence = { injection, heal };
+    if (!heal.seen) delete record.healthyAt;
+    return heal.seen;
+  }
+
+  /** Injects the fault, and resolves when its heal is due. */
+  async #inject(usual: Levels): Promise<Probes | undefined> {
+    const { cluster, now, progress, records, aborted, over } = this.#parts;
+    const { id, step } = this.#occurrence;
+    const { lasting, evidence, inject } = this.#fault;
+    const record = this.#record;
+    const prepared = await this.#prepare(usual);
+    if (prepared === undefined || aborted.aborted) return undefined;
+    const { probes, ...choice } = prepared;
+    record.nodes = choice.nodes;
+    if (choice.leader !== undefined) record.leader = choice.leader;
+    record.injectedAt = now();
+    records.push(record);
+    this.#report('injected');
+    using lookout = new Lookout(cluster.clock, now);
+    if (evidence.from === 'start') lookout.start(probes.during);
+    await inject({
+      ...choice,
+      id,
+      cluster,
+      parameters: step.parameters,
+      signal: aborted,
+      clues: this.#clues,
+      async isSeenWithin(ms) {
+        const deadline = now() + ms;
+        return (await lookout.until(() => deadline, aborted)).seen;
+      },
+      note(what) {
+        record.notes = [...(record.notes ?? []), what];
+        progress({ kind: 'remark', text: what });
+      },
+      undo: (what, action) => this.#undos.push({ what, action }),
+    });
+    record.effectiveAt = now();
+    if (evidence.from === undefined) lookout.start(probes.during);
+    this.#endsByItself = step.forMs !== undefined;
+    if (lasting) await sleep(cluster.clock, step.forMs ?? FOREVER_MS, over);
+    if (evidence.from !== 'heal') await this.#hold(lookout);
+    return probes;
+  }
+
+  /** Chooses the nodes, and takes the readings with which the evidence is compared. */
+  async #prepare(usual: Levels) {
+    const { cluster, now, aborted } = this.#parts;
+    const { id, step, seed } = this.#occurrence;
+    const deadline = now() + CHOOSE_MS;
+    while (!aborted.aborted) {
+      const before = await cluster.observe();
+      const choose = () => {
+        const random = new SeededRandom(seed);
+        const nodes =
+          step.on === undefined ? [] : chooseNodes(step.on, cluster.nodes, before, random);
+        if (nodes !== undefined) return { nodes, random };
+        throw new Error(`There was no ${step.on?.kind ?? 'node'} within ${CHOOSE_MS} ms`);
+      };
+      try {
+        const { parameters } = step;
+        const scene = { ...choose(), id, cluster, parameters, before, usual, clues: this.#clues };
+        const probes = await this.#fault.evidence.watch(scene);
+        return { ...choose(), leader: before.leader, probes };
+      } catch (error) {
+        if (now() > deadline) throw error;
+      }
+      await sleep(cluster.clock, CHOOSE_EVERY_MS, aborted);
+    }
+    return undefined;
+  }
+
+  /** Keeps the fault in effect until it is seen. The timeline waits, so that no unplanned overlap arises. */
+  async #hold(lookout: Lookout): Promise<void> {
+    const { active, timeline, aborted } = this.#parts;
+    const { longestMs = FOREVER_MS } = this.#occurrence.step;
+    this.#endsByItself = false;
+    const allowedUntil = this.#record.effectiveAt + (this.#fault.lasting ? longestMs : FOREVER_MS);
+    const deadline = this.#deadline('injection', () =>
+      [...active].some((one) => one.#endsByItself),
+    );
+    const waiting = lookout.until(() => Math.min(deadline(), allowedUntil), aborted);
+    const sighting = await (lookout.hasSeen ? waiting : timeline.pauseFor(waiting));
+    if (sighting.seen || sighting.at < allowedUntil) this.#judge(sighting);
+    else this.#judge({ ...sighting, what: `${sighting.what}, and the target allows no more time` });
+  }
+
+  #judge(injection: Sighting): Sighting {
+    this.#record.evidence = { injection };
+    this.#record.felt = injection.seen;
+    if (!injection.seen) this.#report('not felt');
+    return injection;
+  }
+
+  async #undo(): Promise<void> {
+    const { now, records } = this.#parts;
+    const record = this.#record;
+    if (!records.includes(record)) return;
+    if (this.#fault.lasting && this.#undos.length > 0) record.healedAt = now();
+    for (const { what, action } of this.#undos.reverse()) {
+      try {
+        await action();
+      } catch (error) {
+        // The remaining undo steps still run.
+        record.error ??= `Cannot ${what}: ${errorMessage(error)}`;
+      }
+    }
+    if (record.healedAt !== undefined) record.healthyAt = now();
+    this.#report('healed');
+  }
+
+  async #await(probe: Probe, of: keyof typeof WAIT_MS): Promise<Sighting> {
+    const { cluster, now, active, interrupted } = this.#parts;
+    using lookout = new Lookout(cluster.clock, now);
+    lookout.start(probe);
+    return await lookout.until(
+      this.#deadline(of, () => active.size > 0),
+      interrupted,
+    );
+  }
+
+  /** The time limit starts again as long as another fault may hide the evidence. */
+  #deadline(of: keyof typeof WAIT_MS, mayBeHidden: () => boolean): () => number {
+    const { now, waitMs } = this.#parts;
+    const limitMs = waitMs?.[of] ?? WAIT_MS[of] + (this.#fault.evidence.periodMs ?? 0);
+    let fromMs = now();
+    return () => {
+      if (mayBeHidden()) fromMs = now();
+      return fromMs + limitMs;
+    };
+  }
+
+  #report(what: 'injected' | 'healed' | 'not felt'): void {
+    const { fault, nodes } = this.#record;
+    this.#parts.progress({ kind: 'fault', what, fault, nodes, at: this.#parts.now() });
+  }
+}

@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest';
+import { SeededRandom } from '../../../src/lib/index.ts';
+import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
+import { simulationEnvironment } from '../../environments/simulation/simulation-environment.ts';
+import { faults } from '../../faults/catalogue.ts';
+import { play, playTrial, reasonOf, reasonsFor, scenarioOf, startGroup } from './play-trial.ts';
+import { onProcesses, replacing, simulated } from './trials.ts';
+
+const start = (seed?: number) =>
+  startGroup(simulationEnvironment, simulated, temporaryFolder(), seed);
+const nothing = () => Promise.resolve();
+const cut = { at: '0ms', for: '1s', fault: 'partition', on: 'voter-1' };
+const laterKill = { at: '2s', for: '100ms', fault: 'kill', on: 'voter-2' };
+const waitMs = { injection: 5_000, heal: 5_000 };
+
+test('every fault of the catalogue has a trial', () => {
+  const trials = [simulated, ...Object.values(onProcesses)].flatMap((group) => group.trials);
+  expect(new Set(trials.map(({ fault }) => fault))).toEqual(
+    new Set(faults.map(({ name }) => name)),
+  );
+});
+
+test.each(simulated.trials)('$fault passes only with its injection and its heal', async (trial) => {
+  await using cluster = await start();
+  const { uninjected, unhealed } = reasonsFor(trial);
+  expect(await playTrial(cluster, simulated, trial)).toEqual({
+    unchanged: 'passed',
+    uninjected: expect.stringMatching(uninjected),
+    unhealed: expect.stringMatching(unhealed),
+  });
+});
+
+test.each([1, 2, 3, 4, 5, 6])(
+  'short faults that overlap at random are all seen (seed %i)',
+  async (seed) => {
+    const random = new SeededRandom(seed);
+    const lasting = simulated.trials.filter(({ heal }) => heal === undefined);
+    const timeline = Array.from({ length: 8 }, () => ({
+      ...lasting[random.below(lasting.length)],
+      at: `${random.below(3_000)}ms`,
+      for: `${1 + random.below(2) * random.below(2_000)}ms`,
+    }));
+    await using cluster = await start(seed);
+    const run = await play(cluster, scenarioOf(simulated.cluster, timeline, '5s'), { seed });
+    expect(reasonOf(run)).not.toMatch(/no evidence|went wrong|not every member/);
+    expect(run.faults).toHaveLength(timeline.length);
+  },
+);
+
+test('a node that is down is no evidence of a partition, and later faults wait for the verdict', async () => {
+  await using cluster = await start();
+  const network = { addLayer: nothing, removeLayer: nothing };
+  const idle = replacing(cluster, { controls: { ...cluster.controls, network } });
+  const timeline = [cut, { ...cut, fault: 'kill' }, laterKill];
+  const run = await play(idle, scenarioOf(simulated.cluster, timeline, '3s'), { waitMs });
+  expect(reasonOf(run)).toMatch(/^no evidence of partition voter-1: voter-1 still reached voter-2/);
+  expect(run.faults[2]?.injectedAt).toBeGreaterThan(run.faults[0]?.healedAt ?? Infinity);
+});
+
+test('a fault without evidence lasts no longer than its target allows', async () => {
+  await using cluster = await start();
+  const network = { addLayer: nothing, removeLayer: nothing };
+  const scenario = scenarioOf(simulated.cluster, [cut], '2s');
+  const timeline = scenario.timeline.map((step) => ({ ...step, longestMs: 3_000 }));
+  const run = await play(replacing(cluster, { controls: { network } }), { ...scenario, timeline });
+  const { healedAt = 0, injectedAt = 0 } = run.faults[0] ?? {};
+  expect(healedAt - injectedAt).toBeCloseTo(3_000, -1);
+  expect(reasonOf(run)).toContain('the target allows no more time');
+});
+
+test('a running cluster gets no further fault while a voter stays cut off, and the run says so', async () => {
+  await using cluster = await start();
+  const network = replacing(cluster.controls.network ?? {}, { removeLayer: nothing });
+  const controls = { ...cluster.controls, network };
+  const running = replacing(cluster, { controls, heal: nothing, aftermath: {} });
+  const run = await play(running, scenarioOf(simulated.cluster, [cut, laterKill], '3s'), {
+    waitMs,
+  });
+  expect(run.faults.map(({ fault, healthyAt }) => [fault, healthyAt])).toEqual([
+    ['partition', undefined],
+  ]);
+  expect(reasonOf(run)).toContain('no evidence that partition voter-1 was healed');
+  expect(reasonOf(run)).toMatch(/not every member is back: .*voter-1/);
+});
+
+test('a member that is lost without any fault fails the run', async () => {
+  await using cluster = await start();
+  const heal = () => cluster.controls.process?.kill('voter-3');
+  const run = await play(replacing(cluster, { heal }), scenarioOf(simulated.cluster, []), {
+    waitMs,
+  });
+  expect(reasonOf(run)).toBe('not every member is back: voter-3 did not respond');
+});
