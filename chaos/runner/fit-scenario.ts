@@ -30,8 +30,17 @@ export function fitScenario(scenario: Scenario, target: Target): Scenario {
     }),
     ...harmsMajority(fitted, target),
   ];
-  if (problems.length === 0) return fitted;
-  throw invalidFile(problems);
+  if (problems.length > 0) throw invalidFile(problems);
+  return { ...fitted, timeline: timeline.map((step) => withLongest(step, fitted, target)) };
+}
+
+/** The runner prolongs a fault until it has seen it, but must stay within what the target allows. */
+function withLongest(step: TimelineStep, scenario: Scenario, target: Target): TimelineStep {
+  const limits = target.allowed
+    .filter((one) => one.fault === step.fault && beyond(one, step, scenario, target) === undefined)
+    .map((one) => one.longestMs ?? Number.POSITIVE_INFINITY);
+  const longestMs = Math.max(...limits);
+  return Number.isFinite(longestMs) ? { ...step, longestMs } : step;
 }
 
 const locate = ({ file }: Scenario, { position }: TimelineStep) =>

@@ -10,7 +10,6 @@ const EVERY_RUN: Grants = {
   'sys/seal-status': ['read'],
   'sys/audit/heads': ['read'],
   'sys/metrics': ['read'],
-  'sys/host-info': ['read'],
 };
 
 const BY_FAULT: Readonly<Record<string, Grants>> = {

@@ -122,3 +122,14 @@ test('a scenario that needs more voters than there are is refused', async () => 
   const scenario = scenarioOf('  - { at: 1s, fault: transfer-leadership }');
   expect(() => fitScenario(scenario, target)).toThrow('needs 3 voters, "staging" has 2');
 });
+
+test("a scenario gets the target's limits for clients, and the longest time that its steps may last", async () => {
+  const limits = `systemd: {}
+stop-if: [error-rate > 1% for 5s]
+allow: [{ fault: kill, longest: 9s }, { fault: kill, nodes: [r1] }]`;
+  const scenario = scenarioOf('  - { at: 1s, for: 2s, fault: kill, on: leader }');
+  expect(fitScenario(scenario, await targetOf(newFolder(), staging(limits)))).toMatchObject({
+    aborts: [{ measure: 'error-rate', forMs: 5_000 }],
+    timeline: [{ longestMs: 9_000 }],
+  });
+});

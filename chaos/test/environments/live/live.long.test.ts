@@ -132,6 +132,40 @@ describe('a game day on a running cluster', () => {
     await becomesAsBefore();
   });
 
+  test("has a target file written, and written again with the team's settings and a token for them", async () => {
+    const login = {
+      STRONGROOM_ADDR: cluster.nodes.map((node) => node.grpcAddress).join(),
+      STRONGROOM_CACERT: cluster.caFile,
+      STRONGROOM_TOKEN: readFileSync(cluster.rootTokenFile, 'utf8'),
+    };
+    const path = file('Our Team.yaml');
+    const write = (...flags: string[]) =>
+      Strongroom.runWith(login, 'chaos', 'target', path, ...flags);
+    expect((await write('--ssh', 'ops', '--hsm', 'hsm.example:1792')).out).toContain(
+      '3 members of "our-team"',
+    );
+    const edited = readFileSync(path, 'utf8')
+      .replace('rolling-restart', 'demote # approved')
+      .replace(/host: [^,]+/, 'host: alias');
+    writeFileSync(path, edited);
+    const demotes = scenario('dry', '{ at: 0s, for: 1s, fault: demote, on: follower }', 2_000);
+    const dryRun = () =>
+      Strongroom.run('chaos', 'run', demotes, '--on', 'live', '--target', path, '--dry-run');
+    expect(await dryRun()).toMatchObject({
+      status: 3,
+      out: expect.stringContaining('lacks update, sudo'),
+    });
+    await write();
+    expect(readFileSync(path, 'utf8')).toBe(edited);
+    expect(await dryRun()).toMatchObject({ status: 0 });
+
+    writeFileSync(file('Our Team.token'), 'hvs.expired');
+    expect((await dryRun()).err).toContain('Run "strongroom chaos target" again');
+    writeFileSync(path, edited.replace(cluster.clusterId, '0a1b'));
+    expect((await write()).err).toContain('is not for the cluster');
+    await becomesAsBefore();
+  });
+
   test('refuses faults that are not allowed, and a wrong cluster name, before it changes anything', async () => {
     const step = '{ at: 200ms, for: 1s, fault: pause, on: leader }';
     const one = await run(scenario('b', step, 2_000), killAllowed(), 'trial', 'b').ended();
