@@ -19,9 +19,9 @@ const HARMS: Readonly<Record<string, string>> = {
 
 /** Describes a check that did not hold: first in plain words, then for engineers. */
 export function describeFinding(check: Exclude<CheckRecord, { readonly kind: 'ok' }>): string {
-  const detail = `(${check.name}: ${check.because})`;
-  if (check.kind !== 'violation') return `a check is undecided ${detail}`;
-  return `${harmOf(check)} ${detail}`;
+  const { name, kind, because } = check;
+  if (kind !== 'violation') return `${name} is ${kind}: ${because}`;
+  return `${harmOf(check)} (${name}: ${because})`;
 }
 
 export function harmOf({ name, summary }: CheckRecord): string {

@@ -1,4 +1,5 @@
 import { formatQuantity, measures } from '../scenario/measures.ts';
+import { describeFinding } from './finding-words.ts';
 import type { AssertionRecord, CheckRecord, FaultRecord, Sighting, Verdict } from './record.ts';
 import { neverRecovered } from './recovery.ts';
 
@@ -38,9 +39,7 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
         `some client never wrote again after ${healedAt === undefined ? '' : 'the heal of '}${[fault, nodes.join(', ')].join(' ').trim()}`,
     ),
     ...found.checks.flatMap((check) =>
-      check.kind === 'ok' || check.kind === 'not-checked'
-        ? []
-        : [`${check.name} is ${check.kind}: ${check.because}`],
+      check.kind === 'ok' || check.kind === 'not-checked' ? [] : [describeFinding(check)],
     ),
     ...failed(found.objectives).map((one) => `objective missed: ${formatAssertion(one)}`),
   ];

@@ -70,7 +70,7 @@ test('runs continue after a failure, and only the folders of failed runs are kep
   };
   const { kept, said } = await long(optionsFor(folder, ['leader-loss'], 2_000), environment);
   expect(kept.map((one) => one.verdict)).toEqual(['failed', 'passed']);
-  expect(said).toContain('linearizable is violation');
+  expect(said).toContain('wrong secret (linearizable: ');
   expect(existsSync(join(folder, 'leader-loss-5', 'run.json'))).toBe(true);
   expect(readFileSync(join(folder, 'leader-loss-5', 'report.html'), 'utf8')).toContain('<html');
   expect(existsSync(join(folder, 'leader-loss-6'))).toBe(false);
