@@ -5,11 +5,11 @@ import { isHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { readSoundToken, replaceDamaged } from '../tokens/damaged-token.ts';
 import { putToken } from '../tokens/token-uses.ts';
-import type { LeaseRange } from './find-leases.ts';
+import { isOfLogin, type LeaseRange } from './find-leases.ts';
 import type { LeaseDeps } from './lease-deps.ts';
 import type { How } from './lease-ender.ts';
 import { type LeaseLocation, markEnding, readSoundLease } from './lease-store.ts';
@@ -201,20 +201,6 @@ async function* pages(
 function isLive(value: Uint8Array | undefined): boolean {
   if (value === undefined || value.length === 0) return true;
   return decodeRecord<LeaseRecord>(value).state !== 'ending';
-}
-
-/** Whether a token was issued to someone with this login name. */
-function isOfLogin(
-  storage: StorageView,
-  namespace: Uuid,
-  path: readonly string[],
-  name: string,
-): boolean {
-  const record = readSoundToken(storage, { namespace, hash: path.at(-1)?.slice(1) ?? '' });
-  if (record === undefined || record === DAMAGED) return false;
-  if (record.loginName !== undefined) return record.loginName === name;
-  // Older tokens contain only the name as it was typed.
-  return record.meta['username']?.toLowerCase() === name.toLowerCase();
 }
 
 function revokeToken(

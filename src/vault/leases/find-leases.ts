@@ -8,6 +8,7 @@ import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { DAMAGED } from '../storage/damaged.ts';
 import { folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
+import { readSoundToken } from '../tokens/damaged-token.ts';
 import type { TokenLocation } from '../tokens/token-store.ts';
 import { type LeaseLocation, readSoundLease } from './lease-store.ts';
 
@@ -49,13 +50,21 @@ export async function findLease(
       const at = { mount, path: folder };
       const found = foundAt(storage, at);
       if (found !== undefined) return found;
-    } else if (folder.length > 0 && storage.has(area, folder)) {
+    } else if (folder.length > 0 && hasToken(storage, area, folder)) {
       return { kind: 'token', location: { namespace, hash: last.slice(1) } };
     }
   }
   const moved = await findMoved(storage, namespace, path);
   if (moved === undefined) throw leaseNotFound();
   return moved;
+}
+
+/** A token is stored below `login`, but is also listed below `login/NAME`. */
+function hasToken(storage: StorageView, area: RecordArea, path: readonly string[]): boolean {
+  if (storage.has(area, path)) return true;
+  const [step, name = ''] = path.slice(-3);
+  if (step !== 'login' || !storage.has(area, path.toSpliced(-2, 1))) return false;
+  return isOfLogin(storage, area.namespace, path, name);
 }
 
 /** Finds a lease by the path that its engine had before it was moved, because clients still use that path. */
@@ -129,6 +138,20 @@ async function rangesOf(
       mount: undefined,
     });
   return found;
+}
+
+/** Whether a token was issued to someone with this login name. */
+export function isOfLogin(
+  storage: StorageView,
+  namespace: Uuid,
+  path: readonly string[],
+  name: string,
+): boolean {
+  const record = readSoundToken(storage, { namespace, hash: path.at(-1)?.slice(1) ?? '' });
+  if (record === undefined || record === DAMAGED) return false;
+  if (record.loginName !== undefined) return record.loginName === name;
+  // Older tokens contain only the name as it was typed.
+  return record.meta['username']?.toLowerCase() === name.toLowerCase();
 }
 
 export function leaseNotFound(): StrongroomError {

@@ -12,7 +12,13 @@ import { isLiving, livingPage } from '../../tokens/living-tokens.ts';
 import { readToken } from '../../tokens/token-store.ts';
 import { describeLease, endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
-import { findLease, type LeaseRange, leaseNotFound, rangesBelow } from '../find-leases.ts';
+import {
+  findLease,
+  isOfLogin,
+  type LeaseRange,
+  leaseNotFound,
+  rangesBelow,
+} from '../find-leases.ts';
 import type { LeaseDeps } from '../lease-deps.ts';
 import * as messages from '../lease-messages.ts';
 import { lostLeases } from '../lost-leases.ts';
@@ -86,9 +92,12 @@ function list({ authenticator }: LeaseDeps): Operation {
         // Leases are listed until they have been revoked, and tokens until they expire.
         const isShown = (name: string) =>
           name.endsWith('/') || isLiving(authenticator, namespace, name.slice(1), nowMs);
-        const listed = async ({ area, folder, mount }: LeaseRange, page: ListedPage) => {
+        const listed = async ({ area, folder, mount, loginName }: LeaseRange, page: ListedPage) => {
           const names = (listedPage: ListedPage) => storage.list(area, folder, listedPage);
-          return mount === undefined ? livingPage(names, page, isShown) : names(page);
+          const isListed = (name: string) =>
+            isShown(name) &&
+            (loginName === undefined || isOfLogin(storage, namespace.uuid, [name], loginName));
+          return mount === undefined ? livingPage(names, page, isListed) : names(page);
         };
         const depth = folderSegments(request.prefix, 'prefix').length;
         const ranges = await rangesBelow(storage, namespace.uuid, request.prefix);
