@@ -170,6 +170,14 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       capability: 'read',
       access: 'anonymous',
       engine: 'pki',
+      http: {
+        // Vault's command line cannot parse an empty list, but skips an issuer whose list is refused.
+        statusOf({ crl }) {
+          if (!crl)
+            throw refused('The issuer has no CRL: it needs a key and the usage crl-signing');
+          return undefined;
+        },
+      },
       request: { mount, issuerRef },
       response: { revision, crl: { type: 'string', about: 'In PEM; empty: there is none' } },
       run: {
