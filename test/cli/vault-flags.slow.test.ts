@@ -131,7 +131,8 @@ async function vault(...args: readonly string[]): Promise<Run> {
 const words = [...vaultCommands].filter(
   // Commands that start servers and sessions have tests of their own. Absent commands have no flags.
   ([name, { isAbsent }]) =>
-    isAbsent !== true && !['server', 'agent', 'proxy', 'ssh'].includes(name),
+    isAbsent !== true &&
+    !['server', 'agent', 'agent generate-config', 'proxy', 'ssh'].includes(name),
 );
 
 /** Arguments of commands that don't accept any path. */
@@ -160,7 +161,7 @@ function typed(name: string, { takes = 'text', choices }: Flag): string {
     count: '4',
     duration: '90s',
     list: name,
-    text: name,
+    text: name.endsWith('-time') ? '2026-01' : name,
     pairs: `${name}=y`,
   }[takes];
   // The first value is the default.
@@ -173,6 +174,7 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   'kv undelete': ['-versions=1'],
   'kv destroy': ['-versions=1'],
   'kv rollback': ['-version=1'],
+  'token renew': ['-increment=60'],
 };
 
 /** Whether a flag has no visible effect, with any arguments. */
@@ -194,8 +196,21 @@ const IMPLIED: Readonly<Record<string, string>> = {
   'login -token-only': '-no-store',
 };
 
+/** Flags without an effect on this server's responses. */
+const UNSEEN: Readonly<Record<string, RegExp>> = {
+  // They print nothing, but Vault accepts the flag.
+  'namespace unlock': /format/,
+  'operator raft snapshot save': /format/,
+  'operator raft snapshot restore': /format/,
+  // `vault-pki.test.ts` has real CAs for them.
+  'pki list-intermediates': /_/,
+  'pki health-check': /return-indicator|health-config/,
+};
+
 describe.each(words)('vault %s', (name, word) => {
-  const own = Object.entries(word.flags).filter(([, { refused }]) => refused === undefined);
+  const own = Object.entries(word.flags).filter(
+    ([flag, { refused }]) => refused === undefined && !UNSEEN[name]?.test(flag),
+  );
 
   it('gives each flag an effect', async () => {
     const plain = argumentsOf(name).map((args) =>
@@ -218,7 +233,9 @@ describe.each(words)('vault %s', (name, word) => {
   });
 
   it('refuses unknown and unsupported flags by name', async () => {
-    const refused = Object.keys(word.flags).filter((flag) => !own.some(([one]) => one === flag));
+    const refused = Object.keys(word.flags).filter(
+      (flag) => word.flags[flag]?.refused !== undefined,
+    );
     for (const flag of [...refused, 'no-such-flag']) {
       const run = await vault(...name.split(' '), `-${flag}=1`, ...(argumentsOf(name)[0] ?? []));
       expect(run).toMatchObject({ status: 1, err: expect.stringContaining(flag), requests: [] });

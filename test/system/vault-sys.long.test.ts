@@ -77,7 +77,7 @@ test('scripts that call vault save and restore the state, and create a root toke
   expect(vault('kv get -field=a secret/kept')).toBe('1');
   const device = join(folder, 'device.log');
   vault(`audit enable file file_path=${device} sync=true`);
-  expect(vault('audit list -detailed')).toMatch(/file\/.*"sync":"true"/);
+  expect(vault('audit list -detailed')).toMatch(/file\/.*sync=true/);
   expect(isSyncedByWrite(node.pid, device)).toBe(true);
   vault('audit disable file');
   const otp = vault('operator generate-root -init -field=otp');

@@ -4,7 +4,8 @@ import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { runAgentCommand } from '../run-agent.ts';
 import { connection } from '../vault-compat/flags.ts';
-import { vaultForm } from '../vault-compat/form.ts';
+import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
+import { onDemand } from '../vault-compat/on-demand.ts';
 
 const ROTATED = 'use logrotate to rotate the log file';
 
@@ -61,6 +62,16 @@ export const agentCommand: CommandTable = {
     },
     vault: agentForm('Agent'),
   },
+  'agent generate-config': vaultOnly({
+    about: 'write a configuration that passes KV secrets to a program; default: agent.hcl',
+    args: ['[file]'],
+    flags: {
+      type: flag.text('the kind of configuration', { choices: ['env-template'] }),
+      path: flag.list('a secret, or FOLDER/* for all below it'),
+      exec: flag.text('the program with its arguments; default: env'),
+    },
+    run: onDemand('generateAgentConfig'),
+  }),
   proxy: {
     vault: {
       ...agentForm('Proxy'),

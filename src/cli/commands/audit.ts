@@ -1,4 +1,3 @@
-import type { http } from '../../lib/wire/index.ts';
 import type { VerifyOptions } from '../../plugins/audit-sinks/index.ts';
 import {
   type ComparedHeads,
@@ -17,9 +16,9 @@ import { readSecretText } from '../input/secret-text.ts';
 import { printItems } from '../output/print-items.ts';
 import { renderKeyValues } from '../output/table.ts';
 import { newDestination, writeNewSecret } from '../output/write-file.ts';
-import { required } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm, vaultOnly } from '../vault-compat/form.ts';
+import { onDemand } from '../vault-compat/on-demand.ts';
 import { nodeId } from './node-id.ts';
 
 export const auditCommands: CommandTable = {
@@ -40,18 +39,7 @@ export const auditCommands: CommandTable = {
         format: printed.format,
         detailed: flag.switch('include the options of each device'),
       },
-      request: () => ['GET', 'sys/audit'],
-      async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
-        const isDetailed = c.options.flag('detailed');
-        const rows = Object.entries(required(data)).map(
-          ([path, { type, description, options }]) => {
-            const more = isDetailed ? [JSON.stringify(options)] : [];
-            return [path, type, description || 'n/a', ...more];
-          },
-        );
-        const more = isDetailed ? ['Options'] : [];
-        await c.out.rows(data, ['Path', 'Type', 'Description', ...more], rows);
-      },
+      run: onDemand('listAuditDevices'),
       failure: 'listing audits',
     }),
   },

@@ -156,7 +156,7 @@ export const kvCommands: CommandTable = {
     run: listFolder,
     vault: vaultForm({
       flags: { ...mounted, format: printed.format },
-      run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'list' }),
+      run: async (c) => listAt(c, pathIn(await locate(c), 'folder'), { how: 'list' }),
       failure: 'listing PATH',
     }),
   },
@@ -164,7 +164,7 @@ export const kvCommands: CommandTable = {
     about: 'list the names in a folder and all folders below it',
     args: ['[path]'],
     flags: { ...mounted, format: printed.format },
-    run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'scan' }),
+    run: async (c) => listAt(c, pathIn(await locate(c), 'folder'), { how: 'scan' }),
   }),
   'kv delete': {
     about: 'delete the current version, or specific ones; "undelete" restores them',
@@ -179,7 +179,7 @@ export const kvCommands: CommandTable = {
     },
     vault: vaultForm({
       about: 'delete the latest version, or specific ones; "kv undelete" restores them',
-      flags: versioned,
+      flags: { ...versioned, ...printed },
       run: deleteSecret,
       failure: 'deleting PATH',
     }),

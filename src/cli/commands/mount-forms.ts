@@ -2,10 +2,9 @@ import type { http } from '../../lib/wire/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
-import { required } from '../vault-compat/failures.ts';
 import { printed, type VaultFlags } from '../vault-compat/flags.ts';
 import { type VaultCall, vaultForm } from '../vault-compat/form.ts';
-import { formatSeconds } from '../vault-compat/printer.ts';
+import { onDemand } from '../vault-compat/on-demand.ts';
 
 const settingFlags = {
   description: flag.text('a human-readable description'),
@@ -20,6 +19,7 @@ const settingFlags = {
   'audit-non-hmac-response-keys': flag.list('a response field that the audit log does not hash'),
   'passthrough-request-headers': flag.list('a request header that is passed to it'),
   'allowed-response-headers': flag.list('a response header that it may set'),
+  'allowed-managed-keys': flag.list('a managed key that it may use'),
   options: flag.pairs('an option of the engine or method'),
   version: flag.count('the version of kv; 2 keeps versions of each secret'),
 };
@@ -59,19 +59,9 @@ export function mountForms(group: 'secrets' | 'auth') {
   return {
     list: vaultForm({
       about: `list each ${what} with its path`,
-      flags: { format: printed.format, detailed: flag.switch('include ids and default TTLs') },
+      flags: { format: printed.format, detailed: flag.switch('include all settings') },
       failure: group === 'auth' ? 'listing enabled authentications' : 'listing secrets engines',
-      request: () => ['GET', base],
-      async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
-        const entries = Object.entries(required(data)).sort(([a], [b]) => (a < b ? -1 : 1));
-        const isDetailed = c.options.flag('detailed');
-        const rows = entries.map(([path, { type, accessor, description, uuid, config }]) => {
-          const more = isDetailed ? [uuid, formatSeconds(config?.default_lease_ttl ?? 0)] : [];
-          return [path, type, accessor, description || 'n/a', ...more];
-        });
-        const more = isDetailed ? ['UUID', 'Default TTL'] : [];
-        await c.out.rows(data, ['Path', 'Type', 'Accessor', 'Description', ...more], rows);
-      },
+      run: onDemand(group === 'auth' ? 'listAuthMethods' : 'listEngines'),
     }),
     enable: vaultForm({
       about: `enable a new ${what}`,
@@ -107,7 +97,11 @@ export function mountForms(group: 'secrets' | 'auth') {
       args: ['<source>', '<destination>'],
       failure: group === 'auth' ? undefined : 'moving secrets engine $1 to $2',
       request: (_, from, to) => ['POST', 'sys/remount', { from: whole(from), to: whole(to) }],
-      done: (from, to) => `Success! Finished moving ${what} ${from}/ to ${to}/`,
+      async print({ args, out }, { data }: http.Envelope<{ readonly migration_id: string }>) {
+        const [from, to] = args.map(trimSlashes);
+        const move = `moving ${what} ${from}/ to ${to}/, with migration ID ${data?.migration_id}`;
+        out.line(`Started ${move}\nSuccess! Finished ${move}`);
+      },
     }),
     tune: vaultForm({
       about: `change the settings of ${one}`,
@@ -153,6 +147,7 @@ function configOf({ options }: Settings): object {
     audit_non_hmac_request_keys: options.value('audit-non-hmac-request-keys'),
     audit_non_hmac_response_keys: options.value('audit-non-hmac-response-keys'),
     passthrough_request_headers: options.value('passthrough-request-headers'),
+    allowed_managed_keys: options.value('allowed-managed-keys'),
     allowed_response_headers: options.value('allowed-response-headers'),
   };
 }

@@ -112,7 +112,10 @@ export const namespaceCommands: CommandTable = {
   'namespace unlock': vaultOnly({
     about: 'unlock a namespace',
     args: ['[path]'],
-    flags: { 'unlock-key': flag.text('the key that "namespace lock" printed') },
+    flags: {
+      format: printed.format,
+      'unlock-key': flag.text('the key that "namespace lock" printed'),
+    },
     async run(c, path) {
       await c.api.send('POST', lockPath('unlock', path), {
         unlock_key: c.options.text('unlock-key'),
@@ -124,7 +127,7 @@ export const namespaceCommands: CommandTable = {
 async function listNamespaces(c: VaultCall<'detailed'>, how: 'list' | 'scan'): Promise<void> {
   const { body } = await c.api.send<http.Envelope<http.List>>('GET', `sys/namespaces/?${how}=true`);
   if (body?.data?.keys === undefined) throw new CommandFailure('No namespaces found');
-  await c.out.names(body.data.keys, c.options.flag('detailed') ? body.data.key_info : undefined);
+  await c.out.names(body, { isDetailed: c.options.flag('detailed') });
 }
 
 function lockPath(action: 'lock' | 'unlock', path = ''): string {

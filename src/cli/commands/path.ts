@@ -109,7 +109,7 @@ export const pathCommands: CommandTable = {
           c.out.warn(body.warnings);
           throw new CommandFailure(`Error deleting ${path}: this path does not support deleting`);
         }
-        if (body === undefined) c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
+        if (body === undefined) c.out.done(`Success! Data deleted (if it existed) at: ${path}`);
         else await c.out.envelope(body);
       },
       failure: 'deleting PATH',

@@ -21,6 +21,13 @@ const certificateFlags = {
   '--ttl <duration>': flag.duration('TTL, such as 30d'),
   '--out <file>': 'write it to this file with its CA chain, replacing the file',
 };
+const issuerFlags = {
+  ...printed,
+  issuer_name: flag.text('the name of the new issuer'),
+  type: flag.text('its key: a new, an existing or a managed one', {
+    choices: ['internal', 'existing', 'kms'],
+  }),
+};
 
 export const pkiCommands: CommandTable = {
   pki: { about: 'issue and revoke certificates, and see which ones expire soon' },
@@ -46,7 +53,7 @@ export const pkiCommands: CommandTable = {
     vault: vaultForm({
       about: 'create a CA in one mount, signed by an issuer of another',
       args: ['<parent>', '<child-mount>', '[data...]'],
-      flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
+      flags: issuerFlags,
       run: onDemand('issue'),
     }),
   },
@@ -70,13 +77,22 @@ export const pkiCommands: CommandTable = {
   'pki reissue': vaultOnly({
     about: 'create a CA like an existing one, signed by an issuer',
     args: ['<parent>', '<template>', '<child-mount>', '[data...]'],
-    flags: { ...printed, issuer_name: flag.text('the name of the new issuer') },
+    flags: issuerFlags,
     run: onDemand('reissue'),
   }),
   'pki health-check': vaultOnly({
     about: 'check the health of a PKI mount',
     args: ['<mount>'],
-    flags: { format: printed.format },
+    flags: {
+      format: printed.format,
+      list: flag.switch('only print the checks with their default settings'),
+      'health-config': flag.text('a JSON file with other settings'),
+      'default-disabled': flag.switch('run only the checks that this file enables'),
+      'return-indicator': flag.text('the mildest finding that sets the exit status', {
+        choices: ['default', 'informational', 'warning', 'critical', 'permission'],
+      }),
+    },
+    modes: { list: [] },
     run: onDemand('checkHealth'),
   }),
   'pki verify-sign': vaultOnly({
@@ -88,7 +104,15 @@ export const pkiCommands: CommandTable = {
   'pki list-intermediates': vaultOnly({
     about: 'list the CAs that an issuer has signed, in all PKI mounts or the given ones',
     args: ['<parent>', '[child...]'],
-    flags: { format: printed.format },
+    flags: {
+      format: printed.format,
+      use_names: flag.switch('print the names of issuers instead of their ids'),
+      subject_match: flag.switch('the CA must name the parent as its issuer; default: true'),
+      key_id_match: flag.switch("it must name the parent's key; default: true"),
+      direct_sign: flag.switch('it must be signed by that key; default: true'),
+      indirect_sign: flag.switch('trust in the parent must extend to it; default: true'),
+      path_match: flag.switch('its ca_chain must contain the parent'),
+    },
     run: onDemand('listIntermediates'),
   }),
 };

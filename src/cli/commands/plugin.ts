@@ -8,6 +8,7 @@ import { printItems } from '../output/print-items.ts';
 import { required } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { type VaultCall, vaultForm } from '../vault-compat/form.ts';
+import { keyValues, sorted } from '../vault-compat/printer.ts';
 
 const CATALOGUE = 'sys/plugins/catalog';
 const KINDS = ['secret', 'auth', 'database'];
@@ -32,6 +33,7 @@ interface Listed {
     type: string;
     version: string;
     deprecation_status?: string;
+    oci_image?: string;
   }[];
 }
 
@@ -91,14 +93,29 @@ export const pluginCommands: CommandTable = {
       request: () => ['GET', CATALOGUE],
       async print({ args: [kind], options, out }, { data }: http.Envelope<Listed>) {
         const listed = required(data).detailed.filter(({ type }) => type === (kind ?? type));
-        const more = options.flag('detailed') ? ['Deprecation Status'] : [];
-        const rows = listed.map((one) => [
-          one.name,
-          one.type,
-          one.version || 'n/a',
-          ...more.map(() => one.deprecation_status ?? 'n/a'),
+        const isDetailed = options.flag('detailed');
+        const hasType = isDetailed || kind === undefined;
+        const row = (name: string, type: string, release: string, ...more: string[]) => [
+          name,
+          ...(hasType ? [type] : []),
+          release,
+          ...(isDetailed ? more : []),
+        ];
+        const rows = listed.map((one) =>
+          row(
+            one.name,
+            one.type,
+            one.version || 'n/a',
+            String(Boolean(one.oci_image)),
+            one.deprecation_status || 'n/a',
+          ),
+        );
+        const names = (kind === undefined ? KINDS : [kind]).map((type) => [
+          type,
+          [...new Set(listed.filter((one) => one.type === type).map(({ name }) => name))],
         ]);
-        await out.rows({ details: listed }, ['Name', 'Type', 'Version', ...more], rows);
+        const head = row('Name', 'Type', 'Version', 'Container', 'Deprecation Status');
+        await out.rows({ ...Object.fromEntries(names), details: listed }, head, rows);
       },
     }),
   },
@@ -112,6 +129,10 @@ export const pluginCommands: CommandTable = {
       flags: { ...printed, version },
       failure: 'reading plugin named $2',
       request: (c, kind, name) => ['GET', pathOf(c, kind, name)],
+      print({ out }, body: http.Envelope) {
+        const data = { deprecation_status: '', oci_image: '', runtime: '', ...body.data };
+        return out.data({ ...body, data }, () => keyValues(sorted(data)));
+      },
     }),
   },
   'plugin deregister': {

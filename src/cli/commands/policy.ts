@@ -75,7 +75,7 @@ export const policyCommands: CommandTable = {
         const [, file = ''] = c.args;
         const policy = file === '-' ? await c.io.readStdin() : readTextFile(file);
         const { body } = await c.api.send('PUT', `sys/policies/acl/${name}`, { policy });
-        c.out.line(`Success! Uploaded policy: ${name}`);
+        c.out.line(`Success! Uploaded policy: ${name.toLowerCase()}`);
         c.out.warn(body?.warnings);
       },
       failure: 'uploading policy',

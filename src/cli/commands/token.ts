@@ -3,6 +3,7 @@ import type { http, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
+import { parseDuration } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
 import type { Options } from '../input/options.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -123,7 +124,12 @@ export const tokenCommands: CommandTable = {
     run: renew,
     vault: vaultForm({
       about: 'renew a token, or your own',
-      flags: { ...printed, ...byAccessor, increment },
+      flags: {
+        ...printed,
+        ...byAccessor,
+        increment,
+        'fail-if-not-fulfilled': flag.switch('fail if the new TTL is shorter than -increment'),
+      },
       request(c) {
         const { suffix, body } = tokenTarget(c);
         return [
@@ -131,6 +137,13 @@ export const tokenCommands: CommandTable = {
           `auth/token/renew${suffix}`,
           { increment: c.options.text('increment'), ...body },
         ];
+      },
+      async print({ options, out }, body: http.Envelope) {
+        const wanted = options.flag('fail-if-not-fulfilled') && options.text('increment');
+        const seconds = body.auth?.lease_duration ?? 0;
+        if (wanted && seconds * 1000 < parseDuration(wanted))
+          throw usageError(`The token was renewed for only ${seconds}s instead of ${wanted}`);
+        await out.envelope(body);
       },
       failure: 'renewing token',
     }),
@@ -190,11 +203,17 @@ export const tokenCommands: CommandTable = {
     vault: vaultForm({
       about: 'show what a token, or your own, may do at a path',
       args: ['[token]', '<path>'],
-      flags: { format: printed.format },
-      request: ({ args: [first, path] }) =>
-        path === undefined
+      flags: { format: printed.format, ...byAccessor },
+      request({ args, options }) {
+        const [first, path] = args;
+        if (options.flag('accessor')) {
+          countArgs(args, 2);
+          return ['POST', 'sys/capabilities-accessor', { accessor: first, paths: [path] }];
+        }
+        return path === undefined
           ? ['POST', 'sys/capabilities-self', { paths: [first] }]
-          : ['POST', 'sys/capabilities', { token: first, paths: [path] }],
+          : ['POST', 'sys/capabilities', { token: first, paths: [path] }];
+      },
       async print(c, { data }: http.Envelope<{ readonly capabilities: readonly string[] }>) {
         const { capabilities } = required(data);
         await c.out.print(capabilities, () => `${capabilities.join(', ')}\n`);

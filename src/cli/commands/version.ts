@@ -29,11 +29,20 @@ export const versionCommand: CommandTable = {
     about: 'list the versions that this vault has run',
     flags: { format: printed.format },
     request: () => ['GET', 'sys/version-history?list=true'],
-    async print(c, body: http.Envelope<http.List<{ readonly timestamp_installed: string }>>) {
+    async print(
+      c,
+      body: http.Envelope<
+        http.List<{ readonly timestamp_installed: string; readonly build_date?: string }>
+      >,
+    ) {
       const { keys, key_info: info } = body.data ?? {};
       if (keys === undefined) throw new CommandFailure('No version has been recorded yet');
-      const rows = keys.map((version) => [version, String(info?.[version]?.timestamp_installed)]);
-      await c.out.rows(body, ['Version', 'Installation Time'], rows);
+      const rows = keys.map((version) => [
+        version,
+        String(info?.[version]?.timestamp_installed),
+        info?.[version]?.build_date || 'n/a',
+      ]);
+      await c.out.rows(body, ['Version', 'Installation Time', 'Build Date'], rows);
     },
   }),
 };

@@ -20,9 +20,9 @@ export const vaultCommands: ReadonlyMap<string, VaultCommand> = new Map(
     }),
 );
 
-/** Returns the command that the words begin with. No command of `vault` is also a group. */
+/** Returns the longest command that the words begin with. */
 export function findCommand(words: readonly string[]): [name: string, VaultCommand] | undefined {
-  return [...vaultCommands].find(([name]) => `${words.join(' ')} `.startsWith(`${name} `));
+  return [...vaultCommands].findLast(([name]) => `${words.join(' ')} `.startsWith(`${name} `));
 }
 
 /** The flags that a command has in addition to its own. */

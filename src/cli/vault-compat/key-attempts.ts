@@ -5,7 +5,7 @@ import { required } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKeyIn, pgpKeysIn } from './pgp-keys.ts';
-import { keyValues } from './printer.ts';
+import { keyValues, withoutHead } from './printer.ts';
 
 const OTP_LENGTH = 28;
 
@@ -55,15 +55,17 @@ export async function generateRoot(c: VaultCall<RootFlag>): Promise<void> {
 async function printRootAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
   if (await c.out.field(status)) return;
   await c.out.print(status, () =>
-    keyValues({
-      Nonce: status.nonce,
-      Started: status.started,
-      Progress: `${status.progress}/${status.required}`,
-      Complete: status.complete,
-      ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
-      ...(status.otp ? { OTP: status.otp } : {}),
-      'OTP Length': status.otp_length,
-    }),
+    withoutHead(
+      keyValues({
+        Nonce: status.nonce,
+        Started: status.started,
+        Progress: `${status.progress}/${status.required}`,
+        Complete: status.complete,
+        ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
+        ...(status.otp ? { OTP: status.otp } : {}),
+        ...(status.otp_length ? { 'OTP Length': status.otp_length } : {}),
+      }),
+    ),
   );
 }
 
@@ -95,24 +97,51 @@ export async function rekey(c: VaultCall<RekeyFlag>): Promise<void> {
     return printRekeyAttempt(c, await api.fetch('PUT', `${at}/init`, request));
   }
   const status = `${at}/${isVerification ? 'verify' : 'init'}`;
-  if (options.flag('status')) return printRekeyAttempt(c, await api.fetch('GET', status));
+  const table = isVerification ? verificationTable : rekeyTable;
+  if (options.flag('status')) return printRekeyAttempt(c, await api.fetch('GET', status), table);
   const path = `${at}/${isVerification ? 'verify' : 'update'}`;
-  await printRekeyAttempt(c, await api.fetch('PUT', path, await share(c, status)));
+  await printRekeyAttempt(c, await api.fetch('PUT', path, await share(c, status)), table);
 }
 
-async function printRekeyAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
+type Rekey = http.Ceremony & {
+  readonly verification_required?: boolean;
+  readonly verification_nonce?: string;
+};
+
+async function printRekeyAttempt(c: VaultCall, status: Rekey, table = rekeyTable): Promise<void> {
   if (await c.out.field(status)) return;
-  await c.out.print(status, () => {
-    const keys = status.keys_base64 ?? [];
-    if (keys.length > 0) return keys.map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
-    return keyValues({
-      Nonce: status.nonce,
-      Started: status.started,
-      Complete: status.complete ?? false,
-      'Rekey Progress': `${status.progress}/${status.required ?? status.t}`,
+  await c.out.print({ verification_nonce: '', ...status }, () => table(status));
+}
+
+function rekeyTable(status: Rekey): string {
+  const { nonce, started, verification_nonce: next } = status;
+  const keys = (status.keys_base64 ?? []).map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
+  const verification = next ? { 'Verification Nonce': next } : {};
+  if (keys !== '') {
+    const pending = `\nKeep the old shares until these are verified with -verify.\n\n${keyValues(verification)}`;
+    return `${keys}\nOperation nonce: ${nonce}\n${next ? pending : ''}`;
+  }
+  return keyValues({
+    Nonce: nonce,
+    Started: started,
+    ...(started && {
+      'Rekey Progress': `${status.progress}/${status.required}`,
       'New Shares': status.n,
       'New Threshold': status.t,
-    });
+      'Verification Required': status.verification_required ?? false,
+    }),
+    ...verification,
+  });
+}
+
+function verificationTable(status: Rekey): string {
+  if (status.complete) return 'Rekey verification successful. Only the new shares work now.\n';
+  return keyValues({
+    Started: status.started,
+    'New Shares': status.n,
+    'New Threshold': status.t,
+    'Verification Nonce': status.nonce,
+    'Verification Progress': `${status.progress}/${status.t}`,
   });
 }
 

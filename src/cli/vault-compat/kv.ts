@@ -8,7 +8,7 @@ import { dataOfArgs, type VaultCall } from './form.ts';
 import { noValue } from './paths.ts';
 import { keyValues, sorted } from './printer.ts';
 
-interface SecretAddress {
+export interface SecretAddress {
   readonly mount: string;
   /** The path below the mount. */
   readonly path: string;
@@ -92,13 +92,16 @@ export async function deleteSecret(c: VaultCall<'mount' | 'versions'>): Promise<
 
 export async function rollBack(c: VaultCall<'mount' | 'version'>): Promise<void> {
   const secret = await locate(c);
+  if (!secret.isVersioned)
+    throw new CommandFailure(`${secret.mount}/ has no versions to roll back`);
   const at = pathIn(secret, 'data');
   const version = c.options.text('version');
   if (version === undefined) throw usageError('"-version" must be specified');
   const current = await c.api.getData<http.KvSecret>(at);
   const { data } = (await c.api.getData<http.KvSecret>(`${at}?version=${version}`)) ?? {};
   if (data == null) throw noValue(c, at);
-  await writeSecret(c, secret, 'PUT', { data, options: { cas: current?.metadata?.version } });
+  const options = { cas: current?.metadata?.version };
+  await c.out.envelope(await c.api.fetch('PUT', at, { data, options }));
 }
 
 export async function getMetadata(c: VaultCall<'mount'>): Promise<void> {
@@ -180,6 +183,10 @@ export async function locate(c: VaultCall<'mount'>): Promise<SecretAddress> {
   const whole =
     named === undefined ? argument : `${trimSlashes(named)}/${argument}`.replace(/\/$/, '');
   if (whole === '') throw usageError('Not enough arguments (expected 1, got 0)');
+  return await addressOf(c, whole);
+}
+
+export async function addressOf(c: VaultCall, whole: string): Promise<SecretAddress> {
   const found = await c.api.getData<http.Mount & { readonly path: string }>(
     `sys/internal/ui/mounts/${whole}`,
   );
@@ -188,7 +195,14 @@ export async function locate(c: VaultCall<'mount'>): Promise<SecretAddress> {
   return { mount, path: rest, isVersioned: found?.options?.version === '2' };
 }
 
+/**
+ * Returns the API path of a secret's data, metadata or versions, or of a folder.
+ * @throws StrongroomError `cli.usage` if KV version 1 has no such path. The request would change the secret itself.
+ */
 export function pathIn({ mount, path, isVersioned }: SecretAddress, kind: string): string {
-  const at = isVersioned ? `${mount}/${kind}/${path}` : `${mount}/${path}`;
+  if (!isVersioned && kind !== 'data' && kind !== 'folder')
+    throw usageError(`Versions and metadata are not supported on KV Version 1, which ${mount}/ is`);
+  const prefix = kind === 'folder' ? 'metadata' : kind;
+  const at = isVersioned ? `${mount}/${prefix}/${path}` : `${mount}/${path}`;
   return at.replace(/\/$/, '');
 }

@@ -11,7 +11,7 @@ import { UNWRAPPED } from './api.ts';
 import { required, Wrapped } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { hiddenArgument } from './hidden-argument.ts';
-import { fieldsOf, keyValues, quoted } from './printer.ts';
+import { documentOf, fieldsOf, keyValues, quoted, rawFieldsOf } from './printer.ts';
 import { storeToken } from './token-file.ts';
 
 const LOGGED_IN = `Success! You are now authenticated. The token information displayed below
@@ -60,11 +60,17 @@ export async function login(
     if (variable !== undefined)
       io.err(`WARNING! The ${variable} environment variable is set! It takes precedence.\n`);
   }
-  if (options.flag('no-print') || (await out.field(fieldsOf(body)))) return;
-  await out.print(body, () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`);
+  if (options.flag('no-print') || (await out.field(rawFieldsOf(body)))) return;
+  await out.print(
+    { ...body, ...documentOf(body) },
+    () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`,
+  );
 }
 
-type TokenInfo = Required<Pick<http.Auth, 'accessor' | 'policies' | 'renewable'>> & {
+type TokenInfo = Required<
+  Pick<http.Auth, 'accessor' | 'policies' | 'renewable' | 'entity_id' | 'orphan'>
+> & {
+  readonly identity_policies?: readonly string[];
   readonly ttl: number;
   readonly meta: Readonly<Record<string, string>> | null;
 };
@@ -75,9 +81,18 @@ async function ownToken(c: VaultCall): Promise<http.Envelope> {
   const headers = { 'x-vault-token': token, ...UNWRAPPED };
   const path = 'auth/token/lookup-self';
   const { data } = await c.api.fetch<http.Envelope<TokenInfo>>('GET', path, undefined, headers);
-  const { accessor, policies, ttl, renewable, meta } = required(data);
-  const auth = { client_token: token, accessor, policies, lease_duration: ttl, renewable };
-  return { data: null, auth: { ...auth, metadata: meta } };
+  const info = required(data);
+  const { accessor, policies, identity_policies, renewable, entity_id, orphan } = info;
+  const auth = {
+    client_token: token,
+    accessor,
+    policies: identity_policies ? [...new Set([...policies, ...identity_policies])] : policies,
+    token_policies: policies,
+    ...(identity_policies && { identity_policies }),
+    lease_duration: info.ttl,
+    metadata: info.meta,
+  };
+  return { auth: { ...auth, renewable, entity_id, orphan } };
 }
 
 async function byMethod(c: VaultCall<'path'>, method: string) {

@@ -39,7 +39,7 @@ export async function listAt(
     if (!c.out.isTable) c.out.line('{}');
     throw noValue(c, path, body);
   }
-  await c.out.names(body.data.keys, isDetailed ? body.data.key_info : undefined);
+  await c.out.names(body, { isDetailed });
 }
 
 /** Prints the warnings of a response without data, which may say why it has none, and returns the failure. */

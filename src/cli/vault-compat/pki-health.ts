@@ -1,97 +1,79 @@
-import { X509Certificate } from 'node:crypto';
+import type { Payload } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
-import type { Api } from './api.ts';
-import { required } from './failures.ts';
+import { usageError } from '../errors/usage.ts';
+import { readTextFile } from '../input/secret-text.ts';
+import { renderTable, textOf } from '../output/table.ts';
+import { Refused } from './failures.ts';
+import type { VaultCall } from './form.ts';
+import { PKI_CHECKS, type Read } from './pki-checks.ts';
 
-export interface Finding {
-  readonly check: string;
-  readonly status: 'ok' | 'informational' | 'warning' | 'critical';
-  readonly endpoint: string;
-  readonly message: string;
-}
+/** From `informational` on, a code is also the exit status. */
+const CODES = { ok: 1, informational: 2, warning: 3, critical: 4, insufficient_permissions: 6 };
+/** The lowest code that fails the command, by `-return-indicator`. */
+const FAILING: Readonly<Record<string, number>> = { ...CODES, permission: 5 };
 
-interface Role {
-  readonly allowed_domains?: readonly string[];
-  readonly allow_any_name?: boolean;
-  readonly allow_glob_domains?: boolean;
-  readonly allow_localhost?: boolean;
-  readonly allow_wildcard_certificates?: boolean;
-  readonly enforce_hostnames?: boolean;
-}
+type Row = { status_code: number; status: keyof typeof CODES; endpoint: string; message: string };
+type HealthCall = VaultCall<'list' | 'health-config' | 'default-disabled' | 'return-indicator'>;
 
-const DAY_MS = 86_400_000;
-
-/** Checks the issuers, roles and tidying of a PKI mount. */
-export async function checksOf(api: Api, mount: string): Promise<readonly Finding[]> {
-  const read = <Data>(path: string) => api.getData<Data>(`${mount}/${path}`);
-  const { body } = await api.send<http.Envelope<http.List>>('GET', `${mount}/issuers?list=true`);
-  const findings: Finding[] = [];
-  for (const id of body?.data?.keys ?? []) {
-    const { certificate } = required(await read<{ certificate: string }>(`issuer/${id}/json`));
-    const { validTo } = new X509Certificate(certificate);
-    findings.push(validityOf(`/${mount}/issuer/${id}`, Date.parse(validTo)));
+/** Checks the issuers, CRLs, roles and tidying of a PKI mount. */
+export async function checkHealth(c: HealthCall, mount: string): Promise<number | void> {
+  const checks = Object.entries(PKI_CHECKS);
+  if (c.options.flag('list')) {
+    const all = Object.fromEntries(checks.map(([name, { defaults }]) => [name, defaults]));
+    const text = `Default health check config:\n${JSON.stringify(all, null, 2)}\n`;
+    return await c.out.print(all, () => text);
   }
-  if (findings.length === 0)
-    findings.push({
-      check: 'ca_validity_period',
-      status: 'critical',
-      endpoint: `/${mount}/issuers`,
-      message: 'The mount has no issuer, so it cannot issue certificates.',
-    });
-  for (const name of (await read<http.List>('roles?list=true'))?.keys ?? [])
-    findings.push(
-      ...ofRole(`/${mount}/roles/${name}`, required(await read<Role>(`roles/${name}`))),
-    );
-  const tidy = await read<{ enabled: boolean }>('config/auto-tidy');
-  findings.push({
-    check: 'enable_auto_tidy',
-    endpoint: `/${mount}/config/auto-tidy`,
-    ...(tidy?.enabled === true
-      ? { status: 'ok', message: 'Auto-tidy is enabled.' }
-      : {
-          status: 'informational',
-          message: 'Auto-tidy is disabled: expired certificates stay in storage.',
-        }),
-  });
-  return findings;
+  const config = readConfig(c);
+  const read: Read = async <Data>(path: string) =>
+    (await c.api.send<http.Envelope<Data>>('GET', `${mount}/${path}`)).body?.data ?? undefined;
+  const results: Record<string, Row[]> = {};
+  for (const [name, { defaults, run }] of checks) {
+    const settings = { enabled: !c.options.flag('default-disabled'), ...defaults, ...config[name] };
+    const setting = (key: string) => textOf((settings as Payload)[key]);
+    if (setting('enabled') === 'false') continue;
+    const rows: Row[] = [];
+    results[name] = rows;
+    try {
+      for await (const { status, endpoint, message } of run(read, setting))
+        rows.push(rowOf(status, `${mount}/${endpoint}`, message));
+    } catch (error) {
+      if (!(error instanceof Refused) || error.status !== 403) throw error;
+      rows.push(rowOf('insufficient_permissions', error.path, 'The token may not read this.'));
+    }
+  }
+  await c.out.print(results, () => Object.entries(results).map(sectionOf).join('\n\n'));
+  const codes = Object.values(results).flatMap((rows) => rows.map((row) => row.status_code));
+  const lowest = FAILING[c.options.text('return-indicator')?.toLowerCase() ?? ''];
+  return Math.max(0, ...codes.filter((code) => code >= (lowest ?? CODES.informational)));
 }
 
-function validityOf(endpoint: string, endsAtMs: number): Finding {
-  const days = Math.floor((endsAtMs - Date.now()) / DAY_MS);
-  const status =
-    days < 30 ? 'critical' : days < 365 ? 'warning' : days < 730 ? 'informational' : 'ok';
-  const until = new Date(endsAtMs).toISOString().slice(0, 10);
-  const advice =
-    status === 'ok' ? '' : ' Create its successor in time: no certificate can outlive it.';
-  const message = `The issuer expires on ${until}, in ${days} days.${advice}`;
-  return { check: 'ca_validity_period', status, endpoint, message };
+function rowOf(status: Row['status'], path: string, message: string): Row {
+  return { status_code: CODES[status], status, endpoint: `/${path}`, message };
 }
 
-function ofRole(endpoint: string, role: Role): readonly Finding[] {
-  const hasDomains = (role.allowed_domains ?? []).length > 0;
-  const isOpen = role.allow_any_name === true && role.enforce_hostnames === true;
-  const isWide = role.allow_glob_domains === true && role.allow_wildcard_certificates === true;
-  return [
-    {
-      check: 'role_allows_localhost',
-      endpoint,
-      ...(role.allow_localhost === true && hasDomains
-        ? {
-            status: 'warning' as const,
-            message:
-              'The role is for other domains, and allows localhost: set allow_localhost=false.',
-          }
-        : { status: 'ok' as const, message: 'It does not allow localhost unintentionally.' }),
-    },
-    {
-      check: 'role_allows_glob_wildcards',
-      endpoint,
-      ...(isWide || isOpen
-        ? {
-            status: 'warning' as const,
-            message: 'The role allows wildcard certificates without limiting their domains.',
-          }
-        : { status: 'ok' as const, message: 'Its wildcard certificates stay within its domains.' }),
-    },
-  ];
+function sectionOf([name, rows]: [string, Row[]]): string {
+  const cells = rows.map(({ status, endpoint, message }) => [status, endpoint, message]);
+  return renderTable([name], []) + renderTable(['status', 'endpoint', 'message'], cells);
+}
+
+/** @throws StrongroomError `cli.usage` also for an unknown check or setting, which would seem to have passed. */
+function readConfig({ options }: HealthCall): Readonly<Record<string, Payload | null>> {
+  const file = options.text('health-config');
+  if (file === undefined) return {};
+  const text = readTextFile(file);
+  let config: Record<string, Payload | null>;
+  try {
+    config = { ...JSON.parse(text) };
+  } catch {
+    throw usageError(`Cannot use ${file} for -health-config: it is not JSON`);
+  }
+  for (const [name, settings] of Object.entries(config)) {
+    if (textOf(settings?.['enabled']) === 'false') continue;
+    const known = PKI_CHECKS[name]?.defaults;
+    const keys = Object.keys(settings ?? {});
+    const unknown = known ? keys.find((key) => key !== 'enabled' && !(key in known)) : name;
+    if (unknown !== undefined)
+      throw usageError(`Cannot check ${JSON.stringify(unknown)}: -list shows what can be checked`);
+  }
+  return config;
 }

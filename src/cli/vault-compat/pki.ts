@@ -1,36 +1,43 @@
 import { X509Certificate } from 'node:crypto';
 import type { http } from '../../lib/wire/index.ts';
 import { usageError } from '../errors/usage.ts';
-import { type JsonObject, readKeyValues } from '../input/key-values.ts';
+import { readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { UNWRAPPED } from './api.ts';
 import { required } from './failures.ts';
 import type { VaultCall } from './form.ts';
-import { checksOf, type Finding } from './pki-health.ts';
-import { splitPair } from './typed-command.ts';
 
-export async function checkHealth(c: VaultCall, mount: string): Promise<number> {
-  const findings = await checksOf(c.api, mount);
-  const rows = findings.map((finding) => [
-    finding.check,
-    finding.status,
-    finding.endpoint,
-    finding.message,
-  ]);
-  await c.out.rows(byCheck(findings), ['check', 'status', 'endpoint', 'message'], rows);
-  return Math.max(...findings.map(({ status }) => STATUS[status]), 0);
-}
+type IssueCall = VaultCall<'issuer_name' | 'type'>;
 
-export async function issue(c: VaultCall<'issuer_name'>): Promise<void> {
+/** The flags of `pki list-intermediates`, and the match that each one requires. */
+const CRITERIA = [
+  ['subject_match', 'subject_match'],
+  ['key_id_match', 'key_id_match'],
+  ['direct_sign', 'signature_match'],
+  ['indirect_sign', 'trust_match'],
+  ['path_match', 'path_match'],
+] as const;
+
+export async function issue(c: IssueCall): Promise<void> {
   const [parent = '', child = '', ...words] = c.args;
   const data = await readKeyValues(words, c.io);
   await makeBelow(c, parent, trimSlashes(child), data);
 }
 
-export async function reissue(c: VaultCall<'issuer_name'>): Promise<void> {
+export async function reissue(c: IssueCall): Promise<void> {
   const [parent = '', template = '', child = '', ...words] = c.args;
   const like = (await issuerAt(c, template, UNWRAPPED)).certificate;
-  const data = { ...likenessOf(like), ...(await readKeyValues(words, c.io)) };
+  const { successorOf } = await import('./pki-successor.ts');
+  const { key_type, key_bits, ...copied } = successorOf(like);
+  const typed = await readKeyValues(words, c.io);
+  const type = c.options.text('type') || 'internal';
+  const key = {
+    ...(type === 'internal' && !('key_type' in typed) && { key_type, key_bits }),
+    ...(type === 'existing' && {
+      key_ref: (await c.api.getData(trimSlashes(template)))?.['key_id'],
+    }),
+  };
+  const data = { ...copied, ...key, ...typed };
   await makeBelow(c, parent, trimSlashes(child), data);
 }
 
@@ -43,31 +50,19 @@ export async function verifySign(c: VaultCall): Promise<void> {
 }
 
 export async function listIntermediates(
-  c: VaultCall,
+  c: VaultCall<'use_names' | (typeof CRITERIA)[number][0]>,
   parent: string,
   ...children: string[]
 ): Promise<void> {
   const above = await issuerAt(c, parent);
+  const criteria = CRITERIA.filter(([flag]) => c.options.value(flag) ?? flag !== 'path_match');
   const found: [string, boolean][] = [];
   for (const path of await issuersBelow(c, children)) {
     const match = matchOf(above, await issuerAt(c, path));
-    found.push([path, match.signature_match && match.subject_match]);
+    found.push([path, criteria.every(([, name]) => match[name])]);
   }
   const rows = found.map(([path, isMatch]) => [path, String(isMatch)]);
   await c.out.rows(Object.fromEntries(found), ['intermediate', 'match?'], rows);
-}
-
-const STATUS: Readonly<Record<Finding['status'], number>> = {
-  ok: 0,
-  informational: 2,
-  warning: 3,
-  critical: 4,
-};
-
-function byCheck(findings: readonly Finding[]): object {
-  const checks: Record<string, Omit<Finding, 'check'>[]> = {};
-  for (const { check, ...finding } of findings) (checks[check] ??= []).push(finding);
-  return checks;
 }
 
 interface Signed {
@@ -104,7 +99,7 @@ function matchOf(above: Authority, below: Authority) {
   };
 }
 
-async function issuersBelow({ api }: VaultCall, children: readonly string[]) {
+async function issuersBelow({ api, options }: VaultCall<'use_names'>, children: readonly string[]) {
   const mounts = children.filter((child) => !child.includes('/issuer/'));
   const named = children.filter((child) => child.includes('/issuer/'));
   if (children.length === 0) {
@@ -114,23 +109,21 @@ async function issuersBelow({ api }: VaultCall, children: readonly string[]) {
     mounts.push(...all.flatMap(([path, { type }]) => (type === 'pki' ? [trimSlashes(path)] : [])));
   }
   for (const mount of mounts) {
-    const { keys = [] } = (await api.getData<http.List>(`${mount}/issuers?list=true`)) ?? {};
-    named.push(...keys.map((id) => `${mount}/issuer/${id}`));
+    const { keys = [], key_info } =
+      (await api.getData<http.List<{ issuer_name: string }>>(`${mount}/issuers?list=true`)) ?? {};
+    const names = options.flag('use_names') ? key_info : undefined;
+    named.push(...keys.map((id) => `${mount}/issuer/${names?.[id]?.issuer_name || id}`));
   }
   return named;
 }
 
 /** Creates an intermediate authority. Its key is created in its own mount, and never leaves it. */
-async function makeBelow(
-  c: VaultCall<'issuer_name'>,
-  parent: string,
-  child: string,
-  data: JsonObject,
-): Promise<void> {
+async function makeBelow(c: IssueCall, parent: string, child: string, data: object): Promise<void> {
   const name = c.options.text('issuer_name');
   const write = async <Data>(path: string, body: object) =>
     required((await c.api.fetch<http.Envelope<Data>>('POST', path, body, UNWRAPPED)).data);
-  const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/internal`, data);
+  const type = c.options.text('type') || 'internal';
+  const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/${type}`, data);
   const signed = await write<Signed>(`${trimSlashes(parent)}/sign-intermediate`, { ...data, csr });
   // The new certificate is added to its chain, because older servers leave it out.
   const certificates = new Set([signed.certificate, ...signed.ca_chain]);
@@ -144,22 +137,4 @@ async function makeBelow(
   const issuerPath = `${child}/issuer/${id}`;
   if (name !== undefined) await c.api.send('PATCH', issuerPath, { issuer_name: name }, UNWRAPPED);
   await c.out.envelope(await c.api.fetch('GET', issuerPath));
-}
-
-/** Returns the subject, key type and lifetime of an older certificate, for its successor. */
-function likenessOf(certificate: X509Certificate): JsonObject {
-  const parts = new Map(certificate.subject.split('\n').map(splitPair));
-  const lifeMs = Date.parse(certificate.validTo) - Date.parse(certificate.validFrom);
-  const type = certificate.publicKey.asymmetricKeyType ?? '';
-  const fields = {
-    common_name: parts.get('CN'),
-    organization: parts.get('O'),
-    ou: parts.get('OU'),
-    country: parts.get('C'),
-    locality: parts.get('L'),
-    province: parts.get('ST'),
-    key_type: type,
-    ttl: `${Math.round(lifeMs / 1000)}s`,
-  };
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

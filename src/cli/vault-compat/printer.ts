@@ -33,9 +33,9 @@ export class Printer {
     this.#io.out(`${text}\n`);
   }
 
-  /** Prints a success message, except in JSON or YAML, where the exit status is enough. */
+  /** Prints a success message, except with `-field`, JSON or YAML, where the exit status is enough. */
   done(text: string): void {
-    if (this.isTable) this.line(text);
+    if (this.isTable && !this.#options.has('field')) this.line(text);
   }
 
   /** Prints the document for programs, or the text of `table` for people. */
@@ -50,18 +50,25 @@ export class Printer {
   /** Prints a response, or only the field that `-field` names. */
   async envelope(response: http.Envelope): Promise<void> {
     const fields = fieldsOf(response);
-    if (await this.field(fields)) return;
+    if (await this.field(rawFieldsOf(response))) return;
     // In JSON and YAML, the warnings are part of the document.
     if (this.isTable) this.warn(response.warnings);
     const { auth, wrap_info, lease_duration: seconds = 0 } = response;
     const refresh = seconds > 0 ? { refresh_interval: formatSeconds(seconds) } : {};
     const rows = {
       ...(leaseFields(response, formatSeconds) ?? refresh),
-      ...(auth ? quoted(fields) : wrap_info ? fields : sorted(fields)),
+      ...(auth ? quoted(fields) : wrap_info ? wrappingRows(fields) : sorted(fields)),
     };
-    await this.print(withoutEmpty(response), () =>
+    await this.print(documentOf(response), () =>
       Object.keys(rows).length === 0 ? '' : keyValues(rows),
     );
+  }
+
+  /** Prints a response whose data `vault` prints without the envelope. Earlier releases printed that, so it stays. */
+  async data(response: http.Envelope, table: () => string): Promise<void> {
+    const data = response.data ?? {};
+    if (await this.field(data)) return;
+    await this.print({ ...documentOf(response), ...data }, table);
   }
 
   warn(warnings: readonly string[] | null | undefined): void {
@@ -79,15 +86,19 @@ export class Printer {
       throw usageError(`Field "${name}" not present in secret`);
     if (this.isTable) {
       printValue(this.#io, typeof value === 'string' ? value : goText(value));
-    } else await this.print(value, () => '');
+    } else if (this.#format === 'json') printValue(this.#io, stringifyExactly(value, 2));
+    else await this.print(value, () => '');
     return true;
   }
 
-  /** Prints a list of names. @param known details of each name, for further columns. */
-  async names(keys: readonly string[], known?: http.List['key_info']): Promise<void> {
+  /** Prints a list of names, or also their details in further columns. */
+  async names(response: http.Envelope<http.List>, { isDetailed = false }): Promise<void> {
+    const keys = response.data?.keys ?? [];
+    const known = isDetailed ? response.data?.key_info : undefined;
     const columns = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
     const head = [...new Set(columns)].sort();
-    await this.print(known ?? keys, () =>
+    // Earlier releases printed the details by name.
+    await this.print(isDetailed ? { ...known, ...documentOf(response) } : keys, () =>
       renderTable(
         ['Keys', ...head],
         keys.map((key) => [key, ...head.map((name) => goText(known?.[key]?.[name] ?? ''))]),
@@ -101,7 +112,7 @@ export class Printer {
 
   /** Prints a response for programs, or sections with titles for people. */
   async sections(response: http.Envelope, sections: Readonly<Record<string, string>>) {
-    await this.print(withoutEmpty(response), () =>
+    await this.print(documentOf(response), () =>
       Object.entries(sections)
         .map(([title, body]) => renderSection(title, body))
         .join('\n'),
@@ -134,11 +145,23 @@ export function keyValues(entries: Payload): string {
   return renderTable(['Key', 'Value'], rows, 'kept');
 }
 
+/** Removes the headers of a table. */
+export function withoutHead(table: string): string {
+  return table.split('\n').slice(2).join('\n');
+}
+
+/** Only this table has colons after its keys, and a time in Go's own format. */
+function wrappingRows(fields: Payload): Payload {
+  const time = String(fields['wrapping_token_creation_time']).replace(/T(.*)Z$/, ' $1 +0000 UTC');
+  const rows = Object.entries({ ...fields, wrapping_token_creation_time: time });
+  return Object.fromEntries(rows.map(([name, value]) => [`${name}:`, value]));
+}
+
 /** Fields in which `vault` prints a number of seconds as a duration. */
 const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
-function goText(input: unknown): string {
+export function goText(input: unknown): string {
   const value = plainNumber(input);
   if (value === null || value === undefined) return '<nil>';
   if (value === '') return 'n/a';
@@ -170,6 +193,16 @@ export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payloa
   };
 }
 
+/** Returns what `-field` can name. Durations are in seconds, and a secret's own fields hide those of its envelope. */
+export function rawFieldsOf(response: http.Envelope): Payload {
+  const { auth, wrap_info, data, request_id, lease_id, lease_duration, renewable, warnings } =
+    response;
+  if (wrap_info) return wrappingFields(wrap_info, Number);
+  if (auth) return { ...data, ...fieldsOf(response), token_duration: auth.lease_duration };
+  const lease = { lease_id, lease_duration, renewable, refresh_interval: lease_duration };
+  return { request_id, ...lease, warnings, data, ...data };
+}
+
 /** Returns the second factors that a login with a correct password still needs. */
 function factorsOf({ mfa_request_id, mfa_constraints }: http.MfaRequirement): Payload {
   const factors = Object.entries(mfa_constraints ?? {}).flatMap(([rule, { any }]) =>
@@ -183,23 +216,24 @@ function factorsOf({ mfa_request_id, mfa_constraints }: http.MfaRequirement): Pa
 }
 
 /** Returns the envelope's members that `vault` prints as JSON, without an empty `auth` or `wrap_info`. */
-function withoutEmpty(response: http.Envelope): Payload {
+export function documentOf(response: http.Envelope & { readonly mount_type?: string }): Payload {
   const { request_id, lease_id, lease_duration, renewable, data, warnings, auth, wrap_info } =
     response;
   return {
-    request_id,
-    lease_id,
-    lease_duration,
-    renewable,
+    request_id: request_id ?? '',
+    lease_id: lease_id ?? '',
+    lease_duration: lease_duration ?? 0,
+    renewable: renewable ?? false,
     data: data ?? null,
     warnings: warnings ?? null,
-    ...(auth ? { auth } : {}),
-    ...(wrap_info ? { wrap_info } : {}),
+    ...(auth ? { auth: { identity_policies: null, mfa_requirement: null, ...auth } } : {}),
+    ...(wrap_info ? { wrap_info: { wrapped_accessor: '', ...wrap_info } } : {}),
+    ...(response.mount_type ? { mount_type: response.mount_type } : {}),
   };
 }
 
 /** Formats seconds like `vault`: "768h", "1h30m", "45s". */
-export function formatSeconds(seconds: number): string {
+function formatSeconds(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 3600), 'h'],
     [Math.floor((seconds % 3600) / 60), 'm'],

@@ -15,6 +15,11 @@ interface Leader {
   readonly ha_enabled?: boolean;
   readonly is_self?: boolean;
   readonly leader_address?: string;
+  readonly leader_cluster_address?: string;
+  readonly active_time?: string;
+  readonly performance_standby?: boolean;
+  readonly raft_committed_index?: number;
+  readonly raft_applied_index?: number;
 }
 
 interface Initialized {
@@ -28,23 +33,22 @@ interface Initialized {
 /** Prints the seal's state. Returns 0 if the server serves, 2 if it is sealed, and otherwise 1. Scripts wait for that. */
 export async function vaultStatus(c: VaultCall): Promise<number> {
   const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
-  const leader = seal.sealed ? {} : await c.api.fetch<Leader>('GET', 'sys/leader');
-  return (await printSeal(c, seal, leader)) || (seal.refusal === undefined ? 0 : 1);
+  await printSeal(c, seal);
+  if (seal.sealed) return 2;
+  return seal.refusal === undefined ? 0 : 1;
 }
 
-async function printSeal(
-  c: VaultCall,
-  seal: http.SealStatus,
-  leader: Leader = {},
-): Promise<number> {
-  const { ha_enabled: isCluster, is_self: isActive, leader_address: address } = leader;
+async function printSeal(c: VaultCall, seal: http.SealStatus): Promise<void> {
+  // A sealed server may refuse this request.
+  const leader =
+    (await c.api.get<Leader>('sys/leader').catch((error: unknown) => {
+      if (!seal.sealed) throw error;
+    })) ?? {};
+  const { ha_enabled: isCluster, raft_committed_index: committed } = leader;
   const progress = seal.sealed
     ? { 'Unseal Progress': `${seal.progress}/${seal.t}`, 'Unseal Nonce': seal.nonce }
     : {};
-  const cluster = isCluster
-    ? { 'HA Mode': isActive ? 'active' : 'standby', 'Active Node Address': address }
-    : {};
-  if (await c.out.field(seal)) return seal.sealed ? 2 : 0;
+  if (await c.out.field(seal)) return;
   await c.out.print({ ...seal, ...leader }, () =>
     keyValues({
       'Seal Type': seal.type,
@@ -59,18 +63,32 @@ async function printSeal(
       ...(seal.cluster_name ? { 'Cluster Name': seal.cluster_name } : {}),
       ...(seal.cluster_id ? { 'Cluster ID': seal.cluster_id } : {}),
       'HA Enabled': isCluster ?? false,
-      ...cluster,
+      ...(isCluster && !seal.sealed ? leaderRows(leader) : {}),
+      ...(committed
+        ? { 'Raft Committed Index': committed, 'Raft Applied Index': leader.raft_applied_index }
+        : {}),
       ...(seal.warnings ? { Warnings: seal.warnings.join('; ') } : {}),
     }),
   );
-  return seal.sealed ? 2 : 0;
+}
+
+function leaderRows(leader: Leader): object {
+  const cluster = { 'HA Cluster': leader.leader_cluster_address };
+  if (leader.is_self)
+    return { ...cluster, 'HA Mode': 'active', 'Active Since': leader.active_time };
+  return {
+    ...cluster,
+    'HA Mode': 'standby',
+    'Active Node Address': leader.leader_address || '<none>',
+    ...(leader.performance_standby && { 'Performance Standby Node': true }),
+  };
 }
 
 export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> {
   const { options, api, out } = c;
   if (options.flag('status')) {
     const { initialized } = await api.fetch<http.SealStatus>('GET', 'sys/init');
-    await out.print({ initialized }, () =>
+    await out.print({ Initialized: initialized, initialized }, () =>
       initialized ? 'Vault is initialized\n' : 'Vault is not initialized\n',
     );
     return initialized ? 0 : 2;
@@ -107,10 +125,8 @@ export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> 
   });
 }
 
-export async function vaultUnseal(c: VaultCall<'reset'>): Promise<number> {
+export async function vaultUnseal(c: VaultCall<'reset'>): Promise<void> {
   const reset = c.options.flag('reset');
   const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
-  const status = await printSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
-  // An accepted share is a success, even if the server is still sealed.
-  return reset ? status : 0;
+  await printSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
 }

@@ -130,6 +130,9 @@ export type HaStatus = {
     readonly api_address: string;
     readonly cluster_address: string;
     readonly active_node: boolean;
+    readonly upgrade_version?: string;
+    readonly redundancy_zone?: string;
+    readonly last_echo?: string | null;
     readonly version: string;
   }[];
 };

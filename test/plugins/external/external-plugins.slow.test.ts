@@ -192,7 +192,7 @@ describe.runIf(hasGo)('the catalogue', () => {
     await vault(
       `plugin register -sha256=${node.sha256} -command=${PLUGIN_FILE} -version=v2.0.0 secret theirs`,
     );
-    expect(await vault('plugin list secret')).toMatch(/^theirs +secret +v2.0.0/m);
+    expect(await vault('plugin list secret')).toMatch(/^theirs +v2.0.0/m);
     expect(await vault('plugin info -version=v2.0.0 secret theirs')).toContain(node.sha256);
     await vault('secrets enable -path=theirs -plugin-name=theirs -plugin-version=v2.0.0 plugin');
     const before = await vault('read -field=started theirs/self');

@@ -2,18 +2,19 @@ import type { CommandTable } from '../../command-table.ts';
 import { flag } from '../../input/flag.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultOnly } from '../../vault-compat/form.ts';
+import { onDemand } from '../../vault-compat/on-demand.ts';
 
 /** Vault's commands for the health of nodes. */
 export const autopilotCommands: CommandTable = {
   'operator raft autopilot state': vaultOnly({
     about: 'show the health of the nodes',
     flags: printed,
-    request: () => ['GET', 'sys/storage/raft/autopilot/state'],
+    run: onDemand('autopilotState'),
   }),
   'operator raft autopilot get-config': vaultOnly({
     about: 'show when nodes count as healthy',
     flags: printed,
-    request: () => ['GET', 'sys/storage/raft/autopilot/configuration'],
+    run: onDemand('autopilotConfig'),
   }),
   'operator raft autopilot set-config': vaultOnly({
     about: 'change the autopilot settings; nodes are never removed automatically',

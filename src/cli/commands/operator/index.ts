@@ -1,6 +1,8 @@
 import type { CommandTable } from '../../command-table.ts';
+import { flag } from '../../input/flag.ts';
 import { printed } from '../../vault-compat/flags.ts';
-import { vaultForm } from '../../vault-compat/form.ts';
+import { vaultForm, vaultOnly } from '../../vault-compat/form.ts';
+import { onDemand } from '../../vault-compat/on-demand.ts';
 import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
@@ -47,9 +49,19 @@ export const operatorCommands: CommandTable = {
     vault: vaultForm({
       about: 'show which encryption key is in use, and since when',
       flags: printed,
-      request: () => ['GET', 'sys/key-status'],
+      run: onDemand('keyStatus'),
     }),
   },
+  'operator usage': vaultOnly({
+    about: 'count the active clients of each namespace',
+    flags: {
+      format: printed.format,
+      'start-time': flag.text('the first month, such as 2026-01'),
+      'end-time': flag.text('the last month'),
+    },
+    run: onDemand('usage'),
+    failure: 'retrieving client counts',
+  }),
   'operator finish-upgrade': {
     about: 'allow the data format of the new release, which ends the way back',
     operation: 'cluster.finishUpgrade',

@@ -43,15 +43,20 @@ export const membersCommands: CommandTable = {
       flags: { format: printed.format },
       request: () => ['GET', 'sys/ha-status'],
       async print(c, body: http.Envelope<http.HaStatus>) {
-        const rows = required(body.data).nodes.map((node) => [
+        const { nodes } = required(body.data);
+        const rows = nodes.map((node) => [
           node.hostname,
           node.api_address,
           node.cluster_address,
           String(node.active_node),
           node.version,
+          ...[node.upgrade_version, node.redundancy_zone, node.last_echo].map(
+            (one) => one || 'n/a',
+          ),
         ]);
         const head = ['Host Name', 'API Address', 'Cluster Address', 'Active Node', 'Version'];
-        await c.out.rows(body, head, rows);
+        const more = ['Upgrade Version', 'Redundancy Zone', 'Last Echo'];
+        await c.out.rows({ ...body, Nodes: nodes }, [...head, ...more], rows);
       },
     }),
   },

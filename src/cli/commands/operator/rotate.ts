@@ -8,6 +8,7 @@ import { renderKeyValues } from '../../output/table.ts';
 import { newDestination } from '../../output/write-file.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
+import { onDemand } from '../../vault-compat/on-demand.ts';
 import { slotTable } from '../status.ts';
 import { sharesOf } from './generate-root.ts';
 import { explainBoxes, holderFlag, holdersOf, sharingOf, storedBoxes } from './holders.ts';
@@ -28,8 +29,7 @@ export const rotateCommands: CommandTable = {
     vault: vaultForm({
       about: 'create a new encryption key for new data',
       flags: { format: printed.format },
-      request: () => ['PUT', 'sys/rotate'],
-      done: () => 'Success! Rotated key',
+      run: onDemand('rotateKey'),
     }),
   },
   'operator rotate keyring': {

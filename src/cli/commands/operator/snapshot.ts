@@ -21,7 +21,9 @@ import {
 } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
 import { newDestination, writeTo } from '../../output/write-file.ts';
+import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
+import { unsupported } from '../unsupported.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const NO_LEADER =
@@ -39,6 +41,7 @@ const toArg = {
 };
 
 const saveOverHttp = vaultForm({
+  flags: { format: printed.format },
   async run(c) {
     const [file = ''] = c.args;
     const to = newDestination(file);
@@ -49,6 +52,7 @@ const saveOverHttp = vaultForm({
 const restoreOverHttp = vaultForm({
   about: 'replace all data with a snapshot file',
   flags: {
+    format: printed.format,
     force: flag.switch('accept a snapshot of another vault, or with other keys', { short: 'f' }),
   },
   async run(c) {
@@ -90,6 +94,7 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
     args: { '<file>': SOURCE },
     isLocal: true,
     run: inspect,
+    vault: unsupported(`${group} snapshot inspect`, 'use "strongroom operator snapshot inspect"'),
   },
   [`${group} snapshot copy`]: {
     about: 'copy a backup into a single file; needs no server',
