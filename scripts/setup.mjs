@@ -29,6 +29,8 @@ if (major < 20 || (major === 20 && minor < 15)) {
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const end = process.argv.includes('--') ? process.argv.indexOf('--') : process.argv.length;
 const purposes = process.argv.slice(2, end).map((flag) => flag.slice('--'.length));
+// Only one benchmark needs Vault, which is large.
+if (purposes.includes('bench') && process.argv.includes('hashicorp')) purposes.push('vault');
 const isHelp = process.argv.slice(2).some((word) => ['--help', '-h', 'help'].includes(word));
 const isTest = purposes.includes('test');
 const isSystem = purposes.includes('system') && !isHelp;

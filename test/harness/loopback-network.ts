@@ -26,6 +26,20 @@ export const hasLoopbackNetwork = () =>
 export const isInLoopbackNetwork = () =>
   process.env[INSIDE] === '1' && Object.keys(networkInterfaces()).join() === 'lo';
 
+/**
+ * Runs this script again in such a network, together with all that it starts. No relay slows any of its connections.
+ * @returns its exit status.
+ */
+export async function rerunInLoopbackNetwork(): Promise<number> {
+  const script = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const child = spawn('unshare', [...UNSHARE, 'setpriv', '--pdeathsig=TERM', ...script], {
+    stdio: 'inherit',
+    env: { ...process.env, [INSIDE]: '1' },
+  });
+  await once(child, 'exit');
+  return child.exitCode ?? 1;
+}
+
 /** A port of 127.0.0.1, `host:port`, or a URL. */
 export type Endpoint = number | string;
 

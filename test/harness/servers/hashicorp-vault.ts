@@ -71,7 +71,10 @@ export async function startHashicorpVault(options: HashicorpVaultOptions = {}) {
   }
   async function start(): Promise<void> {
     const output = openSync(folder.file('log'), 'a');
-    child = network.spawn(vaultProgram(version), flags, { stdio: ['ignore', output, output] });
+    child = network.spawn(vaultProgram(version), flags, {
+      stdio: ['ignore', output, output],
+      env: { AWS_EC2_METADATA_DISABLED: 'true' },
+    });
     closeSync(output);
     const status = await untilAnswering(child, () => call('GET', 'sys/seal-status'));
     if (storage === 'dev') return untilAnswering(child, () => call('GET', 'secret/config'));
