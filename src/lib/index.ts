@@ -123,6 +123,7 @@ export { responseText } from './response-text.ts';
 export { encodingFault, plainLines, savedLines, savedText, typedLine } from './saved-text.ts';
 export { schemaFault } from './schema-fault.ts';
 export { Semaphore } from './semaphore.ts';
+export { isShare, shareIn } from './share-text.ts';
 export { SharedLimit } from './shared-limit.ts';
 export { shellWord } from './shell-word.ts';
 export { signedClaims } from './signed-claims.ts';

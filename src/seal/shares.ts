@@ -11,6 +11,7 @@ import {
   SecretBytes,
   StrongroomError,
   sha256,
+  shareIn,
   utf8Bytes,
 } from '../lib/index.ts';
 
@@ -119,8 +120,9 @@ export function encodeShare(share: Share): string {
   return `${PREFIX}-${setId}-${index}-${threshold}-${total}-${text}`;
 }
 
-/** Parses a share. @throws StrongroomError `seal.share-invalid`, whose message never repeats the share. */
-export function decodeShare(text: string): Share {
+/** Parses a share, also in hex or base64. @throws StrongroomError `seal.share-invalid`, whose message never repeats the share. */
+export function decodeShare(input: string): Share {
+  const text = shareIn(input);
   const found =
     text.length <= SHARE_TEXT_MAX
       ? /^srshare1-([0-9a-f]{8})-(\d{1,3})-(\d{1,3})-(\d{1,3})-([0-9a-z]+)$/.exec(

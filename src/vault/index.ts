@@ -156,6 +156,7 @@ export type { TrustedIssuer } from './records/oauth-profile.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
 export { storedFolders } from './records/stored-folders.ts';
 export type { TokenRecord } from './records/token-record.ts';
+export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';

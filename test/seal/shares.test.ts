@@ -39,6 +39,15 @@ describe('shares', () => {
     );
   });
 
+  it.each(['hex', 'base64'] as const)(
+    'are also read in %s, as sys/init returns them',
+    async (coding) => {
+      const { shares } = await splitSecret(secret(), 3, 2, random);
+      const saved = shares.map((share) => `${Buffer.from(share).toString(coding)}\r\n`);
+      expect(saved.map(decodeShare).map(encodeShare)).toEqual(shares);
+    },
+  );
+
   it('can be one of one, but not one of many', async () => {
     const whole = secret();
     const { shares } = await splitSecret(whole, 1, 1, random);

@@ -5,7 +5,7 @@
 const OPEN = [
   // Paths with a leading "/" are web pages, and not part of the API.
   /^\//,
-  /^sys\/(?:init|seal-status|unseal|leader|health)$/,
+  /^sys\/(?:init|seal-status|seal-backend-status|replication\/status|unseal|leader|health)$/,
   /^sys\/wrapping\/(?:lookup|unwrap|rewrap|pubkey)$/,
   /^sys\/internal\/(?:specs\/openapi|ui\/.+)$/,
   /^sys\/(?:generate-root|generate-root-token|rekey|rekey-recovery-key|rotate\/(?:root|recovery))\/[\w-]+$/,
@@ -19,7 +19,7 @@ const OF_CLUSTER =
   /^sys\/(?:init|seal|unseal|health|step-down|rekey|rekey-recovery-key|generate-root|generate-root-token|rotate\/(?:root|recovery)|storage|raw|metrics|pprof|in-flight-req)(?:\/|$)/;
 /** Paths that describe the node that answers, and not the cluster. */
 const OF_NODE =
-  /^sys\/(?:init|seal-status|unseal|seal|leader|health|host-info|metrics|monitor|config\/state\/sanitized|loggers(?:\/.+)?)$/;
+  /^sys\/(?:init|seal-status|seal-backend-status|unseal|seal|leader|health|host-info|metrics|monitor|config\/state\/sanitized|loggers(?:\/.+)?)$/;
 
 export function isOpen(path: string): boolean {
   return OPEN.some((regExp) => regExp.test(path));

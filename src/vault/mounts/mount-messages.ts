@@ -152,6 +152,7 @@ export const mountResponse = message('MountResponse', {
   sealWrap,
   pluginName: { type: 'string', about: 'The external plug-in that serves it, if any' },
   pluginVersion,
+  pluginSha256: { type: 'string', about: 'Its registered checksum; only in reads and lists' },
   defaultTtlMs,
   maxTtlMs,
   listingVisibility,

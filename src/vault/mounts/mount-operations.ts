@@ -5,6 +5,7 @@ import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
 import { describedMounts, type Mountable, policyPaths } from './mount-path.ts';
 import { refuseNameOfNamespace } from './name-of-namespace.ts';
+import { withChecksum } from './plugin-catalogue.ts';
 import { remountOperations } from './remount.ts';
 import { tuneOperations } from './tune-operations.ts';
 import { type IssuedByMounts, unmount } from './unmount.ts';
@@ -16,7 +17,7 @@ export function mountOperations(
   backend: Pick<VaultBackend, 'prepareSealWrap'>,
 ): readonly Operation[] {
   return [
-    listOperation('secrets', 'namespace.listMounts', 'Lists the engines of the namespace'),
+    listOperation('secrets', plugins, 'namespace.listMounts', 'Lists the engines of the namespace'),
     mountOperation('secrets', { plugins, backend }, 'namespace.mount', 'Mounts an engine'),
     unmountOperation(
       'secrets',
@@ -24,7 +25,7 @@ export function mountOperations(
       'namespace.unmount',
       'Removes an engine with everything in it',
     ),
-    listOperation('auth', 'namespace.listAuth', 'Lists the auth methods of the namespace'),
+    listOperation('auth', plugins, 'namespace.listAuth', 'Lists the auth methods of the namespace'),
     mountOperation('auth', { plugins, backend }, 'namespace.enableAuth', 'Enables an auth method'),
     unmountOperation(
       'auth',
@@ -37,7 +38,12 @@ export function mountOperations(
   ];
 }
 
-function listOperation(kind: Mountable, name: string, summary: string): Operation {
+function listOperation(
+  kind: Mountable,
+  plugins: readonly Plugin[],
+  name: string,
+  summary: string,
+): Operation {
   return defineOperation({
     name,
     summary,
@@ -48,7 +54,8 @@ function listOperation(kind: Mountable, name: string, summary: string): Operatio
     run: {
       kind: 'read',
       async handle({ storage, namespace }) {
-        return { mounts: (await describedMounts(storage, namespace.uuid))[kind] };
+        const mounts = (await describedMounts(storage, namespace.uuid))[kind];
+        return { mounts: mounts.map((mount) => withChecksum(plugins, storage, kind, mount)) };
       },
     },
   });

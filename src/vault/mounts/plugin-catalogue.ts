@@ -4,6 +4,8 @@ import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { ExternalCatalogue } from '../plugin/external-catalogue.ts';
 import { message } from '../plugin/message.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import type { StorageView } from '../storage/storage.ts';
+import type { Mountable } from './mount-path.ts';
 
 const plugin = message('KnownPlugin', {
   kind: { type: 'string', about: '"secrets", "auth" or "database"' },
@@ -15,6 +17,27 @@ const plugin = message('KnownPlugin', {
 
 export function catalogueOf(plugins: readonly Plugin[]): ExternalCatalogue | undefined {
   return plugins.find(({ catalogue }) => catalogue !== undefined)?.catalogue;
+}
+
+/** Adds the checksum of a mount's external plug-in. A node starts no program with another one. */
+export function withChecksum<
+  Mount extends {
+    readonly type: string;
+    readonly pluginName?: string;
+    readonly pluginVersion?: string;
+  },
+>(
+  plugins: readonly Plugin[],
+  storage: StorageView,
+  kind: Mountable,
+  mount: Mount,
+): Mount & { readonly pluginSha256?: string } {
+  const { pluginName, pluginVersion } = mount;
+  if (pluginName === undefined) return mount;
+  const found = catalogueOf(plugins)
+    ?.list(storage)
+    .find((one) => one.kind === kind && one.name === pluginName && one.version === pluginVersion);
+  return { ...mount, pluginSha256: found?.sha256 ?? '' };
 }
 
 /** Rejects a version for a mount whose plug-in isn't in the catalogue. */
@@ -45,6 +68,9 @@ export function catalogueOperation(plugins: readonly Plugin[]): Operation {
           ...plugins
             .filter(({ kind, hostsExternal }) => kind !== 'system' && !hostsExternal)
             .map(({ kind, type, mountedAs = type, about }) => ({ kind, type: mountedAs, about })),
+          ...plugins
+            .flatMap(({ databasePlugins = [] }) => databasePlugins)
+            .map((type) => ({ kind: 'database', type })),
           ...(catalogueOf(plugins)?.list(storage) ?? []).map(({ kind, name, version, sha256 }) => ({
             kind,
             type: name,

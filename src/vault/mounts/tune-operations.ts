@@ -20,22 +20,29 @@ import {
   readMount,
 } from './mount-path.ts';
 import { isOwnMount, ownMountOf, putOwnMount } from './own-mounts.ts';
-import { catalogueOf, catalogueOperation, refuseVersion } from './plugin-catalogue.ts';
+import {
+  catalogueOf,
+  catalogueOperation,
+  refuseVersion,
+  withChecksum,
+} from './plugin-catalogue.ts';
 import { loginWithLockout, type TuningRequest, tuned } from './tuning.ts';
 
 /** Operations that show and change the settings of a mount. */
 export function tuneOperations(plugins: readonly Plugin[]): readonly Operation[] {
   return [
-    readOperation('secrets', 'namespace.getMount', 'Shows an engine', ''),
-    readOperation('auth', 'namespace.getAuth', 'Shows an auth method', ''),
+    readOperation('secrets', plugins, 'namespace.getMount', 'Shows an engine', ''),
+    readOperation('auth', plugins, 'namespace.getAuth', 'Shows an auth method', ''),
     readOperation(
       'secrets',
+      plugins,
       'namespace.getMountTuning',
       'Shows the settings of an engine',
       '/tune',
     ),
     readOperation(
       'auth',
+      plugins,
       'namespace.getAuthTuning',
       'Shows the settings of an auth method',
       '/tune',
@@ -59,6 +66,7 @@ function otherPathsOf(base: Mountable, tail: string) {
 
 function readOperation(
   base: Mountable,
+  plugins: readonly Plugin[],
   name: string,
   summary: string,
   tail: '' | '/tune',
@@ -80,7 +88,7 @@ function readOperation(
         const own = ownMountOf(storage, namespace.uuid, at);
         const record = own ?? readMount(storage, namespace.uuid, kind, path);
         const { defaultMs, maxMs } = lifeTimesOf(storage, record);
-        const described = describedMount(kind, path, record);
+        const described = withChecksum(plugins, storage, kind, describedMount(kind, path, record));
         return { ...described, defaultInForceMs: defaultMs, maxInForceMs: maxMs };
       },
     },

@@ -1,4 +1,5 @@
 import { invalidRequest, type Payload, StrongroomError, unreachable } from '../../lib/index.ts';
+import { isDuration } from './http-names.ts';
 import type { FieldSpec, MessageSpec } from './operation.ts';
 
 type FieldType = FieldSpec['type'];
@@ -263,6 +264,8 @@ function checkString(value: unknown, max: number, name: string): string {
 
 function checkNumber(value: unknown, max: number, name: string): number {
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > max) {
+    if (isDuration(name) && typeof value === 'number' && value > max)
+      throw invalid(name, `is longer than ${max / 1000}s`);
     throw invalid(name, `is not an integer from 0 to ${max}`);
   }
   return value;

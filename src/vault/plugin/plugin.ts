@@ -154,6 +154,8 @@ export interface Plugin {
   readonly type: string;
   /** Another name under which people mount it, if an auth method has the same type. */
   readonly mountedAs?: string;
+  /** The names of its built-in database plug-ins, which the catalogue lists. */
+  readonly databasePlugins?: readonly string[];
   /** External plug-ins serve its mounts, so people mount it by their names and never by its type. */
   readonly hostsExternal?: true;
   /** Finds external plug-ins for all mounts. Only one plug-in has this. */

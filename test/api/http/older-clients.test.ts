@@ -40,3 +40,8 @@ it('the tuning of every versioned mount has its version, which the key plug-in o
     expect(json.data.options).toEqual({ version: '2' });
   }
 });
+
+it('a lifetime that is too long is refused under its own name, with the limit as a duration', async () => {
+  const { json } = await http.ask('POST /v1/sys/mounts/secret/tune', { max_lease_ttl: '900000h' });
+  expect(json.errors).toEqual(['max_lease_ttl is longer than 876000h']);
+});

@@ -42,6 +42,7 @@ describe('a mount over HTTP', () => {
     expect((await http.ask('POST /v1/sys/mounts/team/kv/tune', set)).status).toBe(204);
     await http.ask('POST /v1/sys/mounts/team/kv/tune', { max_lease_ttl: 7200 });
     expect(await tune()).toEqual({
+      options: { version: '2' },
       description: 'of the team',
       default_lease_ttl: 1800,
       max_lease_ttl: 7200,

@@ -89,6 +89,7 @@ describe.runIf(hasGo)('the catalogue', () => {
       await node.register('secret', 'versioned', { version });
     await mountEngine('versioned', 'versioned');
     const mount = await ok('GET sys/mounts/versioned');
+    expect(mount.data['running_sha256']).toBe(node.sha256);
     expect(mount.data).toMatchObject({ type: 'versioned', plugin_version: 'v1.10.0' });
     const before = await ok('GET versioned/self');
     await ok('POST sys/mounts/versioned/tune', { plugin_version: 'v1.9.0' });

@@ -1,8 +1,9 @@
+import { shareIn } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http } from '../../../lib/wire/index.ts';
 import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
-import { shareIn, sharesJson } from './shares.ts';
+import { sharesJson } from './shares.ts';
 
 /** Formats a ceremony's response: without an envelope at Vault's paths, and with one at OpenBao's. */
 type ResponseForm = (body: JsonObject) => Reply;

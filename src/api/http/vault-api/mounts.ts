@@ -1,5 +1,6 @@
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http, RequestOf } from '../../../lib/wire/index.ts';
+import { TOKEN_LIFE_MAX_MS } from '../../../vault/index.ts';
 import type { Fields } from '../fields/fields.ts';
 import { type FixedSettings, refuseOthers } from '../fields/fixed-settings.ts';
 import type { JsonObject } from '../fields/json.ts';
@@ -250,7 +251,7 @@ export function mountOf(mount: Mount): MountJson {
     },
     plugin_version: textOf(mount.pluginVersion),
     running_plugin_version: textOf(mount.pluginVersion),
-    running_sha256: '',
+    running_sha256: textOf(mount.pluginSha256),
     deprecation_status: 'supported',
   };
 }
@@ -363,7 +364,10 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
  * Reads a lifetime of a mount. "system" restores the vault's default. Go clients send an empty text for unset values.
  */
 function ttl(fields: Fields, name: string): number | undefined {
-  return fields.value(name) === 'system' ? 0 : fields.duration(name);
+  const ms = fields.value(name) === 'system' ? 0 : fields.duration(name);
+  if (ms === undefined || ms <= TOKEN_LIFE_MAX_MS) return ms;
+  // The operation's own refusal would have its name for the field.
+  throw invalidRequest(`${name} is longer than ${seconds(TOKEN_LIFE_MAX_MS) / 3600}h`);
 }
 
 function ownMount(

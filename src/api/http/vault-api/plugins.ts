@@ -4,7 +4,7 @@ import type { Json } from '../fields/json.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
 
 type PluginName = Input<messages.KnownPlugin>;
-/** Our kinds of plug-ins, by their names in Vault's plugin catalogue. Built-in database drivers aren't listed. */
+/** Our kinds of plug-ins, by their names in Vault's plugin catalogue. */
 const KINDS = { auth: 'auth', secret: 'secrets', database: 'database' } as const;
 type Kind = keyof typeof KINDS;
 

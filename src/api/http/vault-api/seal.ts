@@ -1,12 +1,18 @@
 import { randomUUID } from 'node:crypto';
-import { invalidRequest, StrongroomError, vaultVersion } from '../../../lib/index.ts';
+import {
+  invalidRequest,
+  isShare,
+  StrongroomError,
+  shareIn,
+  vaultVersion,
+} from '../../../lib/index.ts';
 import type { HandlerResponseOf, http } from '../../../lib/wire/index.ts';
 import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { timeText } from '../fields/vault-time.ts';
 import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { ceremonyRoutes, pgpKey, pgpKeys } from './ceremonies.ts';
-import { isShare, shareIn, sharesJson } from './shares.ts';
+import { sharesJson } from './shares.ts';
 
 type SealStatus = HandlerResponseOf<'seal.status'>;
 
@@ -56,6 +62,9 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
     route('write', 'sys/unseal', async (c) => ({ bare: statusOf(await unsealed(c)) })),
     route('read', 'sys/health', (c) => health(c, facts(), wallMs())),
     route('read', 'sys/leader', async () => ({ bare: leaderOf(facts()) })),
+    route('read', 'sys/seal-backend-status', slotHealth),
+    // Vault's replication links separate clusters. Read replicas are members of this one.
+    route('read', 'sys/replication/status', async () => ({ data: { mode: 'disabled' } })),
     ...ceremonyRoutes,
   ];
 }
@@ -141,6 +150,14 @@ function statusJson(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> 
 function faultsOf({ refusal = '', warnings = [] }: SealStatus) {
   const all = [...(refusal === '' ? [] : [`This node does not serve: ${refusal}`]), ...warnings];
   return { ...(refusal === '' ? {} : { refusal }), ...(all.length === 0 ? {} : { warnings: all }) };
+}
+
+async function slotHealth(c: RouteCall): Promise<Reply> {
+  const { slots = [] } = await c.invoke('seal.status');
+  // Slots are hidden from callers who may not read `sys/seal-status`.
+  if (slots.length === 0) throw new HttpFault(403, 'permission denied');
+  const backends = slots.map(({ name = '', health: state }) => ({ name, healthy: state === 'ok' }));
+  return { bare: { healthy: backends.every(({ healthy }) => healthy), backends } };
 }
 
 function clusterOf({ clusterId }: SealStatus) {

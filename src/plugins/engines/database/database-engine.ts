@@ -52,6 +52,7 @@ export function databaseEngine({
   return {
     kind: 'secrets',
     type: 'database',
+    databasePlugins: databaseKinds.flatMap((kind) => kind.plugins),
     about: 'Dynamic database credentials, and password rotation for static roles.',
     records: recordKinds(
       kinds,

@@ -67,7 +67,7 @@ export class Databases {
     const found = this.#external.choose(storage, namespace, wanted);
     if (found !== undefined) return found.version;
     throw invalidRequest(
-      `plugin_name ${JSON.stringify(plugin)} is unknown: use one of ${[...this.#kinds.keys()].join(', ')}, or register an external plug-in`,
+      `plugin not found in the catalog: ${JSON.stringify(plugin)}; use one of ${[...this.#kinds.keys()].join(', ')}, or register an external plug-in`,
     );
   }
 

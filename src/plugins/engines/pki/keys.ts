@@ -62,7 +62,8 @@ export function requireKey(
 ): StoredKey {
   const id = refIn(at, 'key', ref);
   const found = id === undefined ? undefined : readKey(at, id);
-  if (found === undefined) throw failure(code, `There is no key ${ref || 'default'} in this mount`);
+  if (found === undefined)
+    throw failure(code, `unable to find PKI key for reference: ${ref || 'default'}`);
   return found;
 }
 

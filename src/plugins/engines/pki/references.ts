@@ -47,7 +47,7 @@ export function requireFreeName(at: WriteIn, kind: Named, name: string, id: stri
   if (!NAME.test(name) || ID.test(name))
     throw refused('A name may contain only letters, digits, "_", "." and "-"');
   const owner = readRecord<{ readonly id: string }>(at, 'name', [kind, name])?.id;
-  if (owner !== undefined && owner !== id) throw refused(`Another ${kind} has this name`);
+  if (owner !== undefined && owner !== id) throw refused(`${kind} name already in use`);
   writeRecord(at, 'name', [kind, name], { id });
 }
 

@@ -38,7 +38,7 @@ export type NamedRole = Role & { readonly name: string };
 /** @throws StrongroomError `request.invalid` */
 export function requireRole(at: ReadIn, name: string): NamedRole {
   const role = roles.read(at, name);
-  if (role === undefined) throw refused(`There is no role ${quotedName(name)}`);
+  if (role === undefined) throw refused(`unknown role: ${quotedName(name)}`);
   return { ...role, name };
 }
 

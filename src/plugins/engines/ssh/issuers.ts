@@ -50,7 +50,7 @@ export function requireIssuer(c: ReadsMount, ref: string): Issuer {
   if (bytes !== undefined) return decodeRecord<Issuer>(bytes);
   throw invalidRequest(
     ref === 'default'
-      ? 'There is no default issuer yet: generate or import one at config/ca'
+      ? "There is no default issuer, because keys haven't been configured yet: generate or import one at config/ca"
       : `There is no issuer with the id or name ${ref}`,
   );
 }

@@ -196,7 +196,7 @@ function verify(): Operation {
 }
 
 function unknownPassword(): StrongroomError {
-  return invalidRequest('The password is not valid: it was used already, has expired, or is wrong');
+  return invalidRequest('OTP not found: it was used already, has expired, or is wrong');
 }
 
 function lookup(): Operation {

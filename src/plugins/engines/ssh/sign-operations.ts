@@ -96,7 +96,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
 
 function requireRole(c: ReadContext, name: string): Role {
   const found = roles.read(c, name);
-  if (found === undefined) throw invalidRequest(`There is no role ${name}`);
+  if (found === undefined) throw invalidRequest(`Unknown role: ${name}`);
   if (found.keyType !== 'ca')
     throw invalidRequest('This role issues one-time passwords at creds/, not certificates');
   return found;

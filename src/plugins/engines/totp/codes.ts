@@ -54,8 +54,8 @@ export function checkCode(): Operation {
         const stored = requireKey(keys.read(c, keyName), keyName);
         const { form: own, skew, usedUntilMs } = stored;
         if (code === '') throw invalidRequest('code is missing');
-        if (!/^\d+$/.test(code) || code.length !== own.digits)
-          throw invalidRequest(`The code must be ${own.digits} digits`);
+        // Programs pass on whatever their user has typed. It can't be a guess, so it isn't counted.
+        if (!/^\d+$/.test(code) || code.length !== own.digits) return { valid: false };
         const isRested = c.nowMs - stored.wrongSinceMs >= own.periodMs;
         const wrong = isRested ? 0 : stored.wrong;
         if (wrong >= WRONG_MAX) throw tooManyWrong();
@@ -67,7 +67,7 @@ export function checkCode(): Operation {
           return { valid: false };
         }
         if (step * own.periodMs < usedUntilMs)
-          throw invalidRequest('This code was used already: wait for the next one');
+          throw invalidRequest('code already used: wait for the next one');
         keys.write(c, keyName, { ...stored, usedUntilMs: (step + 1) * own.periodMs, wrong: 0 });
         return { valid: true };
       },
@@ -76,7 +76,7 @@ export function checkCode(): Operation {
 }
 
 function requireKey(stored: StoredKey | undefined, keyName: string): StoredKey {
-  if (stored === undefined) throw invalidRequest(`There is no key ${keyName}`);
+  if (stored === undefined) throw invalidRequest(`unknown key: ${keyName}`);
   return stored;
 }
 

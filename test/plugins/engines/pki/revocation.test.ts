@@ -69,7 +69,7 @@ describe('a revoked certificate', () => {
     await pki.data('POST pki/roles/web', { allow_any_name: true, key_type: 'ec', no_store: true });
     const leaf = await issue();
     expect(await pki.refusal('POST pki/revoke', { serial_number: leaf.serial_number })).toBe(
-      `400 No certificate with the serial number ${leaf.serial_number} is stored`,
+      `400 certificate with serial ${leaf.serial_number} not found`,
     );
     await pki.data('POST pki/revoke', { certificate: leaf.certificate });
     expect(await listed()).toEqual([plain(leaf)]);

@@ -92,13 +92,11 @@ describe('a code', () => {
     expect((await check('once', code)).json.data).toEqual({ valid: true });
     const again = {
       status: 400,
-      json: { errors: ['This code was used already: wait for the next one'] },
+      json: { errors: ['code already used: wait for the next one'] },
     };
     expect(await check('once', code)).toMatchObject(again);
     const payload = { mount: 'totp', name: 'once', code };
-    await expect(http.vault.callOther('totp.checkCode', payload)).rejects.toThrow(
-      'was used already',
-    );
+    await expect(http.vault.callOther('totp.checkCode', payload)).rejects.toThrow('already used');
     await put('once');
     expect(await check('once', code)).toMatchObject(again);
     http.vault.clock.advance(30_000);
@@ -132,7 +130,7 @@ describe('a code', () => {
     'is exactly its digits, and not %j',
     async (code) => {
       await put('spelled');
-      expect((await check('spelled', code)).status).toBe(400);
+      expect((await check('spelled', code)).json.data).toEqual({ valid: false });
     },
   );
 });

@@ -142,8 +142,7 @@ function storedOne(at: WriteIn, text: string): FoundCertificate {
     serial === undefined
       ? undefined
       : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
-  if (record === undefined)
-    throw refused(`No certificate with the serial number ${quotedName(text)} is stored`);
+  if (record === undefined) throw refused(`certificate with serial ${quotedName(text)} not found`);
   const read = readCertificate(Buffer.from(record.certificate, 'base64'));
   return { read, crlId: record.crlId, isNew: false };
 }

@@ -147,7 +147,8 @@ export const settingOperations: readonly Operation[] = [
         if (wanted.default === '' || wanted.default === 'default')
           throw refused('Specify the issuer by its id or name, not as "default"');
         const id = findIssuer(c, wanted.default)?.id;
-        if (id === undefined) throw refused(`There is no issuer ${wanted.default} in this mount`);
+        if (id === undefined)
+          throw refused(`unable to find PKI issuer for reference: ${wanted.default}`);
         const followsLatest = wanted.defaultFollowsLatestIssuer;
         writeRecord(c, 'config', ['issuers'], { defaultId: id, followsLatest });
         return issuersNow(c);

@@ -30,7 +30,7 @@ export function untagged(
   const end = text.indexOf(':', START.length);
   const version = text.slice(START.length, end);
   if (!text.startsWith(START) || end < 0 || !/^[1-9]\d{0,8}$/.test(version))
-    throw invalid(`the ${what} does not begin with "vault:v" and the version of the key`);
+    throw invalid(`invalid ${what}: it does not begin with "vault:v" and the version of the key`);
   const bytes = decode(text.slice(end + 1));
   if (bytes === undefined) throw invalid(`the ${what} is not valid base64`);
   return { version: Number(version), bytes };

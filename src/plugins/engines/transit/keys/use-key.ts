@@ -73,7 +73,10 @@ export class KeyInUse {
   /** The version that a ciphertext or signature was made with. @throws StrongroomError `request.invalid` */
   forReading(number: number): OpenVersion {
     const { latest, minDecryption } = this.record;
-    if (number > latest) throw invalid(`it has no version ${number} yet, the latest is ${latest}`);
+    if (number > latest)
+      throw invalid(
+        `invalid ciphertext or signature: the key has no version ${number} yet, the latest is ${latest}`,
+      );
     if (number < minDecryption) throw tooOld(number);
     return this.#version(number);
   }

@@ -111,6 +111,6 @@ async function decryptRsa(
 
 function wrongCiphertext(): StrongroomError {
   return invalid(
-    'the ciphertext was changed, or was encrypted with another key, context or associated data',
+    'invalid ciphertext: message authentication failed, so the ciphertext was changed, or was encrypted with another key, context or associated data',
   );
 }

@@ -299,7 +299,7 @@ describe('a message', () => {
       expect(await text(client.post(body))).toMatch(/^400 .*Cannot read the SCEP message/);
     expect(await text(client.post(Buffer.alloc(60_000)))).toMatch(/^413 /);
     expect(await text(fetch(`${url}?operation=Other`))).toMatch(/^400 .*GetCACaps/);
-    expect(await text(fetch(url.replace('device', 'none')))).toMatch(/^400 .*no role/);
+    expect(await text(fetch(url.replace('device', 'none')))).toMatch(/^400 .*unknown role/);
   });
 });
 
