@@ -1,315 +1,269 @@
+import { readFileSync } from 'node:fs';
 import { ABSENT, type Difference } from './differences.ts';
-import type { Step } from './step.ts';
+import { requestText, type Step } from './step.ts';
 
-/** A difference that is correct, with its reason. */
-interface Deliberate {
+/** Matches differences in fields, headers and error texts. No pattern applies to a status. */
+interface Pattern {
   /** The requests that it applies to; all if absent. */
   readonly line?: RegExp;
-  /** The field that differs. */
   readonly at: RegExp;
   readonly ours?: RegExp;
   readonly theirs?: RegExp;
-  readonly why: string;
 }
 
 const EMPTY = /^(?:\[\]|\{\}|null)$/;
+const ZERO = /^(?:\[\]|\{\}|null|""|0|false)$/;
 const MISSING = new RegExp(`^${ABSENT}$`);
+const PRESENT = new RegExp(`^(?!${ABSENT}$)`);
+/** Matches the fields with these names, at any depth. */
+const named = (names: string) => new RegExp(`(?:^|\\.)(?:${names.trim().split(/\s+/).join('|')})$`);
+const own = (line: RegExp, at: RegExp): Pattern => ({ line, at, ours: PRESENT });
+const lacking = (line: RegExp, names: string, why: string) => ({
+  line,
+  at: named(names),
+  ours: MISSING,
+  why,
+});
 
-/** Differences that may occur at any path. */
-const everywhere: readonly Deliberate[] = [
-  { at: /^status$/, theirs: /^(?:0|5\d\d)$/, why: 'the other server fails at it' },
-  { at: /./, theirs: MISSING, why: 'clients pass over what they do not know' },
-  { at: /./, ours: EMPTY, theirs: EMPTY, why: 'nothing is nothing, however it is written' },
-  { at: /^errors\.length$/, why: 'the second message says what would work' },
-  {
-    at: /(?:^|\.)(?:version|versions|cluster_name|storage_type|commit_date|hostname|running_plugin_version|password|unlock_key|raft_\w+_index)$/,
-    why: 'each server has its own',
-  },
-  {
-    at: /(?:cubbyhole|identity|sys|token)\/\.(?:type|uuid|seal_wrap|config.*)$/,
-    why: 'what is in every namespace is the same in all of them',
-  },
-  {
-    at: /(?:metadata_cas_required|current_metadata_version|token_strictly_bind_ip|allow_(?:slashes|wildcards)_in_identity_templates|authorization_code|client_credentials|declarative|oci|allow_credentials|claims_supported)$/,
-    why: 'only OpenBao has it; where somebody would rely on it, it is refused',
-  },
+/** Additional fields, which clients ignore, and values that each server generates or words itself. */
+const incidental: readonly Pattern[] = [
+  { at: /^(?!error text$|body$)/, theirs: MISSING },
+  { at: /./, ours: EMPTY, theirs: EMPTY },
+  own(/sys\/(?:seal-status|health|ha-status|plugins)/, named('version cluster_name hostname')),
+  own(/sys\/(?:seal-status|leader)/, named('storage_type is_self active_time leader_\\w+')),
+  own(/\/generate$|creds\//, named('password')),
+  own(/transit\//, named('keys\\.\\d+ public_key random_bytes error')),
+  own(/ssh\//, named('body serial_number public_key signed_key')),
+  own(/totp\//, named('code url')),
+  own(/database\//, named('username')),
+  own(/identity\/entity(?:$|\/(?:id|name)$)/, named('name keys')),
+  own(/accessor\/lookup|introspect|acme\/directory/, named('error detail')),
+  own(/seal-backend/, named('name')),
+  own(/storage\/raft/, named('address index')),
+  own(/sys\/namespaces/, named('id unlock_key')),
+  { line: /version-history/, at: /^data/ },
 ];
 
-const byRequest: readonly Deliberate[] = [
+const deliberate: readonly (Pattern & { readonly why: string })[] = [
   {
-    line: /transit\//,
-    at: /^data\.(?:keys\.\d+(?:\.public_key)?|public_key|random_bytes)$/,
-    why: 'each server has its own keys',
+    at: named(`
+      alias_metadata enable_metadata_on_failures \\w+_cache_size jwks_pairs unsupported_critical_cert_extensions
+      disable_automated_rotation rotation_(?:period|policy|schedule|url|window) enable_samaccountname_login
+      password_policy external_id issuer cross_cluster_revocation unified_crl\\w* challenge_\\w+_ip_ranges subproblems
+      skip_\\w*import_rotation enterprise echo_duration_ms clock_skew_ms replication_primary_canary_age_ms
+      absolute_rate_limit_exempt_paths secondary_rate hybrid_public_key chroot_namespace namespace_path
+      claims_supported batch_results\\.\\d+\\.\\w+`),
+    ours: MISSING,
+    theirs: ZERO,
+    why: 'it is unset in Vault, and Go clients read a missing field as unset',
+  },
+  lacking(/metadata\//, 'created_by deleted_by last_updated_by', 'the audit log names the writer'),
+  lacking(/pki\//, 'authority_key_id', 'the certificate contains it'),
+  lacking(/pki\/cert\//, 'issuer_id', 'the certificate names its issuer'),
+  lacking(
+    /\/roles?\/|config|rate-limit/,
+    'serial_number_source max_crl_entries schema group_by inheritable',
+    "Vault's default is not repeated",
+  ),
+  lacking(/config\/acme/, 'max_ttl', 'the role limits the lifetime'),
+  lacking(/auth\/azure\/config/, 'root_password_ttl', 'the auth method does not rotate its secret'),
+  lacking(/pki\/.*tidy/, '\\w+', 'only the steps that exist and have run are reported'),
+  lacking(
+    / ldap\/config/,
+    '\\w*group\\w* userfilter case_sensitive_names deny_null_bind dereference_aliases discoverdn max_page_size username_as_alias',
+    'they only matter to logins',
+  ),
+  lacking(/identity\//, 'namespace_id', 'it is the namespace of the request'),
+  lacking(
+    /^LIST .*-alias\/id|group-alias/,
+    'custom_metadata local metadata',
+    "only the read of an entity's alias has them",
+  ),
+  lacking(/login-enforcement/, 'id', 'it is identified by its name'),
+  lacking(/transit\/keys/, 'convergent_encryption_version', 'there is only one'),
+  lacking(
+    /request-headers$/,
+    '(?:x-)?correlation-id user-agent',
+    'a header is only audited on request, because callers choose its text',
+  ),
+  lacking(/ui\/mounts$/, '(?:cubbyhole|identity|sys|token)/', 'it lists what people have mounted'),
+  lacking(/mounts$/, 'agent-registry/', 'its paths exist without a mount'),
+  lacking(
+    /resultant-acl/,
+    'sys/(?:renew|wrapping/\\w+|control-group/request) identity/.*/authorize',
+    'the policy default has other rules, and only a final * counts as a glob',
+  ),
+  lacking(/seal-backend/, 'configured disabled fully_wrapped', 'slots have only a health'),
+  {
+    at: named('running_plugin_version build_date'),
+    ours: /^""$/,
+    why: 'only the server has a version',
   },
   {
-    line: /transit\/.*batch_input/,
-    at: /batch_results\.\d+\.(?:error|plaintext|key_version)$/,
-    why: 'each server words it as it likes, and nothing came of such an item',
+    at: /(?:cubbyhole|identity|sys|token)\/\.(?:uuid|seal_wrap|config\.\w+_headers)$/,
+    why: 'built-in mounts are the same in all namespaces',
   },
-  { line: /transit\/keys\/aes256-gcm96 \{\}/, at: /^warnings$/, why: 'it was there already' },
-  { line: /transit\//, at: /convergent_encryption_version$/, why: 'there is one alone' },
-  { line: /^DELETE transit\/keys/, at: /^status$/, theirs: /^400$/, why: 'it is gone' },
-  {
-    line: /transit\/verify\/.*:AAAA"/,
-    at: /^status$/,
-    why: 'what is no signature at all is not a valid one',
-  },
-  {
-    line: /transit\/(?:encrypt|keys)\/fresh/,
-    at: /^status$/,
-    ours: /^40\d$/,
-    theirs: /^200$/,
-    why: 'a refused request leaves no key behind',
-  },
-  {
-    line: /^POST transit\/sign\/[\w-]+ \{\}$/,
-    at: /^status$/,
-    why: 'a message that was forgotten is not signed as an empty one',
-  },
-  {
-    line: /ssh\//,
-    at: /^body$|(?:serial_number|public_key|private_key)$/,
-    ours: /^"(?:ssh-|[0-9a-f]+"|-----BEGIN)/,
-    theirs: /^"(?:ssh-|[0-9a-f]+"|-----BEGIN)/,
-    why: 'each server has its own keys, and counts by chance',
-  },
-  { line: /ssh\/config\/issuers/, at: /^warnings$/, why: 'it is what was asked for' },
-  { line: /^DELETE ssh\//, at: /^status$/, why: 'as with Vault, without a body' },
-  {
-    line: /totp\/keys/,
-    at: /^data\.url$/,
-    why: 'an address of mail is escaped, as RFC 3986 allows',
-  },
-  { line: /^GET totp\/code/, at: /^data\.period$/, why: 'a minute is written as 60s' },
-  { line: /^(?:PUT|POST) sys\/polic/, at: /^status$/, why: 'as with Vault, without a body' },
-  {
-    line: /^GET sys\/polic/,
-    at: /^data\.(?:cas_required|modified|version)$/,
-    why: 'versions count from 1, and writing the same text again adds none',
-  },
-  { line: /^PATCH v2/, at: /^body$/, why: 'what is not there is told alike for all requests' },
-  { line: /^LIST v2\/data$/, at: /^status$/, why: 'there is nothing to list at this path' },
-  {
-    line: /detailed-metadata/,
-    at: /folder\/$|oldest_version$/,
-    why: 'folders have no metadata, and the first version is the oldest',
-  },
-  { line: /"max_versions":-1|"data":null/, at: /^status$/, why: 'it cannot be meant' },
-  { line: /v1\/tune/, at: /^status$/, why: 'the engine serves on while it gets versions' },
-  { line: /\/tune$/, at: /default_lease_ttl$/, why: 'it is never over the maximum' },
-  { line: /cubbyhole\/tune/, at: /^status$/, why: 'it can be set as others can' },
   {
     line: /^GET sys\/(?:mounts|auth)\/(?:cubbyhole|identity|token)/,
-    at: /uuid$|passthrough_request_headers$/,
-    why: 'what is in every namespace is the same in all of them',
+    at: named('uuid \\w+_headers'),
+    why: 'built-in mounts are the same in all namespaces',
+  },
+  { line: /\/generic/, at: named('type'), ours: /^"kv"$/, why: 'it is the older name of kv' },
+  {
+    line: /ui\/mounts/,
+    at: /_lease_ttl$/,
+    ours: /^0$/,
+    why: 'an unset value is 0, as in sys/mounts',
   },
   {
-    line: /^GET sys\/internal\/ui\/mounts$/,
-    at: /(?:cubbyhole|identity|sys|token)\/$/,
-    why: 'it tells of what somebody has mounted',
+    line: /\/m\/tune$/,
+    at: /default_lease_ttl$/,
+    ours: /^7200$/,
+    why: 'it is never over the maximum',
   },
-  { line: /^POST sys\/remount/, at: /^warnings$/, why: 'the engine has moved by then' },
-  { line: /remount\/status\/none/, at: /^status$/, why: 'no move has such an id' },
-  { line: /resultant-acl/, at: /wrapping/, why: 'nobody needs a rule for these' },
-  { line: /^POST sys\/(?:renew|revoke) /, at: /^status$/, why: 'as with Vault' },
+  { line: /[?&]limit=/, at: named('keys warnings'), why: 'lists have pages, as in OpenBao' },
   {
-    line: /leases\/count|rekey\/init|generate-root\/attempt/,
-    at: /^status$/,
-    why: 'as with Vault',
-  },
-  { line: /storage\/raft/, at: /(?:address|index)$/, why: 'each server has its own' },
-  {
-    line: /storage\/raft|sys\/leader/,
-    at: /^status$|ha_enabled|is_self|active_time|leader_\w+$/,
-    why: 'the other has no Raft',
-  },
-  { line: /generate-root-token/, at: /^status$/, theirs: /^404$/, why: 'newer OpenBaos have it' },
-  { line: /token\/roles\/r$/, at: /period$/, why: 'it is told by its older name, too' },
-  {
-    line: /of%20nobody$/,
-    at: /^status$/,
-    why: 'nothing can have this name, and the answer says so',
+    line: /sys\/polic/,
+    at: named('keys policies'),
+    theirs: /default-ceiling/,
+    why: 'an unchanged default-ceiling is not listed',
   },
   {
-    line: /lookup|unwrap/,
-    at: /^data\.(?:path|display_name)$/,
-    why: 'how the first token was made',
+    line: /catalog\/database$/,
+    at: named('keys'),
+    why: 'other databases need an external plug-in',
+  },
+  { line: /resultant-acl/, at: /^mount_type$/, why: 'no mount serves it' },
+  { line: /rewrap|pki\/tidy/, at: /^request_id$/, theirs: /^""$/, why: 'every response has one' },
+  {
+    at: /^warnings$/,
+    ours: /does not exist|already existed|without effect/,
+    why: 'it warns of a likely mistake',
+  },
+  {
+    line: /sys\/remount|rotate-delta|roles\/leased/,
+    at: /^warnings$/,
+    ours: /^null$/,
+    why: "Vault's warning does not apply",
+  },
+  { line: /token\/roles\/r$/, at: named('period'), why: 'it is also shown by its older name' },
+  {
+    at: named('path display_name'),
+    ours: /root"$/,
+    why: 'the first token of a development server is the root token itself',
   },
   {
     line: /renew-self/,
-    at: /lease_duration$/,
-    why: 'without an increment a token gets what it was made for',
+    at: named('lease_duration'),
+    ours: /^3600$/,
+    why: 'without an increment, a token gets its first TTL again',
   },
-  { line: /renew-self/, at: /num_uses$/, why: 'it tells how many are left' },
-  { line: /rewrap/, at: /^request_id$/, why: 'every answer has one' },
-  { line: /accessor\/lookup|introspect/, at: /error$/, why: 'each server words it as it likes' },
-  { line: /^LIST identity\/.*\/id$/, at: /<an id>/, why: 'of several, either comes first' },
-  { line: /-alias\/id/, at: /custom_metadata|local|metadata|namespace_id/, why: 'there is none' },
+  { line: /renew-self/, at: named('num_uses'), why: 'it is the number of uses that are left' },
+  { line: /entity\/id\/\{ann\}/, at: named('merged_entity_ids'), why: 'the merge was refused' },
   {
-    line: /entity\/(?:merge|id\/\{ann\})/,
-    at: /^status$|merged_entity_ids$/,
-    why: 'one of them is disabled, and merging would let him in or shut the other out',
+    line: /^LIST transit\/keys/,
+    at: named('keys'),
+    theirs: /"fresh"/,
+    why: 'a refused request leaves no key behind',
   },
-  { line: /login-enforcement/, at: /(?:^data|\.e)\.id$/, why: 'it is known by its name alone' },
+  { line: /mfa\/login\//, at: named('token_type'), why: 'there is no token yet' },
+  { line: /well-known/, at: /cache-control$/, why: 'no response may be cached' },
   {
-    line: /identity\/mfa\//,
-    at: /namespace_(?:id|path)$|qr_size$/,
-    why: 'a key is shown as an address, which any program makes a picture of',
-  },
-  {
-    line: /mfa\/login\//,
-    at: /^warnings$|token_type$/,
-    why: 'programs that know no second factor are told that there is no token yet',
+    at: /^code_challenge_methods_supported$/,
+    why: 'a plain challenge protects nothing if the request is seen',
   },
   {
-    line: /"(?:\w*_)?policies":/,
-    at: /^status$/,
-    ours: /^200$/,
-    theirs: /^204$/,
-    why: 'it warns of policies that are not there',
+    line: /(?:staff|ldap)\/config/,
+    at: named('tls_max_version \\w+_timeout max_page_size'),
+    why: 'the defaults are TLS 1.3, shorter waits and no pages',
   },
   {
-    line: /"policies":/,
-    at: /^warnings$/,
-    theirs: /^null$/,
-    why: 'it warns of policies that are not there',
-  },
-  { line: /^GET v2\/data\/$/, at: /^errors$/, why: 'it says which paths there are' },
-  { line: /people\/login\/a$/, at: /^status$/, why: 'strangers do not learn what is mounted' },
-  {
-    at: /^header x-vault-namespace$/,
-    ours: MISSING,
-    why: 'a refusal does not repeat where it was asked',
-  },
-  { line: /machines\/config/, at: /ocsp_cache_size$/, why: 'what is kept in memory is not set' },
-  { line: /ci\/config/, at: /^data\.status$/, why: 'what does not work is refused at once' },
-  {
-    line: /pods\/config|kubernetes\/config.*"kubernetes_ca_cert":"x"/,
-    at: /^status$/,
-    why: 'what is no certificate is refused at once',
-  },
-  { line: /pods\/login/, at: /^status$/, why: 'strangers do not learn which roles there are' },
-  {
-    line: /staff\/config/,
-    at: /(?:connection|request)_timeout$/,
-    why: 'no login waits longer for a directory',
-  },
-  { line: /staff\/config/, at: /tls_max_version$/, why: 'the newest that both speak is taken' },
-  {
-    line: /staff\/config/,
-    at: /max_page_size$/,
-    why: 'no pages are asked for, and Terraform writes that so',
-  },
-  { line: /mfa\/validate/, at: /^status$/, why: 'a login that is refused is told alike' },
-  { line: /leases\/revoke-/, at: /^status$/, why: 'it says that nothing was given below the path' },
-  { line: /%zz$/, at: /./, why: 'every refusal has the form of this API' },
-  { line: /^OPTIONS/, at: /^status$/, why: 'it tells the methods' },
-  { line: /^HEAD secret/, at: /^status$/, why: 'it is a GET without the body (RFC 9110 9.3.2)' },
-  { line: /auth\/none\/login/, at: /^status$/, why: 'strangers do not learn what is mounted' },
-  { line: /well-known/, at: /cache-control$/, why: 'no answer is kept, whatever it says' },
-  { line: /sys\/namespaces/, at: /\.id$/, why: 'each server has its own' },
-  { line: /^PATCH sys\/namespaces\/none/, at: /^status$/, why: 'it is not there' },
-  { line: /^SCAN sys\/namespaces/, at: /^status$/, why: 'each namespace lists those inside it' },
-  { line: /key-status/, at: /encryptions$/, why: 'they are counted from time to time' },
-  {
-    line: /rotate\/config/,
-    at: /enabled$|max_operations$/,
-    why: 'keys do not wear out here by being used',
-  },
-  { line: /version-history/, at: /^data/, why: 'each server has its own' },
-  { line: /sys\/seal$/, at: /^errors/, why: 'it says what is wrong' },
-  { line: /quotas\/rate-limit\/q$/, at: /inheritable$/, why: 'as with Vault' },
-  {
-    line: /quotas\/config/,
-    at: /exempt_paths$/,
-    why: 'each server has its own, and what is not named stays',
+    line: /\/roles\//,
+    at: named('signature_bits'),
+    theirs: /^0$/,
+    why: 'it shows the default that is in force',
   },
   {
-    line: /tidy/,
-    at: /acme|_counts?$|_count_metrics$|page_size$|uuid$|tidy_(?:invalid|move|revoked_cert_issuer)|error$|message$|last_auto/,
-    why: 'what there is to tidy is told, and nothing else has to be',
+    line: /(?:aws|azure)\/config/,
+    at: named('username_template ec2_metadata root_password_ttl max_retries'),
+    why: 'the default differs',
   },
-  { line: /pki\/tidy/, at: /^request_id$/, why: 'every answer has one' },
-  {
-    line: /^GET pki\/tidy-status/,
-    at: /^data/,
-    ours: MISSING,
-    why: 'without a run there is nothing to tell of',
-  },
-  { line: /^LIST pki\/(?:issuers|keys)/, at: /<an id>/, why: 'of several, either comes first' },
-  { line: /crl\/rotate-delta/, at: /^warnings$/, why: 'the complete list has it by then' },
-  { line: /"generate_lease":true/, at: /^warnings$/, why: 'many leases are no burden here' },
-  { line: /^GET pki\/crl\/delta/, at: /^status$/, why: 'there is none unless it is wanted' },
-  { line: /^GET pki\/cert/, at: /issuer_id$/, why: 'the certificate says who issued it' },
-  {
-    line: /^DELETE pki\/(?:issuer|root)/,
-    at: /^status$/,
-    why: 'without a warning, without a body',
-  },
-  { line: /acme\/directory/, at: /^detail$/, why: 'said in other words' },
-  {
-    line: /acme\/new-(?:account|order)/,
-    at: /^status$/,
-    ours: /^415$/,
-    why: 'RFC 8555 6.2 wants this for a body of another type',
-  },
-  { line: /^DELETE acme-ca\/eab/, at: /^status$/, why: 'without a warning, without a body' },
-  { line: /A\.Example\.com/, at: /^status$/, why: 'letters of either case name the same host' },
-  {
-    line: /ldap\/config.*password_policy/,
-    at: /^status$/,
-    why: 'without the policy no password could be made',
-  },
-  {
-    line: /^GET ldap\/config/,
-    at: /group|filter$|case_sensitive|null_bind|dereference|discoverdn|max_page|_as_alias/,
-    ours: MISSING,
-    why: 'these are about logins to the vault',
-  },
-  {
-    line: /^GET ldap\/config/,
-    at: /tls_max_version$/,
-    why: 'the newest that both speak is taken',
-  },
-  {
-    line: /database\//,
-    at: /username$/,
-    ours: /^"\w+_ours"$/,
-    theirs: /^"\w+_theirs"$/,
-    why: 'each server has its own accounts there',
-  },
-  {
-    line: /^POST database\/config/,
-    at: /^status$/,
-    ours: /^200$/,
-    theirs: /^204$/,
-    why: 'it warns of a password policy that is not there',
-  },
+  { at: named('allowed_sts_header_values'), why: 'settings read back as they were written' },
   { line: /database\/config/, at: /_lifetime$/, why: 'it is the same time, in seconds' },
   {
-    line: /leases\/lookup\/database/,
-    at: /^status$/,
-    why: 'what the failed request may have made is being removed',
+    line: /key-status|rotate\/config/,
+    at: named('encryptions enabled max_operations'),
+    why: 'keys do not wear out by use',
   },
   {
-    line: /database\/roles.*"default_ttl":"2h"/,
-    at: /^status$/,
-    why: 'no login could last so long',
+    line: /quotas\/config/,
+    at: named('rate_limit_exempt_paths'),
+    why: 'each server exempts its own paths for recovery',
   },
-  { line: /^GET rabbitmq\/config/, at: /^status$/, theirs: /^405$/, why: 'it can be read' },
-  { line: /config\/cors/, at: /allowed_headers$/, why: 'those of this API' },
-  { line: /ui\/headers/, at: /^status$/, why: 'as with Vault, without a body' },
+  { line: /config\/cors/, at: named('allowed_headers'), why: 'each server allows its own headers' },
+  {
+    line: /^LIST transit\/keys/,
+    at: named('keys'),
+    ours: /xchacha/,
+    why: 'Vault lacks this type of key',
+  },
+  { line: /^LIST pki\/certs/, at: named('keys'), why: 'Vault has refused one certificate' },
+  {
+    line: /auth\/(?:people\/login\/a|pods\/login|none\/login)$/,
+    at: /^error text$/,
+    why: 'a refused login does not reveal which mounts and roles exist',
+  },
+  {
+    line: /rabbitmq\/config\/connection|mfa\/method\/totp\/none|generate-root-token|rotate\/root/,
+    at: /^(?:error text|has errors)$/,
+    theirs: /^(?:unsupported|true)/,
+    why: 'this request has a route here',
+  },
+  {
+    line: /ssh\/issue\/none/,
+    at: /^error text$/,
+    why: 'it begins with a capital, as for ssh/sign',
+  },
+  { line: /^GET sys\/seal$/, at: /^has errors$/, why: 'it says what is wrong' },
+  {
+    at: /^body$/,
+    ours: /^\{"errors":/,
+    theirs: MISSING,
+    why: 'every refusal has the form of this API',
+  },
+  { line: /%zz$/, at: /./, why: 'every refusal has the form of this API' },
 ];
+
+/** The reason for each line of `statuses.txt`, whose paragraphs each begin with one. */
+export const knownStatuses: ReadonlyMap<string, string> = new Map(
+  readFileSync(new URL('statuses.txt', import.meta.url), 'utf8')
+    .trim()
+    .split('\n\n')
+    .flatMap((paragraph) => {
+      const [why = '', ...lines] = paragraph.split('\n');
+      return lines.map((line) => [line, why.replace(/^# /, '')] as const);
+    }),
+);
+
+export function statusLine(step: Step, { ours, theirs }: Difference): string {
+  return `${ours} ${theirs} ${requestText(step)}`;
+}
+
+export function isIncidental(step: Step, found: Difference): boolean {
+  return found.at !== 'status' && incidental.some((pattern) => matches(pattern, step, found));
+}
 
 /** The reason for a difference; undefined if nobody has decided it. */
 export function reasonFor(step: Step, found: Difference): string | undefined {
-  const asked = `${step.line}${step.body === undefined ? '' : ` ${JSON.stringify(step.body)}`}`;
-  return [...byRequest, ...everywhere].find(
-    ({ line, at, ours, theirs }) =>
-      // Matches the request alone, or with its body, as it is written above.
-      (line === undefined || line.test(step.line) || line.test(asked)) &&
-      at.test(found.at) &&
-      ours?.test(found.ours) !== false &&
-      theirs?.test(found.theirs) !== false,
-  )?.why;
+  if (found.at === 'status') return knownStatuses.get(statusLine(step, found));
+  return deliberate.find((pattern) => matches(pattern, step, found))?.why;
+}
+
+function matches({ line, at, ours, theirs }: Pattern, step: Step, found: Difference): boolean {
+  return (
+    line?.test(step.line) !== false &&
+    at.test(found.at) &&
+    ours?.test(found.ours) !== false &&
+    theirs?.test(found.theirs) !== false
+  );
 }

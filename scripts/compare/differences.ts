@@ -1,7 +1,8 @@
+import { differingPhrases } from './phrases.ts';
 import type { Answer } from './play.ts';
 
 export interface Difference {
-  /** "status", "header cache-control", or the path of a field in the body. */
+  /** "status", "error text", "header cache-control", or the path of a field in the body. */
   readonly at: string;
   readonly ours: string;
   readonly theirs: string;
@@ -25,17 +26,32 @@ const FORMS: readonly (readonly [name: string, form: RegExp])[] = [
 const SECONDS_APART = 10;
 /** Seconds since 1970, which differ between servers. */
 const TIME_MIN = 1_500_000_000;
-const TEXT_MAX = 80;
 export const ABSENT = 'absent';
 
 export function differences(ours: Answer, theirs: Answer): readonly Difference[] {
+  const texts = errorTexts(ours, theirs);
   // Other differences follow from that.
   if (ours.status !== theirs.status)
-    return [{ at: 'status', ours: String(ours.status), theirs: String(theirs.status) }];
+    return [{ at: 'status', ours: String(ours.status), theirs: String(theirs.status) }, ...texts];
   const headers = HEADERS.flatMap((name) =>
     compared(`header ${name}`, ours.headers[name], theirs.headers[name]),
   );
-  return [...headers, ...compared('body', withoutCopies(ours.body), withoutCopies(theirs.body))];
+  return [
+    ...texts,
+    ...headers,
+    ...compared('body', withoutCopies(ours.body), withoutCopies(theirs.body)),
+  ];
+}
+
+/** Compares the phrases of two refusals, also if their statuses differ. */
+function errorTexts(ours: Answer, theirs: Answer): readonly Difference[] {
+  if (ours.status < 400 || theirs.status < 400) return [];
+  const [own = '', other = ''] = [ours, theirs].map(({ body }) => JSON.stringify(body ?? ''));
+  return differingPhrases(own, other).map((phrase) => ({
+    at: 'error text',
+    ours: own.includes(phrase) ? phrase : ABSENT,
+    theirs: other.includes(phrase) ? phrase : ABSENT,
+  }));
 }
 
 /** Some answers repeat the members of `data` beside it. */
@@ -47,14 +63,19 @@ function withoutCopies(body: unknown): unknown {
 
 function compared(at: string, ours: unknown, theirs: unknown): readonly Difference[] {
   if (isMessages(at, ours) && isMessages(at, theirs)) {
-    // Each server has its own texts.
+    // Each server has its own texts. Some clients recognise a missing item by an empty list of errors.
+    if (at === 'errors') return compared('has errors', ours.length > 0, theirs.length > 0);
     return compared(`${at}.length`, ours.length, theirs.length);
   }
   if (isObject(ours) && isObject(theirs)) {
     const [mine, other] = [byForm(ours), byForm(theirs)];
     const names = [...new Set([...Object.keys(mine), ...Object.keys(other)])];
     return names.flatMap((name) =>
-      compared(at === 'body' ? name : `${at}.${name}`, mine[name], other[name]),
+      compared(
+        at === 'body' && name !== 'status' ? name : `${at}.${name}`,
+        mine[name],
+        other[name],
+      ),
     );
   }
   if (Array.isArray(ours) && Array.isArray(theirs) && isObject(ours[0]) && isObject(theirs[0]))
@@ -73,19 +94,24 @@ function isMessages(at: string, value: unknown): value is readonly string[] {
   return (at === 'errors' || at === 'warnings') && Array.isArray(value);
 }
 
-/** Members whose names are ids are matched by their values, because their order has no meaning. */
+/** Members whose names are ids are matched by the names in their values, because their order has no meaning. */
 function byForm(members: Members): Members {
   const entries = Object.entries(members);
   const isNamed = ([name]: (typeof entries)[number]) => formOf(name) !== 'an id';
   const others = entries
     .filter((one) => !isNamed(one))
-    .map(([, value]) => [JSON.stringify(value, (_, inside) => formed(inside)), value] as const)
+    .map(([, value]) => [sortKey(value), value] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, value], at) => [`<an id>${at === 0 ? '' : ` ${at + 1}`}`, value] as const);
   return Object.fromEntries([...entries.filter(isNamed), ...others]);
 }
 
-const formed = (value: unknown) => (typeof value === 'string' ? (formOf(value) ?? value) : value);
+function sortKey(member: unknown): string {
+  const chosen = (_: string, value: unknown) =>
+    typeof value === 'string' && formOf(value) ? '' : value;
+  const names = ['name', 'issuer_name', 'key_name', 'mount_path', 'acme_directory', 'is_default'];
+  return JSON.stringify(isObject(member) ? names.map((name) => member[name]) : member, chosen);
+}
 
 function isNear(a: unknown, b: unknown): boolean {
   if (typeof a !== 'number' || typeof b !== 'number') return false;
@@ -99,12 +125,8 @@ function formOf(text: string): string | undefined {
 
 function shown(value: unknown): string {
   if (value === undefined) return ABSENT;
-  if (typeof value === 'string') return formOf(value) ?? cut(JSON.stringify(value));
+  if (typeof value === 'string') return formOf(value) ?? JSON.stringify(value);
   // Servers may order lists differently.
-  if (Array.isArray(value)) return cut(`[${value.map(shown).sort().join(', ')}]`);
-  return cut(JSON.stringify(value));
-}
-
-function cut(text: string): string {
-  return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}...` : text;
+  if (Array.isArray(value)) return `[${value.map(shown).sort().join(', ')}]`;
+  return JSON.stringify(value);
 }

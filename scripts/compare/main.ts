@@ -1,104 +1,99 @@
-// Sends the same requests to our server and to another one with Vault's API, and shows where the answers differ.
+// Sends the same requests to our server and to HashiCorp Vault, and shows where the responses differ.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootToken, startDevelopmentNode } from '../../test/harness/development-node.ts';
+import {
+  isInLoopbackNetwork,
+  rerunInLoopbackNetwork,
+} from '../../test/harness/loopback-network.ts';
+import {
+  hasHashicorpVault,
+  startHashicorpVault,
+  VAULT_VERSIONS,
+} from '../../test/harness/servers/hashicorp-vault.ts';
 import { readFlags, runScript, wrongFlag } from '../run-script.ts';
-import { startDatabase } from './database.ts';
-import { reasonFor } from './deliberate.ts';
-import { type Difference, differences } from './differences.ts';
-import { type Answer, Player, type Side } from './play.ts';
-import { lists } from './requests/index.ts';
+import { compareServers } from './compare-servers.ts';
+import { knownStatuses } from './deliberate.ts';
+import type { Side } from './play.ts';
+import { lists, quickLists, vaultLists } from './requests/index.ts';
 import { sideAt } from './side.ts';
-import type { Step, StepList } from './step.ts';
 
-const usage = `Usage: npm run compare -- --reference URL [flags]
+const usage = `Usage: npm run compare -- [flags]
 
-Asks a running server of Vault's API and a new node of ours the same requests, one after the other, and shows where
-status, fields, values, messages or headers differ. Both are written to: take a server that is there for nothing else,
-such as one in development mode.
+Sends the same requests to a new node and to each version of HashiCorp Vault, in a network that has only loopback.
+Shows where statuses, fields, values, headers or the error texts that clients act on differ.
 
-  --reference URL  the other server, such as http://127.0.0.1:8200
-  --ours URL       a running node instead of a new one
-  --only TEXT      lists whose name holds it, such as "tokens"
-  --all            what differs for a reason, too
-  --elsewhere      the addresses may be those of other machines
+  --vault VERSION  only ${VAULT_VERSIONS.join(' or ')}
+  --quick          only secrets, tokens and policies
+  --only TEXT      only lists whose name contains it, such as "tokens"
+  --all            also show the differences that have a reason
+  --reference URL  a running server instead of Vault; its data is overwritten and deleted
+  --ours URL       with --reference: a running node instead of a new one
+  --elsewhere      allow these addresses to be those of other machines
 
-REFERENCE_TOKEN and OURS_TOKEN are root tokens of the two ("${rootToken}").
-Ends with status 1 when something differs for no reason that is known.
+REFERENCE_TOKEN and OURS_TOKEN are root tokens of running servers ("${rootToken}").
+Exits with status 1 if a difference has no known reason.
 `;
 
 async function main(words: readonly string[]): Promise<number> {
   const flags = readFlags(words, {
-    reference: { type: 'string' },
-    ours: { type: 'string' },
+    vault: { type: 'string' },
+    quick: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
     all: { type: 'boolean', default: false },
+    reference: { type: 'string' },
+    ours: { type: 'string' },
     elsewhere: { type: 'boolean', default: false },
   });
-  if (flags.reference === undefined) throw wrongFlag('--reference is missing: the other server');
-  const { env } = process;
-  const side = (url: string, token = rootToken) => sideAt(url, token, flags.elsewhere);
-  const theirs = side(flags.reference, env['REFERENCE_TOKEN']);
-  await using own = flags.ours === undefined ? await startOurs() : undefined;
-  const ours = own?.side ?? side(flags.ours ?? '', env['OURS_TOKEN']);
-  const chosen = lists.filter((one) => one.about.includes(flags.only));
-  await using database = chosen.some(needsDatabase) ? await startDatabase() : undefined;
-  let [asked, open] = [0, 0];
-  for (const list of chosen) {
-    const { about, steps } = list;
-    if (needsDatabase(list) && database === undefined) {
-      process.stderr.write(`${about}: left out, because this machine has no PostgreSQL\n`);
-      continue;
-    }
-    const [here, there] = [new Player(ours, database?.ours), new Player(theirs, database?.theirs)];
-    for (const step of steps) {
-      const [answer, other] = await Promise.all([here.play(step), there.play(step)]);
-      if (step === steps[0] && lacksPlugin(other)) {
-        process.stderr.write(`${about}: left out, because the other server lacks this plug-in\n`);
-        break;
-      }
-      asked++;
-      const found = differences(answer, other);
-      const shown = found.filter((one) => flags.all || reasonFor(step, one) === undefined);
-      open += found.filter((one) => reasonFor(step, one) === undefined).length;
-      if (shown.length > 0) process.stdout.write(report(about, step, shown));
-    }
+  const offered = flags.reference === undefined ? vaultLists : lists;
+  const chosen = (flags.quick ? quickLists : offered).filter(({ about }) =>
+    about.includes(flags.only),
+  );
+  if (chosen.length === 0) throw wrongFlag(`No list has ${JSON.stringify(flags.only)} in its name`);
+  const plan = { lists: chosen, showsAll: flags.all };
+  if (flags.reference !== undefined) {
+    const side = (url: string, token = rootToken) => sideAt(url, token, flags.elsewhere);
+    const theirs = side(flags.reference, process.env['REFERENCE_TOKEN']);
+    await using own = flags.ours === undefined ? await startOurs() : undefined;
+    const ours = own ?? side(flags.ours ?? '', process.env['OURS_TOKEN']);
+    const { unexplained } = await compareServers(theirs.address, ours, theirs, plan);
+    return unexplained === 0 ? 0 : 1;
   }
-  process.stdout.write(`${asked} requests, ${open} differences without a reason\n`);
-  return open === 0 ? 0 : 1;
+
+  const versions = VAULT_VERSIONS.filter((version) => version === (flags.vault ?? version));
+  if (versions.length === 0) throw wrongFlag(`--vault is ${VAULT_VERSIONS.join(' or ')}`);
+  if (flags.ours !== undefined) throw wrongFlag('--ours needs --reference');
+  if (!hasHashicorpVault)
+    throw wrongFlag('Cannot start Vault: it needs micromamba and network namespaces');
+  if (!isInLoopbackNetwork()) return await rerunInLoopbackNetwork();
+  const isWhole = chosen.length === vaultLists.length && flags.vault === undefined;
+  const stale = new Set(isWhole ? knownStatuses.keys() : []);
+  let unexplained = 0;
+  for (const version of versions) {
+    await using vault = await startHashicorpVault({ version });
+    await using ours = await startOurs();
+    const theirs = { address: vault.url, token: vault.token };
+    const result = await compareServers(`Vault ${version}`, ours, theirs, plan);
+    unexplained += result.unexplained;
+    for (const line of result.statuses) stale.delete(line);
+  }
+  for (const line of stale) process.stdout.write(`In statuses.txt, but not seen: ${line}\n`);
+  return unexplained + stale.size === 0 ? 0 : 1;
 }
 
-const needsDatabase = ({ about }: StepList) => about.endsWith('databases');
-
-/** OpenBao has no plug-ins for clouds built in. */
-function lacksPlugin({ status, body }: Answer): boolean {
-  return status === 400 && JSON.stringify(body ?? '').includes('plugin not found in the catalog');
-}
-
-async function startOurs(): Promise<AsyncDisposable & { readonly side: Side }> {
+async function startOurs(): Promise<Side & AsyncDisposable> {
   const home = mkdtempSync(join(tmpdir(), 'strongroom-compare-'));
-  const node = await startDevelopmentNode(['dist/cli/main.js'], home);
+  const noMetadata = { AWS_EC2_METADATA_DISABLED: 'true', METADATA_SERVER_DETECTION: 'none' };
+  const node = await startDevelopmentNode(['dist/cli/main.js'], home, noMetadata);
   return {
-    side: { address: `http://${node.address}`, token: rootToken },
+    address: `http://${node.address}`,
+    token: rootToken,
     async [Symbol.asyncDispose]() {
       await node[Symbol.asyncDispose]();
       rmSync(home, { recursive: true, force: true });
     },
   };
-}
-
-function report(about: string, step: Step, found: readonly Difference[]): string {
-  const asked = [step.line, step.as === '' ? 'by nobody' : undefined, bodyOf(step)];
-  const rows = found.map((one) => {
-    const why = reasonFor(step, one);
-    return `    ${one.at}: ${one.ours}, there ${one.theirs}${why === undefined ? '' : ` (${why})`}\n`;
-  });
-  return `${about}: ${asked.filter((part) => part !== undefined).join(' ')}\n${rows.join('')}`;
-}
-
-function bodyOf({ body }: Step): string | undefined {
-  return body === undefined ? undefined : JSON.stringify(body).slice(0, 100);
 }
 
 await runScript({ name: 'compare', usage, main });

@@ -1,5 +1,6 @@
 import { request } from 'node:http';
 import { request as requestWithTls } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { StrongroomError } from '../../src/lib/index.ts';
 import type { Step } from './step.ts';
 
@@ -17,6 +18,8 @@ export interface Answer {
 }
 
 const RESPONSE_MS = 120_000;
+/** Vault prepares a versioned mount, moves a mount and tidies in the background. */
+const UNFINISHED = /from non-versioned to versioned|"status":"in-progress"|"state":"Running"/;
 
 /** Sends requests to one server, and stores values of its answers for later steps. */
 export class Player {
@@ -40,7 +43,13 @@ export class Player {
       ...(token === undefined ? {} : { 'x-vault-token': token }),
       ...step.headers,
     };
-    const answer = await ask(`${this.#side.address}/v1/${path}`, method, headers, body);
+    const send = () => ask(`${this.#side.address}/v1/${path}`, method, headers, body);
+    const deadlineMs = Date.now() + RESPONSE_MS;
+    let answer = await send();
+    while (UNFINISHED.test(JSON.stringify(answer.body ?? '')) && Date.now() < deadlineMs) {
+      await sleep(20);
+      answer = await send();
+    }
     for (const [name, at] of Object.entries(step.keep ?? {})) {
       const value = valueAt(answer.body, at);
       if (typeof value === 'string') this.#kept.set(name, value);

@@ -29,3 +29,13 @@ export function stepList(about: string, rows: readonly Row[]): StepList {
   }));
   return { about, steps };
 }
+
+const BODY_MAX = 100;
+
+/** Identifies a request in one line. Of a long body it has the end, where similar requests differ. */
+export function requestText({ line, as, headers, body }: Step): string {
+  const json = body === undefined ? '' : JSON.stringify(body);
+  const caller = as === undefined ? '' : `as ${as || 'nobody'}`;
+  const end = json.length > BODY_MAX ? `...${json.slice(-BODY_MAX)}` : json;
+  return [line, caller, headers && JSON.stringify(headers), end].filter(Boolean).join(' ');
+}

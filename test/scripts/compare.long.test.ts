@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sideAt } from '../../scripts/compare/side.ts';
 import { type DevelopmentNode, startDevelopmentNode } from '../harness/development-node.ts';
+import { hasHashicorpVault } from '../harness/servers/hashicorp-vault.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
 let nodes: readonly DevelopmentNode[] = [];
@@ -29,12 +30,20 @@ const compare = (...flags: readonly string[]) => {
   return { status, stdout };
 };
 
-it('two servers of one release give the same answers to all requests', () => {
-  const { status, stdout } = compare();
-  expect([status, stdout]).toEqual([
-    0,
-    expect.stringMatching(/^1[2-9]\d\d requests, 0 differences without a reason\n$/),
-  ]);
+it.runIf(hasHashicorpVault)('every difference from both versions of Vault has a reason', () => {
+  expect(
+    spawnSync(process.execPath, ['scripts/compare/main.ts'], { encoding: 'utf8' }),
+  ).toMatchObject({
+    stdout: expect.stringMatching(/^(?:Vault \S+ \d{4} requests, .*, 0 without a reason\n){2}$/),
+    status: 0,
+  });
+});
+
+it.each(['namespaces', 'issuers of SSH'])('two nodes agree about %s, which Vault lacks', (name) => {
+  expect(compare('--only', name)).toEqual({
+    status: 0,
+    stdout: expect.stringMatching(/ 0 without a reason\n$/),
+  });
 });
 
 it('an answer that differs is shown with its request, and the comparison exits with 1', async () => {

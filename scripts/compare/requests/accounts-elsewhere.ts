@@ -6,7 +6,7 @@ const removal = 'dn: cn={{.Username}},ou=people,dc=example\nchangetype: delete';
 const account = { dn: 'cn=app,dc=example', username: 'app', rotation_period: '24h' };
 
 /** Doesn't check whether the directory exists. */
-const unasked = { verify_connection: false };
+const unasked = { verify_connection: false, url: 'ldap://127.0.0.1:1' };
 const admin = { ...unasked, binddn: 'cn=admin,dc=example', bindpass: 'a' };
 
 /** Requests that need no connection to a directory. */
@@ -26,7 +26,7 @@ export const directory = stepList('accounts in directories', [
     'POST ldap/config',
     {
       ...admin,
-      url: 'ldaps://directory.invalid',
+      url: 'ldaps://127.0.0.1:1',
       userdn: 'ou=people,dc=example',
     },
   ],
@@ -81,8 +81,8 @@ export const rabbitmq = stepList('logins of RabbitMQ', [
   ['POST sys/mounts/rabbitmq', { type: 'rabbitmq' }],
   ['GET rabbitmq/config/connection'],
   ['POST rabbitmq/config/connection', {}],
-  ['POST rabbitmq/config/connection', { connection_uri: 'http://mq.invalid' }],
-  ['POST rabbitmq/config/connection', { connection_uri: 'http://mq.invalid', username: 'a' }],
+  ['POST rabbitmq/config/connection', { connection_uri: 'http://127.0.0.1:1' }],
+  ['POST rabbitmq/config/connection', { connection_uri: 'http://127.0.0.1:1', username: 'a' }],
   ['GET rabbitmq/config/lease'],
   ['POST rabbitmq/config/lease', { ttl: 'x' }],
   ['POST rabbitmq/config/lease', { ttl: '1h', max_ttl: '24h' }],
@@ -124,7 +124,7 @@ const kubernetes_ca_cert = [
   '-----END CERTIFICATE-----',
 ].join('\n');
 const cluster = {
-  kubernetes_host: 'https://cluster.invalid',
+  kubernetes_host: 'https://127.0.0.1:1',
   kubernetes_ca_cert,
   service_account_jwt: 'a.b.c',
   disable_local_ca_jwt: true,

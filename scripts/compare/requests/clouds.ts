@@ -1,6 +1,6 @@
 import { stepList } from '../step.ts';
 
-// Only requests with which no server asks a cloud. OpenBao has none of these engines, so compare with HashiCorp Vault.
+// Only requests with which no server asks a cloud.
 
 const ARN = 'arn:aws:iam::123456789012:role/shop';
 const mounted = (path: string, type: string) => [`POST sys/${path}`, { type }] as const;
@@ -24,7 +24,7 @@ export const awsLogins = stepList('logins with AWS', [
       secret_key: 'wJalrXUtnFEMI',
       iam_server_id_header_value: 'vault.example.com',
       sts_region: 'eu-central-1',
-      sts_endpoint: 'https://sts.eu-central-1.amazonaws.com',
+      sts_endpoint: 'https://127.0.0.1:1',
       max_retries: 2,
     },
   ],
@@ -69,6 +69,7 @@ export const awsRoles = stepList('roles of AWS logins', [
   ['POST auth/aws/role/wrong', { auth_type: 'none', bound_iam_principal_arn: ARN }],
   ['POST auth/aws/role/wrong', { ...iam, bound_iam_principal_arn: ARN, token_ttl: 'x' }],
   ['POST auth/aws/role/wrong', { ...iam, bound_iam_principal_arn: 'x' }],
+  ['DELETE auth/aws/role/wrong'],
   ['POST auth/aws/role/wrong', { ...iam, bound_ami_id: 'ami-1' }],
   ['GET auth/aws/role/wrong'],
   ['LIST auth/aws/role'],
@@ -88,8 +89,9 @@ export const googleLogins = stepList('logins with Google Cloud', [
   ['POST auth/gcp/config', { iam_alias: 'role_id', gce_alias: 'instance_id' }],
   ['GET auth/gcp/config'],
   ['POST auth/gcp/config', { iam_alias: 'none' }],
+  ['POST auth/gcp/config', { iam_alias: 'role_id' }],
   ['POST auth/gcp/config', { credentials: 'x' }],
-  ['POST auth/gcp/config', { custom_endpoint: { iam: 'iam.example.com' } }],
+  ['POST auth/gcp/config', { custom_endpoint: { iam: 'https://127.0.0.1:1' } }],
   ['GET auth/gcp/config'],
   ['LIST auth/gcp/role'],
   ['LIST auth/gcp/roles'],
@@ -118,9 +120,7 @@ export const googleLogins = stepList('logins with Google Cloud', [
   ['GET auth/gcp/role/machines'],
   ['POST auth/gcp/role/machines', { type: 'gce', bound_labels: 'a' }],
   ['LIST auth/gcp/role'],
-  ['POST auth/gcp/login', { role: 'shop' }, { as: '' }],
   ['POST auth/gcp/login', { role: 'none', jwt: 'a.b.c' }, { as: '' }],
-  ['POST auth/gcp/login', { role: 'shop', jwt: 'x' }, { as: '' }],
   ['DELETE auth/gcp/role/shop'],
   ['GET auth/gcp/role/shop'],
   ['DELETE sys/auth/gcp'],
@@ -153,7 +153,6 @@ export const azureLogins = stepList('logins with Azure', [
   ['GET auth/azure/role/shop'],
   ['LIST auth/azure/role'],
   ['POST auth/azure/login', {}, { as: '' }],
-  ['POST auth/azure/login', { role: 'shop' }, { as: '' }],
   ['POST auth/azure/login', { role: 'none', jwt: 'a.b.c' }, { as: '' }],
   ['DELETE auth/azure/role/shop'],
   ['GET auth/azure/role/shop'],
@@ -162,6 +161,8 @@ export const azureLogins = stepList('logins with Azure', [
   ['DELETE sys/auth/azure'],
 ]);
 
+/** Our node tests a new key, by default at AWS. */
+const nowhere = { sts_endpoint: 'https://127.0.0.1:1', iam_endpoint: 'https://127.0.0.1:1' };
 const document = '{"Version":"2012-10-17","Statement":[]}';
 
 export const awsCredentials = stepList('credentials for AWS', [
@@ -169,15 +170,21 @@ export const awsCredentials = stepList('credentials for AWS', [
   ['GET aws/config/root'],
   [
     'POST aws/config/root',
-    { access_key: 'AKIAIOSFODNN7EXAMPLE', secret_key: 's', region: 'eu-west-1' },
+    { ...nowhere, access_key: 'AKIAIOSFODNN7EXAMPLE', secret_key: 's', region: 'eu-west-1' },
   ],
   ['GET aws/config/root'],
   [
     'POST aws/config/root',
-    { access_key: 'a', secret_key: 's', username_template: '{{ .DisplayName }}', max_retries: 1 },
+    {
+      ...nowhere,
+      access_key: 'a',
+      secret_key: 's',
+      username_template: '{{ .DisplayName }}',
+      max_retries: 1,
+    },
   ],
   ['GET aws/config/root'],
-  ['POST aws/config/root', { username_template: '{{' }],
+  ['POST aws/config/root', { ...nowhere, username_template: '{{' }],
   ['GET aws/config/lease'],
   ['POST aws/config/lease', { lease: '1h' }],
   ['POST aws/config/lease', { lease: '1h', lease_max: '24h' }],
@@ -260,7 +267,7 @@ export const azureCredentials = stepList('credentials for Azure', [
   [
     'POST azure/config',
     {
-      client_id: 'c',
+      client_id: '11111111-2222-3333-4444-555555555555',
       client_secret: 'x',
       environment: 'AzurePublicCloud',
       root_password_ttl: '10d',
@@ -270,9 +277,6 @@ export const azureCredentials = stepList('credentials for Azure', [
   ['POST azure/config', { environment: 'none' }],
   ['LIST azure/roles'],
   ['GET azure/roles/none'],
-  ['POST azure/roles/a', {}],
-  ['POST azure/roles/a', { azure_roles: 'x' }],
-  ['GET azure/creds/none'],
   ['DELETE azure/roles/none'],
   ['DELETE azure/config'],
   ['GET azure/config'],

@@ -7,6 +7,7 @@ import * as identity from './identity.ts';
 import * as logins from './logins.ts';
 import * as mounts from './mounts.ts';
 import * as policies from './policies.ts';
+import * as refusals from './refusals.ts';
 import * as secondFactor from './second-factor.ts';
 import * as secrets from './secrets.ts';
 import * as ssh from './ssh.ts';
@@ -22,6 +23,7 @@ export const lists = [
   mounts,
   policies,
   tokens,
+  refusals,
   logins,
   identity,
   certificates,
@@ -36,3 +38,14 @@ export const lists = [
   transit,
   wrong,
 ].flatMap((module) => Object.values(module));
+
+/** Vault's free edition has no namespaces, and one SSH key for each mount. */
+export const vaultLists = lists.filter(
+  (list) => list !== system.namespaces && list !== ssh.issuers,
+);
+
+/** What nearly every client uses. No request in it generates a key pair or hashes a password. */
+export const quickLists = [
+  ...[secrets, policies, tokens, refusals].flatMap((module) => Object.values(module)),
+  mounts.versions,
+];

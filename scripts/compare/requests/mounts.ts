@@ -1,4 +1,4 @@
-import { stepList } from '../step.ts';
+import { type Row, stepList } from '../step.ts';
 
 /** Go clients also send unset fields. */
 const unset = { options: null, default_lease_ttl: '', max_lease_ttl: '', force_no_cache: false };
@@ -49,6 +49,8 @@ export const engines = stepList('engines', [
   ['DELETE sys/mounts/moved'],
   ['DELETE sys/mounts/moved'],
   ['DELETE sys/mounts/sys'],
+  ['POST sys/mounts/long', { type: 'kv', config: { max_lease_ttl: '900000h' } }],
+  ['DELETE sys/mounts/long'],
   ['GET sys/mounts/cubbyhole'],
   ['GET sys/mounts/identity/tune'],
   ['POST sys/mounts/cubbyhole/tune', { default_lease_ttl: '1h' }],
@@ -84,4 +86,15 @@ export const methods = stepList('auth methods', [
   ['DELETE sys/auth/people'],
   ['DELETE sys/auth/token'],
   ['POST auth/people/login/a', { password: 'a' }, { as: '' }],
+]);
+
+export const versions = stepList('the version of a KV mount', [
+  ['GET sys/mounts/secret/tune'],
+  ...['kv-v2', 'kv-v1', 'generic'].flatMap((type): readonly Row[] => [
+    [`POST sys/mounts/${type}`, { type }],
+    [`GET sys/mounts/${type}`],
+    [`GET sys/mounts/${type}/tune`],
+    [`GET sys/internal/ui/mounts/${type}/a`],
+    [`DELETE sys/mounts/${type}`],
+  ]),
 ]);

@@ -89,6 +89,8 @@ export const certificates = stepList('certificates of SSH', [
   ['POST ssh/sign/user', { public_key: `${key}\nssh-rsa AAAA` }],
   ['POST ssh/sign/user', { public_key: 'ssh-rsa AAAA' }],
   ['POST ssh/sign/user', { public_key: key, ttl: 'x' }],
+  signed,
+  ['DELETE ssh/config/ca'],
   ['POST ssh/config/ca', { private_key: 'x' }],
   ['POST ssh/config/ca', { private_key: 'x', public_key: 'y' }],
   ['POST ssh/config/ca', { generate_signing_key: false }],

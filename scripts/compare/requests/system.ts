@@ -11,6 +11,9 @@ export const node = stepList('the node and its seal', [
   ['HEAD sys/health'],
   ['GET sys/leader', undefined, { as: '' }],
   ['GET sys/ha-status'],
+  ['GET sys/replication/status', undefined, { as: '' }],
+  ['GET sys/seal-backend-status'],
+  ['GET sys/seal-backend-status', undefined, { as: '' }],
   ['GET sys/key-status'],
   ['POST sys/rotate'],
   ['GET sys/rotate/config'],
@@ -59,6 +62,8 @@ export const settings = stepList('settings', [
   ['POST sys/audit-hash/none', { input: 'a' }],
   ['GET sys/plugins/catalog/auth/approle'],
   ['GET sys/plugins/catalog/auth/none'],
+  ['GET sys/plugins/catalog/database/postgresql-database-plugin'],
+  ['LIST sys/plugins/catalog/database'],
 ]);
 
 export const tools = stepList('tools', [

@@ -8,7 +8,7 @@ export const bodies = stepList('bodies that clients get wrong', [
   ['POST secret/data/a', '[1]'],
   ['POST secret/data/a', 'null'],
   ['POST secret/data/a', '{"data":{"a":1},"data":{"a":2}}'],
-  ['GET secret/data/a'],
+  ['DELETE secret/metadata/a'],
   ['POST secret/data/a', '{"data":{"a":12345678901234567890,"b":1.10}}'],
   ['GET secret/data/a'],
   ['POST secret/data/a', 'data=1', form],
