@@ -133,7 +133,9 @@ async function readAll(cluster: Observed): Promise<Readings> {
 /** Counts the requests since an earlier reading, or since the start of the nodes. */
 function served(operation: string, now: Readings, earlier?: Readings): number {
   const countOf = (metrics: NodeMetrics) =>
-    metrics.sum('strongroom_vault_requests_total', `operation="${operation}"`);
+    operation === 'cluster.saveSnapshot'
+      ? metrics.sum('strongroom_snapshot_downloads_total')
+      : metrics.sum('strongroom_vault_requests_total', `operation="${operation}"`);
   let count = 0;
   for (const [node, metrics] of now) {
     const before = earlier?.get(node);

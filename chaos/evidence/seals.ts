@@ -23,11 +23,15 @@ const UNSEAL_MS = 8_000;
 const HSM_CALLS = 'strongroom_hsm_call_seconds';
 const failures: readonly string[] = ['unreachable', 'pin-rejected', 'tampered'];
 
-/** A slot that has failed since before the run is no evidence. */
+/** A spare slot that has failed since before the run is no evidence, and need not recover. */
 const ofSlots = {
   periodMs: PROOF_PERIOD_MS,
   calibrate: (cluster: Observed) =>
-    levelsOf(cluster, async (node) => (await sealOf(cluster, node)).failing.length),
+    levelsOf(cluster, async (node) => {
+      const { failing, slots } = await sealOf(cluster, node);
+      const automatic = slots.filter(({ kind }) => kind !== 'shamir').length;
+      return Math.min(failing.length, Math.max(0, automatic - 1));
+    }),
 };
 
 export const slotsFail: FaultEvidence = {

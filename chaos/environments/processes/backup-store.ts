@@ -75,12 +75,17 @@ export class BackupStore implements BackupControl {
   }
 
   async #spoilNew(known: Set<string>, signal: AbortSignal): Promise<void> {
+    const spoilt = new Set<string>();
     while (!signal.aborted) {
       for (const name of await this.list()) {
         if (known.has(name)) continue;
         known.add(name);
         await spoilOne(join(this.address, name));
+        spoilt.add(name);
       }
+      // On a busy machine, the node may have read a backup before it was damaged. A second flip repairs it.
+      for (const name of await this.listVerified())
+        if (spoilt.delete(name)) await spoilOne(join(this.address, name));
       await setTimeout(LOOK_MS);
     }
   }

@@ -55,7 +55,9 @@ describe.skipIf(isMissing)("a network that an operator's hooks control", () => {
     ...command,
   ];
 
-  function target(): string {
+  /** @param idle the hook that succeeds without doing anything. */
+  function target(idle?: 'inject' | 'heal'): string {
+    const shell = (hook: string) => (hook === idle ? '/bin/true' : '/bin/sh');
     const nodes = cluster.nodes.map(({ name, host: at }) => `{ name: ${name}, host: ${at} }`);
     writeFileSync(
       file('target.yaml'),
@@ -68,8 +70,8 @@ nodes: [${nodes.join(', ')}]
 allow: [{ fault: partition, at-once: 1, longest: 10s }]
 hooks:
   network.cut:
-    inject: [/bin/sh, ${hand}, inject, ${folder}, "{to}", "{from-host}"]
-    heal: [/bin/sh, ${hand}, heal, ${folder}, "{to}", "{from-host}"]
+    inject: [${shell('inject')}, ${hand}, inject, ${folder}, "{to}", "{from-host}"]
+    heal: [${shell('heal')}, ${hand}, heal, ${folder}, "{to}", "{from-host}"]
 `,
     );
     return file('target.yaml');
@@ -102,11 +104,14 @@ checks: [linearizable, same-state]
     return execFileSync('nsenter', args, { encoding: 'utf8' }).trim();
   }
 
+  function play(name: string, targetFile: string) {
+    const words = ['chaos', 'run', scenario(), '--on', 'live', '--target', targetFile];
+    const run = inside(process.execPath, cli, ...words, '--yes', 'trial', '--out', file(name));
+    return Strongroom.startBy('nsenter', run).ended();
+  }
+
   test('replaces a leader that its firewall cuts off, which rejoins after the heal', async () => {
-    const words = ['chaos', 'run', scenario(), '--on', 'live', '--target', target()];
-    const more = ['--yes', 'trial', '--out', file('cut')];
-    const run = inside(process.execPath, cli, ...words, ...more);
-    const { out, err } = await Strongroom.startBy('nsenter', run).ended();
+    const { out, err } = await play('cut', target());
     expect(out + err).toContain('Verdict: PASSED');
   });
 
@@ -129,5 +134,19 @@ checks: [linearizable, same-state]
 
   test('has no firewall rules left after the heal', () => {
     expect(VOTERS.map(rulesOf)).toEqual(VOTERS.map(() => '-P INPUT ACCEPT'));
+  });
+
+  test('fails the run and names the fault if the inject hook does nothing', async () => {
+    const { out, err, status } = await play('uncut', target('inject'));
+    expect(out + err).toMatch(/no evidence of partition voter-\d: voter-\d still reached/);
+    expect(status).toBe(1);
+  });
+
+  test('fails the run and names the voter that stays cut off if the heal hook does nothing', async () => {
+    const { out, err, status } = await play('unhealed', target('heal'));
+    const [cut = ''] = (await readRecord(file('unhealed'))).faults[0]?.nodes ?? [];
+    expect(out + err).toContain(`no evidence that partition ${cut} was healed`);
+    expect(out + err).toMatch(new RegExp(`not every member is back: .*${cut}`));
+    expect(status).toBe(1);
   });
 });
