@@ -37,6 +37,9 @@ export const exportCommands: CommandTable = {
       ...withKeys,
       '--verify': 'only verify that the other vault has the same data',
       '--overwrite': 'also replace what is different there, including the versions of a secret',
+      '--accept-policy <name>': flag.list(
+        'let the holders of this policy gain access through the export; can be repeated',
+      ),
     },
     noPolicy,
     run: async (cli, url, what) => (await load(cli)).toVault(cli, url, what),

@@ -66,8 +66,9 @@ export async function toVault(cli: Cli, url: string, path = ''): Promise<number>
       `Cannot use the other vault (status ${status}): check the token and the namespace, and use the address of its active node`,
     );
   const overwrites = options.flag('overwrite');
+  const accepted = new Set(options.list('accept-policy').map((name) => name.toLowerCase()));
   const findings = await exporting(cli, { path, to: 'vault', recipient: url }, (common) =>
-    exportToVault({ ...common, target, targetNamespace, isVerifying, overwrites }),
+    exportToVault({ ...common, target, targetNamespace, isVerifying, overwrites, accepted }),
   );
   if (findings === undefined) return exitStatus.failedCheck;
   const end = isVerifying

@@ -3,19 +3,19 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines } from '../../harness/everything/engines.ts';
 import { logins } from '../../harness/everything/logins.ts';
 import type { Json } from '../../harness/everything/vault-api.ts';
-import { type Node, startNode } from './export-node.ts';
+import { type Node, rule, startNode } from './export-node.ts';
 
-let [here, there]: [Node, Node] = [undefined as never, undefined as never];
+let [source, target]: [Node, Node] = [undefined as never, undefined as never];
 beforeAll(async () => {
-  [here, there] = await Promise.all([startNode(), startNode()]);
+  [source, target] = await Promise.all([startNode(), startNode()]);
 }, 120_000);
-afterAll(() => Promise.all([here, there].map((node) => node?.[Symbol.asyncDispose]())));
+afterAll(() => Promise.all([source, target].map((node) => node?.[Symbol.asyncDispose]())));
 
 const command = (rest: string) =>
-  `export to-vault ${there.url} --to-token env:OTHER ${rest}`.trim();
+  `export to-vault ${target.url} --to-token env:OTHER ${rest}`.trim();
 const things = { ...engines, ...logins };
-const fill = (name: string) => things[name]?.fill(here.api, undefined as never);
-const use = (name: string, held?: Json) => things[name]?.use(there.api, held, undefined as never);
+const fill = (name: string) => things[name]?.fill(source.api, undefined as never);
+const use = (name: string, held?: Json) => things[name]?.use(target.api, held, undefined as never);
 
 describe('export to-vault', { timeout: 240_000 }, () => {
   it('brings secrets, keys and logins that work there, and --verify confirms it', async () => {
@@ -36,60 +36,63 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     await fill('a password');
     await fill('namespaces');
 
-    const keyless = await here.run(command(''));
+    const keyless = await source.run(command(''));
     expect(keyless.status).toBe(2);
     expect(keyless.out).toMatch(/transit\/keys\/rsa-2048: .*consent/);
     expect(keyless.out).toMatch(/users\/ana: the user needs a new password/);
-    expect((await there.api.send('LIST transit/keys')).status).toBe(404);
-    expect((await here.run(command('--verify'))).status).toBe(3);
+    expect((await target.api.send('LIST transit/keys')).status).toBe(404);
+    expect((await source.run(command('--verify'))).status).toBe(3);
 
-    // The role names its issuer by an id, which has only now arrived.
-    expect(await here.runAgreed(command('--with-keys --overwrite'))).toMatchObject({ status: 0 });
-    expect(await here.run(command('--verify'))).toMatchObject({ status: 0 });
+    expect(await source.runAgreed(command('--with-keys'))).toMatchObject({
+      status: 0,
+      out: expect.stringContaining('The export is done'),
+    });
+    expect(await source.run(command('--verify'))).toMatchObject({ status: 0 });
     for (const [name, credentials] of held) await use(name, credentials);
-    const issued = await there.api.write('pki/issue/web', { common_name: 'n.example.com' });
+    const issued = await target.api.write('pki/issue/web', { common_name: 'n.example.com' });
     expect(issued.issuing_ca.trim()).toBe(root.trim());
-    expect((await there.api.read(`pki/cert/${revoked}`)).revocation_time).toBeGreaterThan(0);
-    expect(await there.api.in('shop/eu').read('plain/key')).toEqual({ of: 'eu' });
+    expect((await target.api.read(`pki/cert/${revoked}`)).revocation_time).toBeGreaterThan(0);
+    expect(await target.api.in('shop/eu').read('plain/key')).toEqual({ of: 'eu' });
   });
 
   it('continues a history, and replaces a different one only with --overwrite', async () => {
     const put = (node: Node, name: string, value: string) =>
       node.api.write(`secret/data/team/${name}`, { data: { value } });
     const valueOf = async (name: string) =>
-      (await there.api.read(`secret/data/team/${name}`)).data.value;
-    for (const name of ['grown', 'forked', 'deleted']) await put(here, name, 'first');
-    await put(here, 'deleted', 'second');
-    await here.api.write('secret/data/outside', { data: {} });
-    expect((await here.run(command('secret/team'))).status).toBe(0);
-    expect((await there.api.send('GET secret/data/outside')).status).toBe(404);
+      (await target.api.read(`secret/data/team/${name}`)).data.value;
+    for (const name of ['grown', 'forked', 'deleted']) await put(source, name, 'first');
+    await put(source, 'deleted', 'second');
+    await source.api.write('secret/data/outside', { data: {} });
+    expect((await source.run(command('secret/team'))).status).toBe(0);
+    expect((await target.api.send('GET secret/data/outside')).status).toBe(404);
 
-    for (const name of ['grown', 'forked']) await put(here, name, 'canary-ours');
-    await put(there, 'forked', 'canary-theirs');
-    await here.api.write('secret/delete/team/deleted', { versions: [2] });
-    const verified = await here.run(command('secret/team --verify'));
+    for (const name of ['grown', 'forked']) await put(source, name, 'canary-source');
+    await put(target, 'forked', 'canary-target');
+    await source.api.write('secret/delete/team/deleted', { versions: [2] });
+    const verified = await source.run(command('secret/team --verify'));
     expect(verified.status).toBe(3);
     expect(verified.out).toContain('Incomplete: 3 ');
     expect(await valueOf('grown')).toBe('first');
 
-    const { status, out } = await here.run(command('secret/team'));
+    const { status, out } = await source.run(command('secret/team'));
     expect(status).toBe(2);
     expect(out).toContain('secret/team/forked: its version 2 is different there');
     expect(out + verified.out).not.toContain('canary');
     expect([await valueOf('grown'), await valueOf('forked')]).toEqual([
-      'canary-ours',
-      'canary-theirs',
+      'canary-source',
+      'canary-target',
     ]);
-    expect((await there.api.send('GET secret/data/team/deleted')).status).toBe(404);
+    expect(await valueOf('deleted')).toBe('second');
 
-    expect((await here.run(command('secret/team --overwrite'))).status).toBe(0);
-    expect(await valueOf('forked')).toBe('canary-ours');
-    expect((await here.run(command('secret/team --verify'))).status).toBe(0);
+    expect((await source.run(command('secret/team --overwrite'))).status).toBe(0);
+    expect(await valueOf('forked')).toBe('canary-source');
+    expect((await target.api.send('GET secret/data/team/deleted')).status).toBe(404);
+    expect((await source.run(command('secret/team --verify'))).status).toBe(0);
   });
 
   it('does not take another key with the same name and settings for the same', async () => {
     await Promise.all(
-      [here, there].map(async ({ api }, at) => {
+      [source, target].map(async ({ api }, at) => {
         await api.write('sys/mounts/twins', { type: 'transit' });
         await api.write('twins/keys/k', { type: 'hmac', key_size: 32 });
         await api.write('sys/mounts/codes', { type: 'totp' });
@@ -97,23 +100,31 @@ describe('export to-vault', { timeout: 240_000 }, () => {
       }),
     );
     for (const mount of ['twins', 'codes'])
-      expect((await here.run(command(`${mount} --verify`))).out).toContain('another key there');
+      expect((await source.run(command(`${mount} --verify`))).out).toContain('another key there');
   });
 
   it('holds back users who would lose their second factor', async () => {
     await fill('a second factor');
-    const { status, out } = await here.run(command('auth/admins'));
+    const { status, out } = await source.run(command('auth/admins'));
     expect(status).toBe(2);
     expect(out).toContain('second factor');
-    expect((await there.api.send('GET auth/admins/users/bo')).status).toBe(404);
+    expect((await target.api.send('GET auth/admins/users/bo')).status).toBe(404);
+  });
+
+  it('holds back a secret that a token of the namespace above would reach', async () => {
+    await target.api.write('sys/namespaces/tenant');
+    await target.tokenFor('landlord', rule('tenant/plain/a/*', 'read'));
+    const { out } = await source.run(command('plain --to-namespace tenant'));
+    expect(out).toMatch(/plain\/a\/b: it is held back.*"landlord"/);
+    expect((await target.api.in('tenant').ask('LIST plain')).data.keys).toEqual(['config']);
   });
 
   it('refuses itself, a wrong token and an address without TLS', async () => {
     const refusal = async (url: string, token = 'OTHER') =>
-      (await here.run(`export to-vault ${url} --to-token env:${token}`)).err;
-    expect(await refusal(here.url)).toContain('into itself');
-    expect(await refusal(there.url, 'SHARE')).toContain('check the token');
-    expect(await refusal(there.url.replace('127.0.0.1', '[::ffff:7f00:1]'))).toContain(
+      (await source.run(`export to-vault ${url} --to-token env:${token}`)).err;
+    expect(await refusal(source.url)).toContain('into itself');
+    expect(await refusal(target.url, 'SHARE')).toContain('check the token');
+    expect(await refusal(target.url.replace('127.0.0.1', '[::ffff:7f00:1]'))).toContain(
       'Invalid address',
     );
   });

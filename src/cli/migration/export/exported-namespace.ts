@@ -16,7 +16,7 @@ import { type Mounted, mountsThere } from '../settings/mounts.ts';
 import { SourceVault } from '../source-vault.ts';
 import { SourceWindow } from '../source-window.ts';
 
-const AT_ONCE = 16;
+export const AT_ONCE = 16;
 
 /** Calls operations of a cluster. */
 export interface Calls {
@@ -130,7 +130,7 @@ export class ExportedNamespace {
         if (name.endsWith('/')) yield* this.secrets(mount, isVersioned, at + name);
         else yield at + name;
     } catch (error) {
-      this.#failed(`${mount}/${at}`, error);
+      this.failed(`${mount}/${at}`, error);
     }
   }
 
@@ -181,11 +181,11 @@ export class ExportedNamespace {
   ): Promise<void> {
     const tally = this.options.findings.tally(this.fullPath(what));
     await eachAtOnce(items, AT_ONCE, async (item) => {
-      const became = await work(item).catch((error: unknown) => this.#failed(pathOf(item), error));
+      const became = await work(item).catch((error: unknown) => this.failed(pathOf(item), error));
       if (became === undefined) return;
       tally.found++;
       tally[became]++;
-    }).catch((error: unknown) => this.#failed(what, error));
+    }).catch((error: unknown) => this.failed(what, error));
   }
 
   /** Reports something that the export should have contained. */
@@ -200,7 +200,8 @@ export class ExportedNamespace {
     this.options.findings.remark({ path: this.fullPath(path) || '/', why });
   }
 
-  #failed(path: string, error: unknown): 'left' {
+  /** Reports the failure of one item. @throws the error if it affects the whole export. */
+  failed(path: string, error: unknown): 'left' {
     if (!isItemFailure(error) || String(error.code) === 'export.no-consent') throw error;
     return this.fault(path, error.message);
   }

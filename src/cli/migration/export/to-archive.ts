@@ -41,6 +41,7 @@ const READABLE: Readonly<Record<string, readonly Collection[]>> = {
   database: [listed('static-roles'), listed('static-roles', 'static-creds')],
   aws: [listed('static-roles'), listed('static-roles', 'static-creds')],
   ldap: [listed('static-role'), listed('static-role', 'static-cred'), listed('library')],
+  'auth/cert': [listed('crls')],
   identity: [listed('entity/name'), listed('group/name'), ...identityCollections],
   sys: [listed('policies/acl'), listed('policies/password')],
 };

@@ -57,6 +57,7 @@ export function cert(
       role: { number: kinds.role, exportedTo: 'all', policiesOf },
       crl: {
         number: kinds.crl,
+        exportedTo: 'all',
         ended: (c, path, value) => revoked.fetchAgain(c, path, value),
       },
       config: { number: kinds.config, exportedTo: 'all' },
