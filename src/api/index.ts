@@ -32,3 +32,4 @@ export { StreamingCall } from './grpc/streaming-call.ts';
 export type { NodeFacts } from './http/vault-api/seal.ts';
 export { Http2Connections } from './port/http2-connections.ts';
 export { type AsideIdentity, PortIdentity, type ServerIdentity } from './port/port-identity.ts';
+export { portlessHttp } from './portless-http.ts';

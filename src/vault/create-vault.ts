@@ -25,6 +25,7 @@ import { auditedHeadersOf } from './core-operations/audit-api/header-record.ts';
 import { bootstrapVault, isBootstrapped, makeRootToken } from './core-operations/bootstrap.ts';
 import type { BackupControls } from './core-operations/cluster/backup-operations.ts';
 import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
+import type { Rehearse } from './core-operations/import/import-plugin.ts';
 import { operationsOf, ownPlugins } from './core-operations/own-plugins.ts';
 import type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 import type { SealControls } from './core-operations/seal/seal-controls.ts';
@@ -96,6 +97,8 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly features: (core: VaultCore) => Features;
   /** Checks that all nodes can read what the import of a snapshot stores. Default: there are no other nodes. */
   readonly prepareImport?: (signal: Cancellation) => Promise<void>;
+  /** Runs requests of an import against a copy of the state. Without it, imports cannot be checked. */
+  readonly rehearse?: Rehearse;
   /** Verifies signed tokens of OAuth issuers. Without it, they aren't accepted. */
   readonly signedTokens?: SignedTokenVerifier;
   /** Receives notifications about requests that need approval. */
@@ -337,7 +340,12 @@ export function createVault<Features extends VaultFeatures>(
       judge: (request, nowMs) => authoriseOnBehalf(deps, request, nowMs),
       run: async (request, by) => (await requests.handle(requestOnBehalf(request, by))).payload,
     } satisfies ApprovalDeps,
-    imports: { plugins: () => plugins, prepare: options.prepareImport, wake: () => worker.wake() },
+    imports: {
+      plugins: () => plugins,
+      prepare: options.prepareImport,
+      rehearse: options.rehearse,
+      wake: () => worker.wake(),
+    },
     damage: { backend, records, storage, namespaces, plugins: () => plugins },
     consistency: { backend, namespaces, mounts },
     factors: { runner, authenticator, namespaces, mounts, random },

@@ -41,6 +41,7 @@ export type {
 export type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';
 export { awaitsCutOver } from './core-operations/import/awaits-cut-over.ts';
+export type { Rehearse } from './core-operations/import/import-plugin.ts';
 export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts';
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
@@ -187,5 +188,6 @@ export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';
 export { knownName } from './tokens/known-name.ts';
 export { scanBelow } from './tokens/scan-below.ts';
+export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-importer.ts';
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';

@@ -31,7 +31,7 @@ import {
   refusalOf,
   unsupported,
 } from './failure.ts';
-import { refuseUnread } from './fields/unread-fields.ts';
+import { needlessHeader, refuseUnread } from './fields/unread-fields.ts';
 import { warningHeaders, withWarnings } from './fields/warnings.ts';
 import { callerOf, namespaceHeader, stateHeader } from './headers.ts';
 import { type DirectRoute, HttpCall, type HttpCallDeps } from './http-call.ts';
@@ -333,6 +333,8 @@ export class HttpDispatcher implements HttpResponder {
         response = await this.#wrapped(call, call.wrapMs, warned, response);
     }
     const added = namespaceHeader(request);
+    if (request.headers.has('x-strongroom-needless-fields'))
+      Object.assign(added, needlessHeader(call.parts.route, call.fields));
     if (reply === undefined || headerWarnings !== undefined)
       Object.assign(added, warningHeaders(call, headerWarnings));
     return withState(response, call.revision > 0 ? this.#stateAt(call.revision) : '', added);

@@ -1,5 +1,6 @@
 import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { homePath, StrongroomError } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
@@ -51,17 +52,42 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
   const report = new migration.SnapshotReport(remarks?.write);
   progress.show(() => report.progress);
   const overwrites = options.flag('overwrite');
-  await migration.importSnapshot(old, {
-    call: client.call,
-    http,
-    report,
-    isCheck,
-    overwrites,
-    signal,
-  });
+  const cluster = { call: client.call, http, signal };
+  await using copy = isCheck
+    ? await migration.openRehearsal(cluster, target.token ?? '')
+    : undefined;
+  await migration.importSnapshot(old, { ...cluster, ...copy, report, overwrites });
   const { outcome } = report;
   cli.print({ document: outcome, table: () => textOf(outcome, isCheck) });
   return outcome.faults === 0 ? exitStatus.ok : exitStatus.failedCheck;
+}
+
+/** Runs `import cut-over`, which first repeats what the last import has left out. */
+export async function cutOver(cli: Cli): Promise<void> {
+  const { io, options } = cli;
+  const { signal } = io;
+  await using client = await io.connect(resolveTarget(io, options));
+  io.err(missingOf(await client.call('import.status', {}, { signal })));
+  if (!options.flag('yes'))
+    throw usageError(
+      'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault, and confirm with --yes',
+    );
+  const document = await client.call(
+    'import.cutOver',
+    { acceptMissing: options.flag('accept-missing') },
+    { signal },
+  );
+  cli.print({
+    document,
+    table: () => 'This cluster now rotates and revokes. Do not start the old vault again.\n',
+  });
+}
+
+export function missingOf({ faults, missing }: ResponseOf<'import.status'>): string {
+  if (faults === 0) return '';
+  const more = faults > missing.length ? [`... and ${faults - missing.length} more`] : [];
+  const lines = [...missing, ...more].map((line) => `  ${safeForTerminal(line)}\n`);
+  return `The last import has left out:\n${lines.join('')}`;
 }
 
 function textOf(outcome: SnapshotOutcome, isCheck: boolean): string {
@@ -71,7 +97,7 @@ function textOf(outcome: SnapshotOutcome, isCheck: boolean): string {
   ]);
   const table = renderTable(['What', 'New', 'Changed', 'Same', 'Removed', 'Left out'], rows);
   const end = isCheck
-    ? 'Nothing was changed. The cluster validates roles and settings only in the import, which lists those that it refuses.'
+    ? 'Nothing was changed: this was a rehearsal on a temporary copy of the cluster.'
     : 'Nothing is rotated or revoked at other servers until "strongroom import cut-over".';
   const more = outcome.untold === 0 ? '' : '--report FILE writes all of them\n';
   return `${table}${remarksOf(outcome)}${more}\n${end}\n`;

@@ -9,7 +9,7 @@ import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/in
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';
 import { remarksOf } from './import-remarks.ts';
-import { importFromSnapshot } from './import-snapshot.ts';
+import { cutOver, importFromSnapshot, missingOf } from './import-snapshot.ts';
 
 const AT_ONCE = '32';
 /** Maximum number of connections to the source vault. Each secret in progress reads several versions at once. */
@@ -60,14 +60,25 @@ export const importCommands: CommandTable = {
   'import status': {
     about: 'show how far the move from a snapshot is',
     operation: 'import.status',
+    print(cli, document) {
+      const rows = (['phase', 'source', 'index', 'faults'] as const).map((key) => [
+        key,
+        `${document[key]}`,
+      ]);
+      cli.print({
+        document,
+        table: () => renderTable(['Key', 'Value'], rows) + missingOf(document),
+      });
+    },
   },
   'import cut-over': {
     about: 'end the move from a snapshot: rotate and revoke at other servers from now on',
     noPolicy: NEEDS_ROOT,
-    operation: 'import.cutOver',
-    refusal: () =>
-      'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault, and confirm with --yes',
-    done: () => 'This cluster now rotates and revokes. Do not start the old vault again.',
+    flags: {
+      '--yes': "confirm; this can't be undone",
+      '--accept-missing': 'cut over although the last import has left something out',
+    },
+    run: cutOver,
   },
 };
 

@@ -15,7 +15,7 @@ import { type Comparison, Digests, type Proof } from './proof.ts';
 import { copySecrets } from './secrets/copy-secrets.ts';
 import { verifySecrets } from './secrets/verify-secrets.ts';
 import { allSettings } from './settings/all-settings.ts';
-import { copyItems } from './settings/copy-items.ts';
+import { copyItems, type SettingsMove } from './settings/copy-items.ts';
 import { Notes } from './settings/notes.ts';
 import { differingFields, sameFields, textOfSettings } from './settings/same-settings.ts';
 import type { ItemSet, SettingsItem } from './settings/settings-item.ts';
@@ -202,10 +202,14 @@ function joined(above: string, below: string): string {
 }
 
 /** Compares the responses of both sides for each item. */
-async function verifyItems(move: Move, set: ItemSet, digests: Digests): Promise<Comparison> {
+async function verifyItems(
+  move: SettingsMove,
+  set: ItemSet,
+  digests: Digests,
+): Promise<Comparison> {
   const proof = digests.proof(fullPath(move, set.name));
   await eachAtOnce(set.items(), move.atOnceMax, async (item) => {
-    const why = await differenceOf(item, proof).catch((error: unknown) => {
+    const why = await differenceOf(move, item, proof).catch((error: unknown) => {
       if (!isItemFailure(error)) throw error;
       proof.addUnknown();
       return error.message;
@@ -216,9 +220,15 @@ async function verifyItems(move: Move, set: ItemSet, digests: Digests): Promise<
   return proof;
 }
 
-async function differenceOf(item: SettingsItem, proof: Comparison): Promise<string | undefined> {
-  const [there, here] = [await item.readSource(), await item.readTarget()];
-  if (there === undefined) return undefined;
+async function differenceOf(
+  move: SettingsMove,
+  item: SettingsItem,
+  proof: Comparison,
+): Promise<string | undefined> {
+  const source = await item.readSource();
+  if (source === undefined) return undefined;
+  const there = await move.notes.comparable(fullPath(move, item.path), source);
+  const here = await item.readTarget();
   const inTarget = here && textOfSettings(sameFields(there, here));
   if (proof.add(item.path, textOfSettings(there), inTarget)) return undefined;
   if (here === undefined) return 'it is missing here';

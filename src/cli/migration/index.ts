@@ -10,4 +10,5 @@ export { importSnapshot } from './snapshot/import-snapshot.ts';
 export { openArchive } from './snapshot/reader/archive.ts';
 export { keySeal, shamirSeal, shareOf, staticSeal } from './snapshot/reader/old-seals.ts';
 export { openOldVault, type SealFacts, type SealSource } from './snapshot/reader/old-vault.ts';
+export { openRehearsal } from './snapshot/rehearsal.ts';
 export { type SnapshotOutcome, SnapshotReport } from './snapshot/snapshot-report.ts';

@@ -3,15 +3,23 @@ import type { Payload } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
 import { bodyOf, dataOf } from './source-vault.ts';
 
+/** Asks for the ignored fields that change nothing, and names them in the response. */
+const NEEDLESS = 'x-strongroom-needless-fields';
+
 /** The HTTP API of the target cluster, for settings, which have the same format on both sides. */
 export class TargetVault {
-  readonly #http: VaultHttp;
+  readonly #http: Pick<VaultHttp, 'send'>;
   readonly #namespace: string;
   readonly #side: string;
   readonly #signal: AbortSignal | undefined;
 
   /** @param side how errors name this vault. */
-  constructor(http: VaultHttp, namespace: string, signal?: AbortSignal, side = 'here') {
+  constructor(
+    http: Pick<VaultHttp, 'send'>,
+    namespace: string,
+    signal?: AbortSignal,
+    side = 'here',
+  ) {
     this.#side = side;
     this.#http = http;
     this.#namespace = namespace;
@@ -34,16 +42,16 @@ export class TargetVault {
     return dataOf(response) ?? {};
   }
 
-  /** Writes, and returns the names of the fields that the cluster has ignored. */
+  /** Writes, and returns the names of the fields that the cluster doesn't know. */
   async writeAll(path: string, body: Payload): Promise<readonly string[]> {
     const response = requireResponse(await this.#send('POST', path, body), `Cannot write ${path}`);
     const inHeader = decodeURIComponent(String(response.headers['x-strongroom-warning'] ?? ''));
     const inBody = (response.body as { readonly warnings?: string[] | null } | undefined)?.warnings;
-    return (
-      /unrecognized parameters: \[(.*?)\]/
-        .exec(`${inHeader} ${inBody?.join() ?? ''}`)?.[1]
-        ?.split(' ') ?? []
-    );
+    const ignored = /unrecognized parameters: \[(.*?)\]/.exec(
+      `${inHeader} ${inBody?.join() ?? ''}`,
+    )?.[1];
+    const needless = String(response.headers[NEEDLESS] ?? '').split(' ');
+    return ignored?.split(' ').filter((name) => !needless.includes(name)) ?? [];
   }
 
   async delete(path: string): Promise<void> {
@@ -57,6 +65,7 @@ export class TargetVault {
       path,
       namespace: this.#namespace,
       signal: this.#signal,
+      headers: { [NEEDLESS]: 'list' },
       ...(body === undefined ? {} : { body }),
     });
   }

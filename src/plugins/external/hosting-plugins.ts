@@ -4,12 +4,14 @@ import {
   type Exported,
   encodeRecord,
   type LeaseKind,
+  leaseImporter,
   type Operation,
   type Plugin,
 } from '../../vault/index.ts';
 import { catalogue } from './catalogue.ts';
 import { catalogueOperations } from './catalogue-operations.ts';
 import type { ExternalPlugins } from './external-plugins.ts';
+import { entryImporter } from './importers.ts';
 import {
   kinds,
   loginResponse,
@@ -83,6 +85,10 @@ function engine(external: ExternalPlugins): Plugin {
       'plugin.unavailable': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
     },
     leases: { secret },
+    importers: {
+      entry: entryImporter(external),
+      lease: leaseImporter('secret', secret, (_, data: object) => data),
+    },
     operations: [
       ...mountOperations(external, ENGINE),
       defineOperation({
@@ -112,6 +118,7 @@ function authMethod(external: ExternalPlugins): Plugin {
     ...hosting(external),
     kind: 'auth',
     type: AUTH,
+    importers: { entry: entryImporter(external) },
     about: 'Auth methods that are external plug-ins.',
     operations: [
       ...mountOperations(external, AUTH),
@@ -149,6 +156,8 @@ function hosting(external: ExternalPlugins): Pick<Plugin, 'hostsExternal' | 'rec
       entry: { number: kinds.entry },
       tick: {
         number: kinds.tick,
+        // Periodic work may rotate credentials or roll back accounts.
+        changesOutside: () => true,
         async ended(c) {
           await c.settle((storage) => schedule(storage, c.mount, c.nowMs + TICK_MS));
           await (await external.host()).requests.tick(c);

@@ -34,6 +34,7 @@ export interface ProcessDeps
     | 'firstRootToken'
     | 'random'
     | 'prepareImport'
+    | 'rehearse'
   > {
   readonly access: ClusterAccess;
   readonly hsms: HsmKeys;

@@ -62,6 +62,7 @@ import { createExportControls } from '../operations/export-controls.ts';
 import { createNodeControls, noteVersion } from '../operations/node-controls.ts';
 import { createRecoveryControls } from '../operations/recovery-controls.ts';
 import { createSealControls, isLifter } from '../operations/seal-controls.ts';
+import type { Rehearsals } from '../rehearsal/rehearsals.ts';
 import { Workers } from '../workers/workers.ts';
 import { clientCaOf, listenForClients, openApi } from './api.ts';
 import { askVoters } from './ask-voters.ts';
@@ -77,7 +78,7 @@ import { Gate } from './gate.ts';
 import { openLocalReads } from './local-reads.ts';
 import { openMemberSearch } from './member-search.ts';
 import { forgetCaKey, readCaKey } from './open-identity.ts';
-import { openVault } from './open-vault.ts';
+import { openVault, type ProcessDeps } from './open-vault.ts';
 import { otherNodes } from './other-nodes.ts';
 import { openRegionalPins } from './regional-pins.ts';
 import { retireIfRemoved } from './removal-watch.ts';
@@ -260,7 +261,17 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     isOpenToAll: config.profile !== undefined,
   };
   const exports = createExportControls({ clock, seal, records, reports });
-  const opened = await openVault(foundation, gate, {
+  let rehearsals: Rehearsals | undefined;
+  const controls: ProcessDeps = {
+    async rehearse(request, from) {
+      const { Rehearsals } = await import('../rehearsal/rehearsals.ts');
+      const sealWrapKey = (epoch: number) => seal.sealWrapKey(epoch);
+      rehearsals ??= closers.own(
+        'rehearsal',
+        new Rehearsals(foundation, { gate, controls, sealWrapKey, reports, facts }),
+      );
+      return await rehearsals.handle(request, from);
+    },
     exports,
     access,
     hsms,
@@ -343,7 +354,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     sinks,
     firstRootToken: foundation.firstRootToken,
     random: keyRandom,
-  });
+  };
+  const opened = await openVault(foundation, gate, controls);
   const vault: RunningVault = opened.vault;
   const { backend, engines, deliveries } = opened;
   closers.add('vault', () => vault.stop());

@@ -26,7 +26,7 @@ interface ImportedLease<Old>
  */
 export function leaseImporter<Old>(
   kindName: string,
-  kind: LeaseKind,
+  kind: Pick<LeaseKind, 'forgotten'>,
   dataOf: (c: ImportContext, old: Old, id: string) => object,
 ): Importer<ImportedLease<Old>> {
   const locationOf = ({ mount }: ImportContext, name: string) => ({

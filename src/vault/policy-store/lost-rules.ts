@@ -20,12 +20,16 @@ export const NOTHING_MOUNTED = 'nothing is mounted there';
 /** Warnings about rules that won't have the effect that their author expects: one sentence for each. */
 export function lostRules(rules: readonly PolicyRule[], scope: PolicyScope): readonly string[] {
   const known = new KnownScope(scope);
-  const sorted = rules.toSorted((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
-  return rules.flatMap((rule) => {
+  const checked = rules.slice(0, CHECKED_MAX);
+  const sorted = checked.toSorted((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
+  return checked.flatMap((rule) => {
     const why = warningOf(rule) ?? lostBecause(rule, known) ?? hiddenBecause(rule, sorted);
     return why === undefined ? [] : [`path ${JSON.stringify(rule.path)} ${why}`];
   });
 }
+
+/** Larger policies are generated, and checking all their rules would hold up other requests. */
+const CHECKED_MAX = 1024;
 
 /** Indexes the routes, so that a thousand rules can be checked against a thousand mounts. */
 class KnownScope {

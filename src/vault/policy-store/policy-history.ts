@@ -15,7 +15,7 @@ import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
 import { DAY_MS } from './stored-uses.ts';
 
 const VERSIONS_MAX = 20;
-/** Limit on all versions of a policy together. It has room for four of the largest. */
+/** Limit on all versions of a policy together. The latest is always stored. */
 const HISTORY_BYTES_MAX = 640 * 1024;
 /** How long the versions of a deleted policy stay. Programs may create and delete a policy for each job. */
 const AFTER_DELETION_MS = 90 * DAY_MS;

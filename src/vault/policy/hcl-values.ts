@@ -5,7 +5,8 @@ import { allowable, type Capability } from './policy-rule.ts';
 const CAPABILITIES: ReadonlySet<string> = new Set([...allowable, 'deny']);
 
 export function capabilitiesOf(value: HclValue, where: string): readonly Capability[] {
-  const names = strings(value, where);
+  // These capabilities of Vault are for its events and loaded snapshots, so no request here needs them.
+  const names = strings(value, where).filter((name) => name !== 'subscribe' && name !== 'recover');
   for (const name of names) {
     if (!CAPABILITIES.has(name)) {
       throw invalid(`${where}: "${printable(name)}" is not a capability, ${insteadOf(name)}`);

@@ -29,8 +29,9 @@ import type {
   PolicyRule,
 } from './policy-rule.ts';
 
-export const POLICY_BYTES_MAX = 128 * 1024;
-export const POLICY_PATHS_MAX = 1024;
+/** As in Vault's integrated storage. */
+export const POLICY_BYTES_MAX = 1024 * 1024;
+export const POLICY_PATHS_MAX = 16_384;
 const PARAMETERS_MAX = 256;
 
 /** The capabilities of the short form `policy = "read"` in Vault's first policies. */
@@ -82,7 +83,6 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
   const path = rawPath.replace(/^\//, '');
   const where = `path "${printable(path)}"`;
   if (path.includes('+*')) throw invalid(`${where}: "+*" is not allowed`);
-  if (path.includes('${')) throw invalid(`${where}: "\${" is not allowed`);
   const templated = checkTemplates(path, where);
   const capabilities = new Set<Capability>();
   const wrapping = { minMs: 0, maxMs: 0 };
@@ -122,6 +122,7 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
         break;
       case 'readable_fields':
       case 'list_scan_response_keys_filter_path':
+      case 'subscribe_event_types':
       case 'comment':
         break;
       default:

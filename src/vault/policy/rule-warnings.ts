@@ -15,6 +15,7 @@ export function warningOf(rule: PolicyRule): string | undefined {
   if (path !== path.trim()) return 'matches nothing: it begins or ends with a space';
   if (templated === true && !isKnownTemplate(path))
     return 'matches nothing: its template is not a known field of an identity';
+  if (path.includes('${')) return 'matches only literally: "${" is no template';
   if (path.slice(0, -1).includes('*'))
     return 'matches only literally: "*" is a wildcard only at the end, and "+" matches one whole segment';
   if (/[^/]\+|\+[^/]/.test(path))

@@ -58,6 +58,8 @@ export interface MountRecord {
   readonly tuning?: MountTuning;
   /** The mount's previous path, if it was moved. */
   readonly movedFrom?: string;
+  /** The type in the accessor of an imported auth method, if the old vault had another name for it. */
+  readonly accessorType?: string;
   readonly plugin?: ExternalRef;
 }
 
@@ -110,6 +112,6 @@ export function isAccessorOf(accessor: string, uuid: string): boolean {
   return accessor.endsWith(`_${uuid.slice(0, 8)}`);
 }
 
-export function accessorOf(path: string, { type, uuid }: MountRecord): string {
-  return `${AUTH.test(path) ? 'auth_' : ''}${type}_${uuid.slice(0, 8)}`;
+export function accessorOf(path: string, { type, accessorType = type, uuid }: MountRecord): string {
+  return `${AUTH.test(path) ? 'auth_' : ''}${accessorType}_${uuid.slice(0, 8)}`;
 }

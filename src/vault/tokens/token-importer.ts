@@ -21,6 +21,9 @@ import {
 } from './token-store.ts';
 import { putToken } from './token-uses.ts';
 
+/** The `subject` of a token whose proof the old vault has not stored. Its auth method then checks the token's metadata. */
+export const IMPORTED_LOGIN = '{"imported":true}';
+
 /** A token of another vault. Its name is its accessor. */
 interface ImportedToken {
   readonly token: string;

@@ -7,7 +7,7 @@ import type { Json, VaultApi } from './vault-api.ts';
 const PLAIN = base64('card 4111');
 const CONTEXT = base64('tenant 7');
 const SEED = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
-const SSH_USER =
+export const SSH_USER =
   'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl user';
 
 /** The present one-time code of a key in base32. */
@@ -66,7 +66,9 @@ export const engines: Readonly<Record<string, Thing>> = {
       await mount(vault, 'transit', 'transit');
       const held: Json = {};
       for (const type of ['aes256-gcm96', 'chacha20-poly1305', 'xchacha20-poly1305', 'rsa-2048']) {
-        await vault.write(`transit/keys/${type}`, { type });
+        const created = await vault.send(`POST transit/keys/${type}`, { type });
+        // HashiCorp Vault has no XChaCha.
+        if (created.status === 400 && type.startsWith('x')) continue;
         held[type] = await vault.write(`transit/encrypt/${type}`, { plaintext: PLAIN });
         await vault.write(`transit/keys/${type}/rotate`);
       }

@@ -14,7 +14,7 @@ export { VaultApi } from './vault-api.ts';
 /** What clients hold, by the name of the check. It can be stored as JSON. */
 export type Credentials = Readonly<Record<string, Json>>;
 
-const things = { ...engines, ...logins, ...details };
+export const things = { ...engines, ...logins, ...details };
 
 /** Fills an empty vault. @param vault with a root token. @param database without it, there is no database engine. */
 export async function fillEverything(vault: VaultApi, database?: Database): Promise<Credentials> {

@@ -20,12 +20,12 @@ const asAna = async (vault: VaultApi) =>
   await vault.login('people/login/ana', { password: PASSWORD });
 
 /** Checks that a token has the policy "reader", and no more. */
-async function requireReader(vault: VaultApi, token: string): Promise<void> {
+export async function requireReader(vault: VaultApi, token: string): Promise<void> {
   assert.ok(await vault.as(token).read('apps/data/team/db'));
   assert.equal((await vault.as(token).send('GET apps/data/top')).status, 403);
 }
 
-async function accessorOf(vault: VaultApi, path: string): Promise<string> {
+export async function accessorOf(vault: VaultApi, path: string): Promise<string> {
   return (await vault.read('sys/auth'))[`${path}/`].accessor;
 }
 

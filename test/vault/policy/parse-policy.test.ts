@@ -136,7 +136,7 @@ describe('a policy', () => {
   });
 
   it('over its size limit is refused', () => {
-    expect(codeOf(`# ${'x'.repeat(128 * 1024)}`)).toBe('request.too-large');
+    expect(codeOf(`# ${'x'.repeat(1024 * 1024)}`)).toBe('request.too-large');
   });
 
   it('either parses or is refused with a clear error, whatever its bytes', () => {

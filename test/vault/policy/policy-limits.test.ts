@@ -11,8 +11,8 @@ const control = (body: string) => rule(`control_group { ${body} }`);
 const controlOf = (body: string) => parsePolicy(control(body))[0]?.controlled;
 
 it.each<[string, number, (count: number) => string]>([
-  ['bytes', 128 * 1024, (count) => '#'.repeat(count)],
-  ['paths', 1024, (count) => times(count, (at) => rule('', `a${at}`))],
+  ['bytes', 1024 * 1024, (count) => '#'.repeat(count)],
+  ['paths', 16_384, (count) => times(count, (at) => rule('', `a${at}`))],
   [
     'parameters',
     256,
@@ -35,7 +35,6 @@ it('the name of a policy has at most 128 characters', () => {
 });
 
 it.each([
-  [rule('', 'a/$' + '{b}'), 'is not allowed'],
   [rule('', 'a/{{b'), 'do not pair'],
   [rule('', 'a/b}}'), 'do not pair'],
   [rule('min_wrapping_ttl = "2s"\nmax_wrapping_ttl = "1s"'), 'cannot be less than'],
@@ -54,6 +53,12 @@ it.each([
 });
 
 describe('a rule', () => {
+  it("may have Vault's capabilities for events and snapshots, which grant nothing", () => {
+    const text =
+      'path "a" { capabilities = ["subscribe", "recover"]\nsubscribe_event_types = ["*"] }';
+    expect(parsePolicy(text)).toEqual([{ path: 'a', capabilities: [] }]);
+  });
+
   it('may demand one exact time of wrapping', () => {
     const [parsed] = parsePolicy(rule('min_wrapping_ttl = "1s"\nmax_wrapping_ttl = "1s"'));
     expect(parsed).toMatchObject({ wrappedOnly: true, wrapping: { minMs: 1000, maxMs: 1000 } });

@@ -50,6 +50,17 @@ export function refuseUnread(route: Place, fields: Fields, path: object): void {
   }
 }
 
+/** Names the ignored fields that were known to ask for nothing, so that an import can tell them from unknown ones. */
+export function needlessHeader(
+  route: Place | undefined,
+  fields: Fields,
+): Readonly<Record<string, string>> {
+  const names = fields.unread
+    .map(({ name }) => name)
+    .filter((name) => route && listingOf(route, name));
+  return names.length === 0 ? {} : { 'x-strongroom-needless-fields': names.join(' ') };
+}
+
 /** Looks a field up in the lists of harmless and of unsupported fields. */
 export function listingOf({ template, type = '' }: Place, name: string): Listing | undefined {
   if (!LISTED.has(name)) return undefined;

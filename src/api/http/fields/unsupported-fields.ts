@@ -133,7 +133,6 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     names: 'challenge_permitted_ip_ranges challenge_excluded_ip_ranges',
     why: "the node's configuration decides which addresses a challenge may reach",
   },
-  { at: /^pki\/config\/acme/, names: 'max_ttl=2160h', why: 'set max_ttl of the role' },
   {
     at: /^pki\/config\/crl/,
     names: 'max_crl_entries=100000=-1',

@@ -2,12 +2,16 @@ import type { Payload } from '../../../lib/index.ts';
 import type { Collection } from './collections.ts';
 import type { Advice, ItemSet, SettingsItem, Sides } from './settings-item.ts';
 
+/** The schedule on which an engine rotates its own credential. */
+const SCHEDULE = ['rotation_period', 'rotation_schedule', 'rotation_window'];
+
 /** An item with the same path and format on both servers. */
 export class CollectionItem implements SettingsItem {
   readonly path: string;
   readonly partOf?: string;
   /** Whether a person has to supply a part of the item, such as a password. */
   isByHand = false;
+  postponed: Advice | undefined;
   readonly obstacle: Advice | undefined;
   readonly #sides: Sides;
   readonly #collection: Collection;
@@ -30,6 +34,14 @@ export class CollectionItem implements SettingsItem {
     const { byHand } = this.#collection;
     this.isByHand =
       byHand !== undefined && (byHand.ifSet === undefined || Boolean(data[byHand.ifSet]));
+    const schedule = SCHEDULE.filter((name) => data[name]).map(
+      (name) => `${name}=${JSON.stringify(data[name])}`,
+    );
+    if (schedule.length > 0)
+      this.postponed = {
+        why: 'its rotation schedule is not imported, because two vaults that rotate one credential lock each other out',
+        next: `set it when you switch over: ${schedule.join(' ')}`,
+      };
     return this.#written(data);
   }
 
@@ -38,14 +50,16 @@ export class CollectionItem implements SettingsItem {
     return data && this.#written(data);
   }
 
-  async write(wanted: Payload, isNew: boolean): Promise<void> {
+  async write(wanted: Payload, isNew: boolean): Promise<readonly string[]> {
     const first = isNew ? this.#collection.first?.() : undefined;
-    await this.#sides.settings.write(this.path, { ...wanted, ...first });
+    return await this.#sides.settings.writeAll(this.path, { ...wanted, ...first });
   }
 
   #written(data: Payload): Payload {
     const { without = [], written = (same: Payload) => same } = this.#collection;
-    const members = Object.entries(written(data)).filter(([name]) => !without.includes(name));
+    const members = Object.entries(written(data)).filter(
+      ([name]) => !without.includes(name) && !SCHEDULE.includes(name),
+    );
     return Object.fromEntries(members);
   }
 }

@@ -47,12 +47,13 @@ async function copyItem(
   const { notes, findings } = move;
   const there = await item.readSource();
   if (there === undefined) return 'gone';
+  if (item.postponed !== undefined) findings.remark({ path, ...item.postponed });
   const [note, here] = [await notes.read(path), await item.readTarget()];
   const isSame = here !== undefined && differingFields(there, here).length === 0;
   const isKnown = note !== undefined && note.there === notes.digest(there);
   if (isSame) {
     if (!isKnown && !move.isPlan)
-      await notes.write(path, there, sameFields(there, here), note?.isMade === true);
+      await notes.write(path, there, sameFields(there, here), { isMade: note?.isMade === true });
     return 'same';
   }
   // An item that neither side has changed since its import counts as the same, even if the two differ.
@@ -81,11 +82,19 @@ async function copyItem(
     return 'left';
   }
   if (!move.isPlan) {
-    await item.write(there, here === undefined);
+    const unknown = await item.write(there, here === undefined);
     const written = (await item.readTarget()) ?? {};
     const isMade = here === undefined || note?.isMade === true;
-    await notes.write(path, there, sameFields(there, written), isMade);
-    reportDiffering(move, path, differingFields(there, written));
+    const differing = differingFields(there, written);
+    const implied = differing.filter(
+      (name) => unknown && !unknown.includes(name) && !(name in written),
+    );
+    await notes.write(path, there, sameFields(there, written), { isMade, implied });
+    reportDiffering(
+      move,
+      path,
+      differing.filter((name) => !implied.includes(name)),
+    );
   }
   return here === undefined ? 'new' : 'brought';
 }

@@ -86,6 +86,7 @@ function identityItem(
     readSource: async () => shaped('there', await sides.source.read(path)),
     readTarget: async () => shaped('here', await sides.settings.read(path)),
     async write({ aliases, ...fields }) {
+      for (const alias of aliases) await requireOwnAlias(sides, { kind, name }, alias);
       await sides.settings.write(path, fields);
       const canonical_id = await requireId(sides, kind, name);
       for (const { mount, ...alias } of aliases) {
@@ -98,6 +99,24 @@ function identityItem(
       }
     },
   };
+}
+
+/** Refuses an alias that another identity has in the target, because writing it would give its logins other rights. */
+async function requireOwnAlias(
+  { settings, accessors }: Identities,
+  owner: { readonly kind: 'entity' | 'group'; readonly name: string },
+  alias: MountAlias,
+): Promise<void> {
+  const accessor = accessors.accessorHere(alias.mount);
+  if (accessor === undefined) return;
+  const { name } = await settings.write(`identity/lookup/${owner.kind}`, {
+    alias_name: alias.name,
+    alias_mount_accessor: accessor,
+  });
+  if (typeof name === 'string' && name.toLowerCase() !== owner.name.toLowerCase())
+    throw invalidRequest(
+      `its alias at auth/${alias.mount} belongs to the ${owner.kind} "${name}" here: rename or delete that one`,
+    );
 }
 
 /** Imports the members of a group by name. The entities of an external group follow from logins instead. */

@@ -19,7 +19,7 @@ export interface Mounted {
 }
 
 /** Built-in engines, which exist on every server. */
-const OWN = /^(?:ns_)?(?:system|identity|cubbyhole|token)$/;
+const OWN = /^(?:ns_)?(?:system|identity|cubbyhole|token|agent_registry)$/;
 const SETTINGS = [
   'default_lease_ttl',
   'max_lease_ttl',

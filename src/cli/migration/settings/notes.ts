@@ -13,6 +13,8 @@ export interface Note {
   readonly here: string;
   /** Whether the import has created the item, which did not exist in the target before. */
   readonly isMade: boolean;
+  /** Fields that the target has accepted and doesn't return, because their values ask for nothing that it wouldn't do. */
+  readonly implied?: readonly string[];
 }
 
 /**
@@ -52,12 +54,24 @@ export class Notes {
     return read<Note>(this.#target, nameOf(path));
   }
 
-  write(path: string, there: Payload, here: Payload, isMade: boolean): Promise<void> {
+  write(
+    path: string,
+    there: Payload,
+    here: Payload,
+    facts: Pick<Note, 'isMade' | 'implied'>,
+  ): Promise<void> {
     return write(this.#target, nameOf(path), {
       there: this.digest(there),
       here: this.digest(here),
-      isMade,
+      ...facts,
     });
+  }
+
+  /** The source's settings without the fields that the target has accepted with these very values, and doesn't return. */
+  async comparable(path: string, source: Payload): Promise<Payload> {
+    const { there, implied = [] } = (await this.read(path)) ?? {};
+    if (there !== this.digest(source)) return source;
+    return Object.fromEntries(Object.entries(source).filter(([name]) => !implied.includes(name)));
   }
 
   digest(settings: Payload): string {

@@ -2,7 +2,7 @@ import type { Identities } from './identities.ts';
 import type { ItemSet, SettingsItem } from './settings-item.ts';
 
 /** Built-in policies. Each server has its own, because some paths differ. */
-const OWN = /^(?:root|default|response-wrapping|control-group)$/;
+const OWN = /^(?:root|default|default-ceiling|response-wrapping|control-group)$/;
 const GROUP_ID = /(?<=identity\.groups\.ids\.)[0-9a-f-]{36}/g;
 
 type Policy = { readonly policy?: string };

@@ -12,7 +12,10 @@ export interface SettingsItem<Settings extends Payload = Payload> {
   readSource(): Promise<Settings | undefined>;
   /** Reads the current settings from the target. */
   readTarget(): Promise<Settings | undefined>;
-  write(settings: Settings, isNew: boolean): Promise<void>;
+  /** @returns the fields that the target doesn't know, if the settings were sent as they are. */
+  write(settings: Settings, isNew: boolean): Promise<readonly string[] | void>;
+  /** What has to be done at the cut-over. It is known once `readSource` has run. */
+  readonly postponed?: Advice | undefined;
   /**
    * The path of the item that creates this one automatically. If an import created that item, it created this one, too.
    */

@@ -1,5 +1,5 @@
 /** What converters are written with. A converter reads the old entries of one mount, and says what to store here. */
-import { errorMessage, type Payload, StrongroomError } from '../../../lib/index.ts';
+import { errorMessage, type Payload, plainNumber, StrongroomError } from '../../../lib/index.ts';
 import type { OldEntry, OldStorage } from './reader/old-storage.ts';
 
 export interface Converter {
@@ -44,7 +44,7 @@ export interface OldNamespace {
   /** All mounts, also the built-in ones and those that aren't imported. */
   readonly mounts: readonly OldMount[];
   readonly parent: OldNamespace | undefined;
-  /** The paths of the mounts that exist here by now, or would in a check. */
+  /** The paths of the mounts that exist here by now. */
   readonly arrived: Set<string>;
   /** The product that wrote the snapshot. Some numbers and paths differ between the two. */
   readonly product: 'openbao' | 'vault';
@@ -57,8 +57,8 @@ export type Item = WriteItem | RecordItem | LeftItem;
 interface AnyItem {
   /** The kind of items in the report, in the plural: "roles". With "", the item isn't counted. */
   readonly what: string;
-  /** In the mount "identity": if the item doesn't arrive, logins would be less protected, so no auth method is imported. */
-  readonly guardsLogins?: true;
+  /** Without the item, logins would be less protected, so no auth method is imported. A function is called if it is missing. */
+  readonly guardsLogins?: true | (() => boolean);
 }
 
 /** A POST to Vault's HTTP API of this cluster. */
@@ -74,8 +74,6 @@ export interface WriteItem extends AnyItem {
    * it is refused, because what remains may allow more than the old vault does.
    */
   readonly grantsAccess?: boolean;
-  /** In a check: throws the `StrongroomError` with which the cluster would refuse the write. */
-  readonly check?: () => void;
   /** For something that every cluster has: whether it is still as the cluster has made it, so that it can be replaced. */
   readonly isUntouched?: (here: Payload) => boolean;
 }
@@ -89,8 +87,6 @@ export interface RecordItem extends AnyItem {
   readonly name: string;
   /** JSON of up to 2 MiB. */
   readonly value: object;
-  /** Logins would be less protected without it, so no auth method of the namespace is imported if it is refused. */
-  readonly guardsLogins?: true;
 }
 
 /** Something that isn't imported. */
@@ -134,7 +130,7 @@ export function whyUnreadable(error: unknown): string {
 
 /** Converts a duration of Go, which is in nanoseconds. */
 export function msOfNs(ns: number | undefined): number {
-  return Math.round((ns ?? 0) / 1e6);
+  return Math.round(Number(plainNumber(ns ?? 0)) / 1e6);
 }
 
 /** Converts a time of Go. Its zero time, in the year 1, becomes 0. */

@@ -2,6 +2,7 @@
  * Imports an opened snapshot, namespace by namespace. A run can be repeated and interrupted at any time, because the
  * cluster notes what it has received. Until the cut-over, what has changed in the old vault replaces what is here.
  */
+
 import { setMaxListeners } from 'node:events';
 import { isItemFailure } from '../item-failure.ts';
 import { TargetVault } from '../target-vault.ts';
@@ -9,31 +10,38 @@ import type { Converter, Item } from './converter.ts';
 import { identityConverter } from './converters/all-converters.ts';
 import { leftLeases } from './converters/core/leases.ts';
 import { converterOf, isBuiltIn, mountItems } from './converters/core/mounts.ts';
+import { lockoutItems, serverItems } from './converters/core/server-settings.ts';
 import { policyItems, systemConverter } from './converters/core/system.ts';
 import { cubbyholeConverter, tokenConverter } from './converters/core/tokens.ts';
+import { externalConverter } from './converters/external.ts';
 import { MountImport, type SnapshotRun } from './mount-import.ts';
 import type { ChildNamespace, FoundMount, FoundNamespace, OldVault } from './reader/old-vault.ts';
 import { unknownEntries } from './unknown-entries.ts';
 
-export interface SnapshotImport extends Omit<SnapshotRun, 'number'> {
-  /** Writes nothing. */
-  readonly isCheck: boolean;
-}
+/** How much of what is left out the cluster stores for the cut-over. */
+const MISSING = { linesMax: 100, charactersMax: 500 };
 
 /** @throws StrongroomError if the cluster is unreachable or refuses the snapshot. Run it again to continue. */
-export async function importSnapshot(old: OldVault, options: SnapshotImport): Promise<void> {
-  const { call, isCheck, signal } = options;
+export async function importSnapshot(
+  old: OldVault,
+  options: Omit<SnapshotRun, 'number'>,
+): Promise<void> {
+  const { call, report, signal } = options;
   setMaxListeners(0, signal);
-  const snapshot = { source: old.clusterId, index: old.index, isCheck };
+  const snapshot = { source: old.clusterId, index: old.index };
   const { run: number } = await call('import.begin', snapshot, { signal });
-  await importNamespace({ ...options, number }, old.root, false);
-  if (!isCheck) await call('import.finish', { run: number }, { signal });
+  await importNamespace({ ...options, number }, old.root);
+  const { faults, remarks } = report.outcome;
+  const missing = remarks
+    .filter(({ isFault }) => isFault)
+    .slice(0, MISSING.linesMax)
+    .map(({ path, why }) => `${path}: ${why}`.slice(0, MISSING.charactersMax));
+  await call('import.finish', { run: number, faults, missing }, { signal });
 }
 
-/** @param isAbsent in a check: the namespace doesn't exist here yet. */
-async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: boolean) {
-  const into = (at: string, isShared: boolean, isNew = false) =>
-    new MountImport(run, { namespace: old.path, at, isShared, isAbsent: isAbsent || isNew });
+async function importNamespace(run: SnapshotRun, old: FoundNamespace) {
+  const into = (at: string, isShared: boolean) =>
+    new MountImport(run, { namespace: old.path, at, isShared });
   const system = into('sys', true);
   const target = new TargetVault(run.http, old.path, run.signal);
   await system.send(
@@ -45,11 +53,20 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   const convert = async (mount: FoundMount | undefined, converter: Converter | undefined) => {
     if (mount === undefined || converter === undefined) return false;
     const isShared = isBuiltIn(mount) || converter.isShared === true;
-    const isNew = run.number === 0 && !isAbsent && !(await isMounted(target, mount));
-    const one = into(mount.at, isShared, isNew);
+    const one = into(mount.at, isShared);
     await one.send(() => converter.convert(mount));
     await one.send(() => leftovers(mount, converter));
     await one.removeMissed();
+    // This starts the plug-in, which then reports the paths that need no token. A rehearsal refuses it.
+    if (converter === externalConverter)
+      await run.http.send({
+        method: 'GET',
+        path: `${mount.at}/`,
+        query: { help: '1' },
+        namespace: old.path,
+        retriesMax: 0,
+        signal: run.signal,
+      });
     return one.lacksGuard;
   };
   const builtIn = (type: string) => old.mounts.find((mount) => mount.type === type);
@@ -58,7 +75,9 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   const methods = others.filter(({ at }) => at.startsWith('auth/'));
 
   await system.send(() => policyItems(old));
+  await system.send(() => lockoutItems(old));
   const lacksFactor = await convert(builtIn('identity'), identityConverter);
+  await convert(builtIn('agent_registry'), { ...NOTHING, knows: [] });
   if (system.lacksGuard || lacksFactor) {
     for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
     await system.send(() => [NO_LOGINS]);
@@ -72,14 +91,15 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace, isAbsent: 
   }
   for (const mount of others)
     if (!methods.includes(mount)) await convert(mount, converterOf(mount));
-  for (const child of old.children) await importChild({ run, system, target, isAbsent }, child);
+  for (const child of old.children) await importChild({ run, system, target }, child);
+  await system.send(() => serverItems(old));
   // Quotas come last, because they name mounts and namespaces, and would slow the import down.
   await system.send(() => systemConverter(old, identityConverter?.knowsInNamespace ?? []));
   const gone = (await system.removeMissed()).filter(({ importer }) => importer === 'import.mount');
   const refused = old.mounts.filter((mount) => !isBuiltIn(mount) && !others.includes(mount));
   // An auth method from an earlier run stays mounted, but its users and roles are no longer the old vault's.
   for (const at of [...gone.map(({ name }) => name), ...refused.map((mount) => mount.at)])
-    if (at.startsWith('auth/') && !isAbsent && (await exists(target, `sys/mounts/${at}/tune`)))
+    if (at.startsWith('auth/') && (await exists(target, `sys/mounts/${at}/tune`)))
       await into(at, false).removeMissed();
 }
 
@@ -94,12 +114,12 @@ const NO_LOGINS: Item = {
 };
 
 async function importChild(
-  at: { run: SnapshotRun; system: MountImport; target: TargetVault; isAbsent: boolean },
+  at: { run: SnapshotRun; system: MountImport; target: TargetVault },
   { name, entry, found }: ChildNamespace,
 ): Promise<void> {
   const { run, system, target } = at;
   const [what, path] = ['namespaces', `namespaces/${name}`];
-  const isAbsent = at.isAbsent || !(await exists(target, `sys/${path}`));
+  const isAbsent = !(await exists(target, `sys/${path}`));
   const item: Item = {
     kind: 'record',
     what,
@@ -117,23 +137,19 @@ async function importChild(
     return await leave('it has a seal of its own', 'import again, and enter its shares');
   if (entry.unlock_key) return await leave('it is locked', 'unlock it, and take a new snapshot');
   try {
-    if (isAbsent && run.number !== 0)
+    if (isAbsent)
       await target.write(`sys/${path}`, { custom_metadata: entry.custom_metadata ?? {} });
   } catch (error) {
     if (!isItemFailure(error)) throw error;
     return await leave(error.message);
   }
   await system.send(() => [item]);
-  await importNamespace(run, found, isAbsent && run.number === 0);
+  await importNamespace(run, found);
 }
 
 function* leftovers(mount: FoundMount, { knows, hasLeases }: Converter): Generator<Item> {
   yield* unknownEntries(mount.storage, typeof knows === 'function' ? knows(mount) : knows);
   if (hasLeases !== true && !mount.at.startsWith('auth/')) yield* leftLeases(mount);
-}
-
-async function isMounted(target: TargetVault, mount: FoundMount): Promise<boolean> {
-  return isBuiltIn(mount) || (await exists(target, `sys/mounts/${mount.at}/tune`));
 }
 
 async function exists(target: TargetVault, path: string): Promise<boolean> {

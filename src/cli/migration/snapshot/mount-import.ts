@@ -1,12 +1,12 @@
 import type { VaultHttp } from '../../../client/vault-http/index.ts';
-import { type Payload, sha256, utf8Bytes } from '../../../lib/index.ts';
+import { hasCode, type Payload, sha256, utf8Bytes } from '../../../lib/index.ts';
 import type { CallOperation } from '../../../lib/wire/index.ts';
 import { eachAtOnce } from '../each-at-once.ts';
 import { isItemFailure } from '../item-failure.ts';
 import { differingFields, sameFields, textOfSettings } from '../settings/same-settings.ts';
 import { TargetVault } from '../target-vault.ts';
 import { type Item, type RecordItem, type WriteItem, whyUnreadable } from './converter.ts';
-import { isEmpty } from './converters/stored-setting.ts';
+import { isZero } from './converters/stored-setting.ts';
 import type { Count, SnapshotReport } from './snapshot-report.ts';
 
 /** A batch is one transaction, which must stay well below the size of a Raft entry. */
@@ -19,9 +19,9 @@ const BEGUN = {};
 
 export interface SnapshotRun {
   readonly call: CallOperation<[options?: { namespace?: string; signal?: AbortSignal }]>;
-  readonly http: VaultHttp;
+  readonly http: Pick<VaultHttp, 'send'>;
   readonly report: SnapshotReport;
-  /** The number that the cluster has given to this run; 0 for a check, which writes nothing. */
+  /** The number that the cluster has given to this run. */
   readonly number: number;
   readonly overwrites: boolean;
   readonly signal: AbortSignal;
@@ -31,8 +31,6 @@ export interface Destination {
   readonly namespace: string;
   /** The mount's path, such as "auth/approle" or "sys". */
   readonly at: string;
-  /** In a check: the mount doesn't exist yet, so all items are new. */
-  readonly isAbsent: boolean;
   /** The mount may have items that didn't come from the old vault. */
   readonly isShared: boolean;
 }
@@ -50,8 +48,6 @@ export class MountImport {
   readonly #target: TargetVault;
   /** Nothing is removed unless all items were seen. */
   #isComplete = true;
-  /** How many items an earlier run has stored. */
-  #known = 0;
 
   constructor(run: SnapshotRun, to: Destination) {
     this.#run = run;
@@ -103,14 +99,13 @@ export class MountImport {
    */
   async removeMissed(): Promise<readonly Missed[]> {
     const { call, number: run, report, signal } = this.#run;
-    const { namespace, at: mount, isAbsent } = this.#to;
-    if (isAbsent || !this.#isComplete || run === 1) return [];
+    const { namespace, at: mount } = this.#to;
+    if (!this.#isComplete || run === 1) return [];
     const count = () => report.count(`deleted in ${this.#pathOf('')}`);
     let failed: Missed[] = [];
     let after = '';
     do {
       const page = await call('import.missed', { mount, run, after }, { namespace, signal });
-      if (page.count > this.#known) count().removed += page.count - this.#known;
       failed.push(...(await this.#remove(page.items, count)));
       after = page.after;
     } while (after !== '');
@@ -152,7 +147,6 @@ export class MountImport {
     for (const [at, item] of items.entries()) {
       const outcome = outcomes[at] ?? '!the cluster has not answered for it';
       onOutcome?.(item, outcome);
-      if (outcome === 'changed' || outcome === 'same') this.#known++;
       if (outcome.startsWith('!')) this.#leave(item, nameOf(item), outcome.slice(1));
       else if (item.what !== '') this.#count(item)[outcome as keyof Count]++;
     }
@@ -177,17 +171,15 @@ export class MountImport {
       });
     const news = outcomes.map((outcome) => outcome === 'new');
     await each(items.keys(), async (item, at) => {
-      if (this.#run.number === 0) item.check?.();
       const why = news[at] ? await this.#whyTaken(item) : undefined;
       if (why !== undefined) outcomes[at] = `!${why}`;
       else if (outcomes[at] !== 'same' || this.#run.overwrites) due.add(at);
     });
-    if (this.#run.number === 0) return outcomes;
     const note = (at: number, value: object | null) => noteText(items[at], value);
     await this.#call([...due].map((at) => note(at, BEGUN)));
     await each(due, async ({ path, body, grantsAccess }, at) => {
       const ignored = await this.#target.writeAll(this.#at(path), body);
-      const names = ignored.filter((name) => !isEmpty(body[name])).join(', ');
+      const names = ignored.filter((name) => !isZero(body[name])).join(', ');
       if (names === '' || grantsAccess === undefined) return;
       outcomes[at] = grantsAccess
         ? `!its unknown settings may restrict it: ${names}`
@@ -206,9 +198,12 @@ export class MountImport {
 
   /** Why a write would replace something that didn't come from the old vault. */
   async #whyTaken({ path, body, isUntouched }: WriteItem): Promise<string | undefined> {
-    const { isShared, isAbsent } = this.#to;
-    if (!isShared || isAbsent || this.#run.overwrites) return undefined;
-    const here = await this.#target.read(this.#at(path));
+    if (!this.#to.isShared || this.#run.overwrites) return undefined;
+    const here = await this.#target.read(this.#at(path)).catch((error: unknown) => {
+      // Some paths have status 400 for what doesn't exist.
+      if (hasCode(error, 'request.invalid')) return undefined;
+      throw error;
+    });
     if (here === undefined || isUntouched?.(here) === true) return undefined;
     const differing = differingFields(body, here);
     const isBlank = textOfSettings(sameFields(body, here)) === textOfSettings({});
@@ -241,9 +236,9 @@ export class MountImport {
 
   async #call(texts: readonly string[], run = this.#run.number): Promise<readonly Outcome[]> {
     const { call, overwrites: overwrite, signal } = this.#run;
-    const { namespace, at: mount, isAbsent } = this.#to;
+    const { namespace, at: mount } = this.#to;
     signal.throwIfAborted();
-    if (isAbsent || texts.length === 0) return texts.map(() => 'new');
+    if (texts.length === 0) return [];
     const items = utf8Bytes(`{"items":[${texts.join(',')}]}`);
     const response = await call(
       'import.store',
@@ -254,7 +249,7 @@ export class MountImport {
   }
 
   #leave(item: Item, path: string, why: string): void {
-    if (item.guardsLogins === true) this.lacksGuard = true;
+    this.lacksGuard ||= item.guardsLogins === true || item.guardsLogins?.() === true;
     const { next, isExpected = false, count = 1 } = item.kind === 'left' ? item : {};
     if (item.what !== '') this.#count(item).left += count;
     const advice = next === undefined ? {} : { next };

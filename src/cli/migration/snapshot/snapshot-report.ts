@@ -1,6 +1,6 @@
 import { Findings, type Remark } from '../findings.ts';
 
-/** The number of items of one kind, by result. With `--check`, the results are predicted. */
+/** The number of items of one kind, by result. */
 export interface Count {
   new: number;
   changed: number;

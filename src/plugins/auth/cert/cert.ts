@@ -4,6 +4,7 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
+  IMPORTED_LOGIN,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -186,7 +187,11 @@ function login(checker: CertificateChecker): Operation {
         if (role === undefined) throw wrongCredentials('The role was deleted');
         const fault = await checker.faultFor(c, role, presented, checker.questions(c));
         if (fault !== undefined) throw wrongCredentials(fault);
-        const isSame = fingerprint(presented[0].der) === subject;
+        const shown = metadataOf(role, presented[0]);
+        const isSame =
+          subject === IMPORTED_LOGIN
+            ? IDENTIFYING.every((name) => shown[name] === (meta[name] ?? ''))
+            : fingerprint(presented[0].der) === subject;
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
           throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);
@@ -200,6 +205,9 @@ function login(checker: CertificateChecker): Operation {
 function aliasNameOf({ commonName, uris: [uri = '', ...others] }: Certificate): string {
   return commonName || (others.length === 0 && uri.includes('://') ? uri : '');
 }
+
+/** The metadata by which a token of HashiCorp Vault names its certificate. */
+const IDENTIFYING = ['serial_number', 'authority_key_id', 'subject_key_id', 'common_name'];
 
 function fingerprint(der: Uint8Array): string {
   return hex(createHash('sha256').update(der).digest());

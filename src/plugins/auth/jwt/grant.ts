@@ -1,4 +1,5 @@
 import {
+  IMPORTED_LOGIN,
   type IssuedToken,
   lifeTimes,
   type ProofContext,
@@ -43,7 +44,8 @@ export function renewal(roles: JwtRoles) {
     const role = roles.forLogin(c, token.meta['role'] ?? '');
     if (role === undefined || configOf(c.storage, c.mount) === undefined)
       throw wrongCredentials('The role was deleted');
-    identityOf(role, JSON.parse(token.subject || '{}') as Claims);
+    if (token.subject !== IMPORTED_LOGIN)
+      identityOf(role, JSON.parse(token.subject || '{}') as Claims);
     const isOld = c.nowMs >= token.createdAtMs + lifeTimes(c.mount.tuning ?? {}).maxMs;
     if (isOld && role.groupsClaim !== '')
       throw wrongCredentials(

@@ -6,6 +6,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  IMPORTED_LOGIN,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -136,6 +137,21 @@ async function admit(
   return { role, account };
 }
 
+/** Checks a token of another vault. Without the pod's token, only the names of its account can be compared. */
+function roleOfImported(c: ProofContext, meta: Readonly<Record<string, string>>): Role {
+  const role = roles.read(c, meta['role'] ?? '');
+  const isAmong = (patterns: readonly string[], key: string) =>
+    patterns.some((pattern) => isLike(pattern, meta[key] ?? ''));
+  if (
+    role !== undefined &&
+    isAmong(role.boundServiceAccountNames, 'service_account_name') &&
+    (role.boundServiceAccountNamespaceSelector ||
+      isAmong(role.boundServiceAccountNamespaces, 'service_account_namespace'))
+  )
+    return role;
+  throw wrongCredentials('The role was deleted, or does not allow this service account');
+}
+
 function login(rules: LoginRules): Operation {
   return defineOperation({
     name: 'kubernetes.login',
@@ -175,6 +191,7 @@ function login(rules: LoginRules): Operation {
           });
       },
       async renew(c, { meta, subject }) {
+        if (subject === IMPORTED_LOGIN) return grantOf(roleOfImported(c, meta));
         const { role, account } = await admit(c, meta['role'] ?? '', subject, rules);
         if (account.uid !== meta['service_account_uid'])
           throw wrongCredentials('The service account was deleted and created again');

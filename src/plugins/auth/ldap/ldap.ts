@@ -7,6 +7,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  IMPORTED_LOGIN,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -125,7 +126,8 @@ function login(rules: DirectoryRules): Operation {
         const username = meta['username'] ?? '';
         const person = await (await directoryParts()).userOf(c, config, username, undefined);
         // The name may belong to another person by now.
-        if (person.dn !== subject) throw wrongCredentials('The name now belongs to another user');
+        if (person.dn !== subject && subject !== IMPORTED_LOGIN)
+          throw wrongCredentials('The name now belongs to another user');
         const grant = grantTo(c, config, username, person);
         requireSamePolicies({ tokenPolicies: grant.policies }, policies);
         return grant;

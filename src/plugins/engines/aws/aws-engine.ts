@@ -12,7 +12,7 @@ import { issuingOperations, sessionLease, userImporter, userLease } from './cred
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { staticKeyRecords } from './static-keys.ts';
-import { staticRoleOperations, watchedKeys } from './static-roles.ts';
+import { staticRoleImporter, staticRoleOperations, watchedKeys } from './static-roles.ts';
 import { sweepUsers } from './sweep.ts';
 
 /** Issues credentials for AWS that expire. */
@@ -41,7 +41,7 @@ export function awsEngine({
     ),
     errors: { 'awscredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     watching: watchedKeys,
-    importers: { lease: userImporter(deps) },
+    importers: { lease: userImporter(deps), staticRole: staticRoleImporter },
     leases: { user: userLease(deps), session: sessionLease },
     operations: [
       ...rootOperations(deps, random),

@@ -5,6 +5,7 @@ import {
   changeOf,
   decodeRecord,
   defineOperation,
+  type Importer,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -54,6 +55,32 @@ export const watchedKeys: NonNullable<Plugin['watching']> = {
     // Readers get the previous key until a rotation has succeeded.
     const isPublished = key !== undefined && (before ?? next ?? failures) === undefined;
     return isPublished ? [{ ...event, kind: 'put', version: Math.floor(createdAtMs / 1000) }] : [];
+  },
+};
+
+/** A static role of another vault, with its present key. AWS is not contacted, also when the role is removed. */
+export const staticRoleImporter: Importer<
+  MessageOf<typeof fields> & Required<Pick<StaticKey, 'key' | 'dueAtMs'>>
+> = {
+  async put(c, name, { key, dueAtMs, ...role }) {
+    const { username, rotationPeriodMs: periodMs } = role;
+    await staticRoleImporter.remove(c, name);
+    if (staticKeys.read(c, username) !== undefined)
+      throw invalidRequest(`Another static role manages the keys of ${username}`);
+    const stored = {
+      key,
+      periodMs,
+      dueAtMs: dueAtMs || c.nowMs + periodMs,
+      createdAtMs: dueAtMs ? dueAtMs - periodMs : c.nowMs,
+    };
+    staticRoles.write(c, staticRoles.spelled(name), role);
+    staticKeys.write(c, [username], stored, stored.dueAtMs > c.nowMs ? wakeOfStatic(stored) : 1);
+  },
+  remove(c, name) {
+    const role = staticRoles.read(c, name);
+    if (role === undefined) return;
+    c.storage.delete(c.mount.area(kinds.staticRole), [staticRoles.spelled(name)]);
+    staticKeys.delete(c, role.username);
   },
 };
 

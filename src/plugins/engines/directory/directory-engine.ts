@@ -12,6 +12,7 @@ import type { DirectoryLogins } from './directory-logins.ts';
 import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
 import { checkOutLease } from './library/check-out.ts';
+import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
 import { kinds } from './records.ts';
 import { engineLogins } from './shared-login.ts';
@@ -60,7 +61,11 @@ export function directoryEngine({
       'directory.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'directory.rotation-under-way': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
     },
-    importers: { password: passwordImporter(staticRoles), lease: accountImporter(parts) },
+    importers: {
+      password: passwordImporter(staticRoles),
+      lease: accountImporter(parts),
+      ...libraryImporters,
+    },
     inventory,
     inForce,
     watching,

@@ -1,6 +1,7 @@
 import { decodeRecord, type ManagedKeys, type Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-deps.ts';
+import { acmeImporters } from './acme/importers.ts';
 import { certificateLease } from './certificate-lease.ts';
 import { CrlFiles } from './crl/crl-files.ts';
 import { continueCrl, makeDueCrl } from './crl/crl-job.ts';
@@ -146,7 +147,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       ...scepRecords,
     },
     ...(managedKeys === undefined ? {} : { managedKeys }),
-    importers,
+    importers: { ...importers, ...acmeImporters },
     duties: acme.duties,
     leases: { certificate: certificateLease },
     endings: endingCertificates,

@@ -20,6 +20,7 @@ import {
 import { isAmongPaths, type MountRecord, systemArea } from '../../../vault/records/index.ts';
 import type { PluginId } from '../catalogue.ts';
 import { kinds, TICK_PATH } from '../mount-messages.ts';
+import { mountIdOf } from '../storage-keys.ts';
 import { serveCallbacks } from './callback-server.ts';
 import { callbacks, NEVER_CANCELLED } from './callbacks.ts';
 import type { PluginProcess } from './plugin-process.ts';
@@ -105,7 +106,7 @@ export class MountJob implements Job<Backend> {
     const { value: error } = await process.call(`${SERVICE}/Setup`, [wire.SetUp, wire.Text], {
       callbackId: CALLBACK_ID,
       options: { ...this.mount.options, ...own },
-      mountId: hex(this.mount.uuid).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+      mountId: mountIdOf(this.mount),
     });
     if (error !== '') throw process.error('plugin.refused', error);
     const type = await process.call(`${SERVICE}/Type`, [wire.Nothing, wire.Integer], {});

@@ -18,22 +18,17 @@ import {
   type StorageView,
   type VaultCore,
 } from '../../../vault/index.ts';
-import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import { kinds, TICK_PATH } from '../mount-messages.ts';
+import { MARK, pathOf, VALUE_BYTES_MAX } from '../storage-keys.ts';
 import type { Callback } from './callback-server.ts';
 import type { Term } from './supervised.ts';
 import { type Codec, framed, nsOf, type Received, unframed, wire } from './wire.ts';
 
-/** As in Vault's integrated storage. */
-const VALUE_BYTES_MAX = 1024 * 1024;
-const KEY_SEGMENTS_MAX = 32;
 const KEYS_MAX = 100_000;
 /** A list reads a whole folder, so lists run one at a time, and read 50,000 short names a second at most. */
 const LIST_PACE = { perSecondMax: 50, savedMs: 2000 };
 const NAMES_OF_TURN = 1000;
 const SHORT_NAME_LENGTH = 64;
-/** Precedes each segment of a key, because a plug-in's segments may be empty and ours may not. */
-const MARK = ':';
 
 /** The mount that a plug-in's calls reach. */
 interface ServedMount {
@@ -175,17 +170,4 @@ function method<Request, Response>(
   handle: (request: Received<Request>) => NoInfer<Response> | Promise<NoInfer<Response>>,
 ): Callback {
   return async (frame) => framed(responseType, await handle(unframed(requestType, frame)));
-}
-
-/** @throws StrongroomError `request.invalid` */
-function pathOf(key: string): string[] {
-  const path = key.split('/', KEY_SEGMENTS_MAX + 1).map((segment) => MARK + segment);
-  if (
-    path.length > KEY_SEGMENTS_MAX ||
-    path.some((one) => Buffer.byteLength(one) > SEGMENT_BYTES_MAX)
-  )
-    throw invalidRequest(
-      `A key must have at most ${KEY_SEGMENTS_MAX} segments, each under ${SEGMENT_BYTES_MAX} bytes`,
-    );
-  return path;
 }

@@ -114,6 +114,12 @@ export class Host implements Supervisor {
     await Promise.all(mounts.map(({ supervised }) => supervised.use(async () => {})));
   }
 
+  /** Ends the process of a mount whose storage was changed by others. The next request starts a new one. */
+  stopMount({ uuid }: MountRef): void {
+    void this.#mounts.get(hex(uuid))?.supervised.retire();
+    this.#mounts.delete(hex(uuid));
+  }
+
   reset(): void {
     this.#term = undefined;
     for (const { supervised } of this.#mounts.values()) void supervised.retire();

@@ -17,13 +17,20 @@ const RECORDS_AT_ONCE = 500;
  * the next request completes it. No run can store items once the first transaction is committed.
  * @throws StrongroomError `import.refused`
  */
-export async function cutOver(c: ProcedureContext): Promise<void> {
+export async function cutOver(
+  c: ProcedureContext,
+  { acceptMissing }: { readonly acceptMissing: boolean },
+): Promise<void> {
   await c.transact((storage) => {
     const state = readState(storage);
     if (state.phase === 'none') throw refused('no snapshot was imported');
     if (state.phase === 'importing')
       throw refused('the last import has not finished. Run it again first');
     if (state.phase !== 'imported') return;
+    if (state.faults && !acceptMissing)
+      throw refused(
+        `the last import was incomplete (left out: ${state.faults}), and none is possible afterwards. Correct what "strongroom import status" lists and import again, or add --accept-missing`,
+      );
     writeState(storage, { ...state, phase: 'cutting-over', ended: [...state.ended, state.source] });
   });
   const { result: namespaces } = await c.transact((storage) =>

@@ -3,6 +3,7 @@
  * hash and of the run that has seen it. So a run can be interrupted anywhere, also by a failover, and the next one stores
  * what is missing or has changed, and finds what the old vault has deleted.
  */
+
 import { isUtf8 } from 'node:buffer';
 import {
   type Cancellation,
@@ -13,10 +14,11 @@ import {
   utf8Text,
 } from '../../../lib/index.ts';
 import { revision } from '../../plugin/common-fields.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
+import type { ProcedureContext, ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
+import { type MessageOf, message } from '../../plugin/message.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { lockoutImporter } from '../lockout/lockout-importer.ts';
 import { cutOver } from './cut-over.ts';
 import { ImportNotes } from './import-notes.ts';
 import { begun, readState, requireRun, writeState } from './import-state.ts';
@@ -27,7 +29,38 @@ const ITEMS_MAX = 1000;
 const NAME_CHARS_MAX = 4200;
 const NOTES_AT_ONCE = 500;
 
+const BODY = {
+  type: 'bytes',
+  sensitive: true,
+  max: 3584 * 1024,
+  about: 'The encoded message, or the body of HTTP',
+} as const;
+const rehearsed = {
+  id: { type: 'string', max: 64, about: 'The id that the client has chosen for the rehearsal' },
+  step: {
+    type: 'string',
+    max: 8,
+    about: '"open", "close", "call" for an operation, or a method of HTTP',
+  },
+  path: {
+    type: 'string',
+    sensitive: true,
+    max: 8192,
+    about: 'The operation, or the path below /v1/',
+  },
+  inNamespace: { type: 'string', max: 512, about: 'The namespace of that request' },
+  token: { type: 'string', sensitive: true, max: 16_384, about: 'The token of that request' },
+  body: BODY,
+} as const;
+
+/** Opens or deletes a copy of the leader's state, or sends a request to it. */
+export type Rehearse = (
+  request: MessageOf<typeof rehearsed>,
+  from: Pick<ProcedureContext, 'remoteAddress' | 'correlationId' | 'signal'>,
+) => Promise<{ status?: number; headers?: Readonly<Record<string, string>>; body?: Uint8Array }>;
+
 export interface ImportDeps {
+  readonly rehearse?: Rehearse | undefined;
   readonly plugins: () => readonly Plugin[];
   /** Checks that all nodes can read what an import stores. @throws StrongroomError `cluster.change-refused` */
   readonly prepare?: ((signal: Cancellation) => Promise<void>) | undefined;
@@ -38,6 +71,19 @@ const run = { type: 'uint64', about: 'The number of the run' } as const;
 const mount = { type: 'string', max: 512, about: 'The mount, such as "auth/approle"' } as const;
 const source = { type: 'string', max: 128, about: "The old vault's cluster id" } as const;
 const index = { type: 'uint64', about: 'The Raft index of the snapshot' } as const;
+const gaps = {
+  faults: {
+    type: 'uint32',
+    about: 'How many things the last import has left out that clients would miss',
+  },
+  missing: {
+    type: { list: 'string' },
+    sensitive: true,
+    max: 100,
+    itemMax: 2048,
+    about: 'The first of them, with the reasons',
+  },
+} as const;
 const sudo = { capability: 'update', needsSudo: () => true } as const;
 
 export function importPlugin(deps: ImportDeps): Plugin {
@@ -46,8 +92,20 @@ export function importPlugin(deps: ImportDeps): Plugin {
     type: 'import',
     about:
       'The move from a snapshot of Vault or OpenBao. `strongroom import snapshot` calls these operations, and their items may change between releases.',
-    operations: [status(), begin(deps), store(deps), missed(), finish(), cutOverOperation(deps)],
-    importers: { mount: mountImporter(deps.plugins), namespace: namespaceImporter },
+    operations: [
+      status(),
+      begin(deps),
+      store(deps),
+      missed(),
+      finish(),
+      cutOverOperation(deps),
+      rehearsal(deps),
+    ],
+    importers: {
+      mount: mountImporter(deps.plugins),
+      namespace: namespaceImporter,
+      lockout: lockoutImporter,
+    },
   };
 }
 
@@ -67,12 +125,14 @@ function status(): Operation {
       },
       source,
       index,
+      ...gaps,
     },
     run: {
       kind: 'read',
       handle({ storage }) {
         const state = readState(storage);
-        return { phase: state.phase, source: state.source, index: state.index };
+        const { phase, faults = 0, missing = [] } = state;
+        return { phase, source: state.source, index: state.index, faults, missing };
       },
     },
   });
@@ -192,13 +252,19 @@ function finish(): Operation {
     pathTemplate: 'sys/import/finish',
     ...sudo,
     rootNamespaceOnly: true,
-    request: { run },
+    request: { run, ...gaps },
     response: { revision },
     run: {
       kind: 'write',
       handle(c, request) {
         requireRoot(c);
-        writeState(c.storage, { ...requireRun(c.storage, request.run), phase: 'imported' });
+        const { faults, missing } = request;
+        writeState(c.storage, {
+          ...requireRun(c.storage, request.run),
+          phase: 'imported',
+          faults,
+          missing,
+        });
         return {};
       },
     },
@@ -213,15 +279,46 @@ function cutOverOperation({ wake }: ImportDeps): Operation {
     ...sudo,
     rootNamespaceOnly: true,
     repeat: 'always',
-    request: {},
+    request: {
+      acceptMissing: {
+        type: 'bool',
+        about: 'Cut over although the last import has left something out',
+      },
+    },
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c) {
+      async handle(c, request) {
         requireRoot(c);
-        await cutOver(c);
+        await cutOver(c, request);
         wake();
         return {};
+      },
+    },
+  });
+}
+
+function rehearsal({ rehearse }: ImportDeps): Operation {
+  return defineOperation({
+    name: 'import.rehearse',
+    summary: "Runs a step of an import against a temporary copy of the leader's state",
+    pathTemplate: 'sys/import/rehearse',
+    ...sudo,
+    rootNamespaceOnly: true,
+    repeat: 'always',
+    request: rehearsed,
+    response: {
+      revision,
+      status: { type: 'uint32', about: 'The status of HTTP; 202 while the state is being copied' },
+      headers: { type: 'map', sensitive: true, about: 'The headers of HTTP' },
+      body: BODY,
+    },
+    run: {
+      kind: 'procedure',
+      async handle(c, request) {
+        requireRoot(c);
+        if (rehearse === undefined) throw invalidRequest('Only a node can rehearse an import');
+        return await rehearse(request, c);
       },
     },
   });

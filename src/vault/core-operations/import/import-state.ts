@@ -18,6 +18,9 @@ export interface ImportState {
   readonly index: number;
   /** The number of the latest run, which marks the items that it has seen. */
   readonly run: number;
+  /** How many things the last finished run has left out that clients would miss, and the first of them. */
+  readonly faults?: number;
+  readonly missing?: readonly string[];
   /** The vaults whose move has ended. Their snapshots would bring back what was revoked here since. */
   readonly ended: readonly string[];
 }

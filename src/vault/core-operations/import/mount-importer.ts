@@ -4,6 +4,7 @@ import { mountAt } from '../../mounts/mount-at.ts';
 import { kindOfPath, namedMount, readMount } from '../../mounts/mount-path.ts';
 import { refuseNameOfNamespace } from '../../mounts/name-of-namespace.ts';
 import { ownMountOf, putOwnMount } from '../../mounts/own-mounts.ts';
+import { catalogueOf } from '../../mounts/plugin-catalogue.ts';
 import { type TuningRequest, tuned } from '../../mounts/tuning.ts';
 import { fullPath, read as readNamespace } from '../../namespaces/stored-namespaces.ts';
 import type { ImportContext, Importer } from '../../plugin/importer.ts';
@@ -27,6 +28,8 @@ interface ImportedMount {
   readonly description: string;
   readonly options: Readonly<Record<string, string>>;
   readonly tuning: TuningRequest;
+  /** For an external plug-in, whose name is `type`: what the old vault has run. */
+  readonly external?: { readonly version: string; readonly sha256: string };
 }
 
 /** These engines change nothing outside, and protect each secret that was written here, so they may exist already. */
@@ -36,12 +39,7 @@ const SHARED_TYPES: readonly string[] = ['kv', 'kv1'];
 export function mountImporter(plugins: () => readonly Plugin[]): Importer<ImportedMount> {
   return {
     isAlwaysStored: true,
-    exists(c, path, mount) {
-      const isOwn = ownMountOf(c.storage, c.namespace.uuid, path);
-      if (isOwn !== undefined) return isOwn.tuning !== undefined;
-      requireFit(c, path, mount, plugins());
-      return false;
-    },
+    exists: (c, path) => ownMountOf(c.storage, c.namespace.uuid, path)?.tuning !== undefined,
     async put(c, path, mount) {
       const { storage, nowMs, random } = c;
       const namespace = c.namespace.uuid;
@@ -50,18 +48,29 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
         const tuning = tuned({}, mount.tuning, kindOfPath(path), undefined);
         return putOwnMount(storage, namespace, path, { ...own, tuning });
       }
+      await dropUnusedDefault(c, path, mount, plugins());
       const named = namedMount('secrets', path);
-      const { plugin, isHere } = requireFit(c, path, mount, plugins());
+      const { plugin, external, isHere } = requireFit(c, path, mount, plugins());
       if (!isHere) {
         if (named.kind === 'secrets') refuseNameOfNamespace(storage, c.namespace, path);
         else await requireFreeAccessor(c, mount);
         // An accessor ends with the start of the mount's id, so policies and clients can go on using the old one.
         const idStart = /_([\da-f]{8})$/.exec(mount.accessor)?.[1];
         const where = { namespace, nowMs, random, plugins: plugins() };
-        await addMount(storage, { ...mount, ...named, ...where, idStart });
+        await addMount(storage, {
+          ...mount,
+          ...named,
+          ...where,
+          idStart,
+          pluginVersion: external?.version,
+        });
       }
+      const stored = readMount(storage, namespace, named.kind, named.path);
+      const [, accessorType = stored.type] = /^auth_(.+)_[\da-f]{8}$/.exec(mount.accessor) ?? [];
       const record = {
-        ...readMount(storage, namespace, named.kind, named.path),
+        ...stored,
+        ...(accessorType !== stored.type && { accessorType }),
+        ...(external && { plugin: { ...stored.plugin, ...external } }),
         description: mount.description,
         tuning: tuned({}, mount.tuning, named.kind, plugin),
       };
@@ -92,19 +101,58 @@ export const namespaceImporter: Importer<{ readonly id: string }> = {
   },
 };
 
-/** Rejects a mount whose path has something else, so that no key or user of that one is replaced. */
-function requireFit(
+/** Removes the engine `secret/` of a new cluster if it is in the way, and nothing was ever stored in it. */
+async function dropUnusedDefault(
   { storage, namespace }: ImportContext,
   path: string,
-  { id, type }: ImportedMount,
+  { type }: ImportedMount,
+  plugins: readonly Plugin[],
+): Promise<void> {
+  const here = mountAt(storage, namespace.uuid, path)?.mount;
+  if (here?.path !== 'secret' || here.type !== 'kv' || (path === here.path && type === here.type))
+    return;
+  const { records = {} } = pluginFor({ kind: 'secrets', type: here.type, plugins });
+  for (const { number } of Object.values(records))
+    if ((await storage.list(here.area(number), [], { limit: 1 })).names.length > 0) return;
+  storage.delete(systemArea(namespace.uuid, systemKind.mount), [here.path]);
+}
+
+/** Rejects a mount whose path has something else, so that no key or user of that one is replaced. */
+function requireFit(
+  c: ImportContext,
+  path: string,
+  mount: ImportedMount,
   plugins: readonly Plugin[],
 ) {
+  const { storage, namespace } = c;
+  const { type = mount.type, plugin: external } = registered(c, path, mount, plugins) ?? {};
   const plugin = pluginFor({ kind: kindOfPath(path), type, plugins });
   const here = mountAt(storage, namespace.uuid, path)?.mount;
-  if (here === undefined) return { plugin, isHere: false };
-  const isSame = SHARED_TYPES.includes(here.type) || heldFor(storage, here) === id;
-  if (here.path === path && here.type === plugin.type && isSame) return { plugin, isHere: true };
+  if (here === undefined) return { plugin, external, isHere: false };
+  const isSame = SHARED_TYPES.includes(here.type) || heldFor(storage, here) === mount.id;
+  if (here.path === path && here.type === plugin.type && isSame)
+    return { plugin, external, isHere: true };
   throw invalidRequest('another mount is at its path: move or remove that one, and import again');
+}
+
+/** Finds a mount's external plug-in: the same program under any version, or else the same version. */
+function registered(
+  { storage, namespace }: ImportContext,
+  path: string,
+  { type: name, external }: ImportedMount,
+  plugins: readonly Plugin[],
+) {
+  if (external === undefined) return undefined;
+  const kind = kindOfPath(path);
+  const catalogue = catalogueOf(plugins);
+  const named =
+    catalogue?.list(storage).filter((one) => one.kind === kind && one.name === name) ?? [];
+  const { version } = named.find(({ sha256 }) => sha256 === external.sha256) ?? external;
+  const found = catalogue?.choose(storage, namespace.uuid, { kind, name, version });
+  if (found !== undefined) return found;
+  throw invalidRequest(
+    `the type "${name}" cannot be imported: register it as an external plug-in and import again, or keep the old vault for it`,
+  );
 }
 
 /** Rejects a second auth method with the same accessor, because only one of them would have the aliases. */

@@ -64,7 +64,7 @@ async function addDirectory() {
   }
   remains['ldap/creds/app/live'] = async () =>
     (await admin.search(base, { filter: '(cn=live)' })).searchEntries.length > 0;
-  leases['ldap/library/lent'] = { secret_type: 'checkout-creds' };
+  leases['ldap/library/lent'] = { secret_type: 'future-creds' };
 }
 
 async function addKubernetes() {
@@ -240,7 +240,7 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
         /^database\/creds\/erp: /,
         /^kubernetes-pod\/creds\/live: .* no kubernetes_host/,
         /^ldap\/creds\/app\/odd: .*deletion_ldif/,
-        /^ldap\/library\/lent: .*checkout-creds/,
+        /^ldap\/library\/lent: .*future-creds/,
         /^pki\/issue\/unstored: .* not stored/,
       ].map((pattern) => expect.stringMatching(pattern)),
     );
@@ -265,7 +265,7 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
   });
 
   describe('after the cut-over', () => {
-    beforeAll(async () => void (await to.run(['import', 'cut-over', '--yes'])));
+    beforeAll(async () => void (await to.run(['import', 'cut-over', '--yes', '--accept-missing'])));
 
     it('an expired lease is revoked without a request', async () => {
       await expect.poll(() => remains['rabbitmq/creds/expired']?.()).toBe(false);

@@ -22,10 +22,11 @@ const PROGRAM = fileURLToPath(new URL('../../../../dist/cli/main.js', import.met
 export type MovingIn = Awaited<ReturnType<typeof startMovingIn>>;
 
 /** An empty vault, and the command line that imports snapshots into it. */
-export async function startMovingIn({ hasTls = false } = {}) {
+export async function startMovingIn({ hasTls = false, pluginFolder = '' } = {}) {
   const home = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
   const tls = hasTls ? ['--dev-tls', `--dev-tls-cert-dir=${home}`] : [];
-  const node = await startDevelopmentNode([PROGRAM], home, {}, tls);
+  const plugins = pluginFolder === '' ? [] : [`--dev-plugin-dir=${pluginFolder}`];
+  const node = await startDevelopmentNode([PROGRAM], home, {}, [...tls, ...plugins]);
   const address = `${hasTls ? 'https' : 'http'}://${node.address}`;
   const caFile = join(home, 'vault-ca.pem');
   const ca = hasTls ? readFileSync(caFile, 'utf8') : undefined;

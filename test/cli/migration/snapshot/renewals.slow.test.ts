@@ -35,7 +35,10 @@ const instance = {
 };
 
 /** Each name begins with the login's auth method. */
-type Logins = Record<string, { readonly metadata?: object; readonly internal_data?: object }>;
+type Logins = Record<
+  string,
+  { readonly metadata?: object; readonly internal_data?: object; readonly period?: number }
+>;
 const complete: Logins = {
   cert: {
     metadata: { cert_name: 'web' },
@@ -48,6 +51,9 @@ const complete: Logins = {
   'gcp account': { metadata: { role: 'web', ...account } },
   'gcp instance': { metadata: { role: 'vm', ...account, ...instance } },
   azure: azure('web'),
+  kubernetes: {
+    metadata: { role: 'web', service_account_name: 'web', service_account_namespace: 'shop' },
+  },
 };
 const incomplete: Logins = {
   'cert unknown': { metadata: { cert_name: 'web' } },
@@ -55,9 +61,7 @@ const incomplete: Logins = {
   'gcp unknown instance': { metadata: { role: 'vm', ...account } },
   'azure bound resource': azure('vm'),
   'azure claimed resource': { ...azure('web'), metadata: { subscription_id: ID } },
-  jwt: { metadata: { role: 'web' } },
-  kubernetes: { metadata: { role: 'web' } },
-  ldap: { metadata: { username: 'ana' }, internal_data: { password: 'p' } },
+  'ldap periodic': { metadata: { username: 'ana' }, period: 3600e9 },
 };
 
 const idOf = (name: string) => name.replaceAll(' ', '').padEnd(24, '0');
@@ -78,8 +82,12 @@ async function startMounts() {
   });
   return entriesOf({
     'auth/token': {},
-    'auth/jwt': {},
-    'auth/kubernetes': {},
+    'auth/kubernetes': {
+      'role/web': {
+        bound_service_account_names: ['web'],
+        bound_service_account_namespaces: ['shop'],
+      },
+    },
     'auth/ldap': {},
     'auth/cert': { 'cert/web': { Certificate: ca.certificate } },
     'auth/github': { config: { organization: 'shop', organization_id: 7, base_url: github.url } },
@@ -155,6 +163,7 @@ it.each<[string, string, object]>([
   ['aws user', 'aws/role/user', { bound_iam_principal_arn: `${IAM}:user/a*` }],
   ['gcp account', 'gcp/role/web', { bound_service_accounts: `other-${EMAIL}` }],
   ['gcp instance', 'gcp/role/vm', { bound_zones: 'us-east1-c' }],
+  ['kubernetes', 'kubernetes/role/web', { bound_service_account_names: 'other' }],
   ['azure', 'azure/role/web', { bound_group_ids: ID.replaceAll('1', '6') }],
 ])('the token "%s" is renewed until %s no longer fits it', async (name, path, change) => {
   expect(await renew(name)).toBe(7200);

@@ -5,6 +5,7 @@ import { withLeases } from './core/leases.ts';
 import { engineLeases as leases } from './engine-leases.ts';
 import { engineSettings as engines } from './engine-settings.ts';
 import { identitiesConverter } from './identity.ts';
+import { libraryItems, staticKeyItems } from './managed-accounts.ts';
 import { methodSettings as methods } from './method-settings.ts';
 import { pkiConverter } from './pki.ts';
 import { sshConverter } from './ssh.ts';
@@ -12,7 +13,7 @@ import { settingsConverter } from './stored-setting.ts';
 import { transitConverter } from './transit.ts';
 
 const directory = withLeases(
-  settingsConverter(engines.ldap, ['checkout/', 'password/']),
+  settingsConverter(engines.ldap, ['library/', 'checkout/', 'password/'], libraryItems),
   leases.ldap,
 );
 
@@ -26,7 +27,10 @@ export const engineConverters: Readonly<Record<string, Converter>> = {
   ldap: directory,
   openldap: directory,
   kubernetes: withLeases(settingsConverter(engines.kubernetes), leases.kubernetes),
-  aws: withLeases(settingsConverter(engines.aws, ['static-creds/']), leases.aws),
+  aws: withLeases(
+    settingsConverter(engines.aws, ['static-roles/', 'static-creds/'], staticKeyItems),
+    leases.aws,
+  ),
   azure: withLeases(settingsConverter(engines.azure), leases.azure),
   gcp: withLeases(settingsConverter(engines.gcp), leases.gcp),
 };

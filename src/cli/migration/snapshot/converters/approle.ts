@@ -1,5 +1,4 @@
 import { createHmac } from 'node:crypto';
-import { invalidRequest } from '../../../../lib/index.ts';
 import { type Converter, eachEntry, msOfNs, msOfTime } from '../converter.ts';
 import { methodSettings } from './method-settings.ts';
 import { settingItems } from './stored-setting.ts';
@@ -36,7 +35,8 @@ export const approleConverter: Converter = {
       yield* eachEntry(storage, folder, what, ({ name: path, json }) => {
         const [ofRole = '', hmac] = path.split('/');
         const { role, hmacKey } = roles.get(ofRole) ?? {};
-        if (role === undefined) throw invalidRequest('it belongs to no role');
+        // Its role was deleted, so it is of no use in the old vault either.
+        if (role === undefined) return undefined;
         const old = json<OldSecretId>();
         const value = {
           hmac,

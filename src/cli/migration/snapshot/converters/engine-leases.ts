@@ -56,6 +56,11 @@ const directoryAccount: LeaseConverter<OldAccount> = ({ deletion_ldif, template_
   },
 });
 
+const checkOut: LeaseConverter<Texts<'service_account_name'>> = (old) => ({
+  importer: 'directory.checkOut',
+  data: old.service_account_name,
+});
+
 /** The account, its binding and its role have the same name. A name is empty if the object was not created. */
 interface OldObjects {
   readonly service_account_namespace: string;
@@ -110,7 +115,7 @@ export const engineLeases = {
   rabbitmq: { creds: brokerLogin },
   pki: { pki: certificate },
   ssh: { secret_otp_type: oneTimePassword },
-  ldap: { creds: directoryAccount },
+  ldap: { creds: directoryAccount, 'checkout-creds': checkOut },
   kubernetes: { kube_token: serviceAccount },
   aws: { access_keys: awsUser },
   azure: {

@@ -27,14 +27,10 @@ const pki: readonly StoredSetting[] = [
       'extended_key_usage_list:ext_key_usage ou_list:ou organization_list:organization',
     ].join(' '),
     durations: 'ttl_ns max_ttl_ns not_before_duration',
-    refused: 'serial_number_source=json-csr',
-    dropped: 'serial_number_source no_store_metadata',
     adjust: pkiRole,
   },
   {
     stored: 'config/auto-tidy',
-    dropped:
-      'page_size min_startup_backoff_duration max_startup_backoff_duration tidy_revoked_cert_issuer_associations tidy_move_legacy_ca_bundle',
     durations:
       'interval_duration safety_buffer revoked_safety_buffer issuer_safety_buffer acme_account_safety_buffer pause_duration',
   },
@@ -42,22 +38,24 @@ const pki: readonly StoredSetting[] = [
     stored: 'config/acme',
     what: 'ACME settings',
     renamed: 'allowed_issuers=:allowed_issuers eab_policy_name:eab_policy',
+    durations: 'max_ttl',
   },
   unsupported('cel/role/', 'roles in CEL are not supported'),
 ];
-
-/** Settings that the LDAP engine shares with the auth method, and doesn't use. */
-const OF_LOGINS =
-  'anonymous_group_search case_sensitive_names deny_null_bind dereference_aliases discoverdn groupattr groupdn groupfilter max_page_size use_pre111_group_cn_behavior use_token_groups userfilter username_as_alias';
 
 const directory: readonly StoredSetting[] = [
   {
     stored: 'config',
     absent: { password_policy: '' },
     inner: 'LDAP',
-    dropped: `last_bind_password last_bind_password_rotation ${OF_LOGINS} ${ROTATION_STATE}`,
+    dropped: `last_bind_password last_bind_password_rotation ${ROTATION_STATE}`,
     left: ROTATION,
-    adjust: (config) => ({ ...config, verify_connection: false }),
+    adjust: ({ credential_type: type, ...config }) => ({
+      ...config,
+      credential_type:
+        typeof type === 'number' ? (['password', 'password', 'phrase'][type] ?? type) : type,
+      verify_connection: false,
+    }),
   },
   {
     stored: 'role/',
@@ -81,10 +79,6 @@ const directory: readonly StoredSetting[] = [
       const importer = 'directory.password';
       return password ? { kind: 'record', what: 'passwords', importer, name, value } : undefined;
     },
-  },
-  {
-    ...unsupported('library/', `creating a library changes its passwords: ${AGAIN}`),
-    what: 'libraries',
   },
 ];
 
@@ -147,7 +141,6 @@ export const engineSettings = {
         return { ...role, credential_type: types[0] };
       },
     },
-    unsupported('static-roles/', `creating a static role replaces its access key: ${AGAIN}`),
   ],
   azure: [
     {
@@ -204,6 +197,8 @@ function pkiRole({ ttl_ns, max_ttl_ns, allowed_base_domain: base, ...role }: Fie
   const { allowed_domains: domains } = role;
   return {
     ...role,
+    // It doesn't matter where a serial number comes from if none is allowed.
+    ...(isEmpty(role['allowed_serial_numbers']) && { serial_number_source: undefined }),
     ttl: ttl_ns || role['ttl'] || 0,
     max_ttl: max_ttl_ns || role['max_ttl'] || 0,
     allowed_domains: base ? [domains || [], base].flat() : domains,

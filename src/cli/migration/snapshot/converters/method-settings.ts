@@ -32,10 +32,9 @@ const jwt: readonly StoredSetting[] = [
   issuingTokens({
     stored: 'role/',
     durations: 'expiration_leeway not_before_leeway clock_skew_leeway max_age',
-    dropped: 'poll_interval',
+    dropped: 'poll_interval verbose_oidc_logging',
     refused:
       'callback_mode=client oidc_disable_confirmation oauth2_metadata token_policies_template_claims',
-    left: { verbose_oidc_logging: 'tokens are never logged' },
     adjust: (role) => ({ ...role, role_type: role['role_type'] || 'jwt' }),
   }),
   unsupported('cel/role/', 'roles in CEL are not supported'),
@@ -68,13 +67,16 @@ export const methodSettings = {
   ],
   jwt,
   cert: [
-    { stored: 'config', dropped: 'ocsp_cache_size role_cache_size' },
+    {
+      stored: 'config',
+      left: { enable_metadata_on_failures: 'a refused login returns no details' },
+    },
     issuingTokens({
       stored: 'cert/',
       path: 'certs/',
       what: 'roles',
       durations: 'ocsp_this_update_max_age',
-      dropped: 'name ocsp_max_retries',
+      dropped: 'name',
     }),
   ],
   kubernetes: [

@@ -1,9 +1,7 @@
 import { type Item, whyUnreadable } from '../converter.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
 import { ProtoFields } from '../reader/proto-fields.ts';
-import { unsnappy } from './snappy.ts';
-
-const SNAPPY = 0x53;
+import { unpacked } from './snappy.ts';
 
 export const ENTITIES = 'packer/buckets/';
 export const GROUPS = 'packer/group/buckets/';
@@ -20,8 +18,7 @@ export function* eachPacked(
 ): Generator<Item> {
   for (const entry of storage.entries(folder)) {
     try {
-      const bytes = entry.bytes();
-      const bucket = new ProtoFields(bytes[0] === SNAPPY ? unsnappy(bytes.subarray(1)) : bytes);
+      const bucket = new ProtoFields(unpacked(entry.bytes()));
       // An item has its id and an `Any`, whose second field is the message.
       for (const item of bucket.messages(2)) yield* convert(item.message(2).message(2));
     } catch (error) {

@@ -2,6 +2,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { invalidRequest } from '../../../../lib/index.ts';
 import { type Converter, eachEntry, type Item } from '../converter.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
+import { acmeItems } from './acme.ts';
 import { engineSettings } from './engine-settings.ts';
 import { settingItems } from './stored-setting.ts';
 
@@ -34,6 +35,8 @@ interface OldLists {
 
 /** The old vault may publish more revocation lists after its snapshot, so this many numbers are skipped. */
 const CRL_NUMBERS_SKIPPED = 1000;
+/** Vault's number for `always_enforce_err`. */
+const ALWAYS_ENFORCED = 3;
 /** Go's numbers of signature algorithms. */
 const SIGNATURES: Readonly<Record<number, string>> = {
   4: 'SHA256WithRSA',
@@ -60,6 +63,9 @@ export const pkiConverter: Converter = {
     'certs/',
     'revoked/',
     'crls/',
+    'unified-crls/',
+    'unified-delta-wal/',
+    'acme/',
     'crl',
     'delta-crl',
     'delta-wal/',
@@ -86,6 +92,7 @@ export const pkiConverter: Converter = {
       hash: hash.digest('hex'),
     });
     yield* settingItems(storage, engineSettings.pki);
+    yield* acmeItems(storage);
   },
 };
 
@@ -99,7 +106,12 @@ function* authorityItems(storage: OldStorage): Generator<Item> {
     const lists = storage.json<OldLists>('crls/config');
     const number = lists?.crl_number_map?.[lists.issuer_id_crl_map?.[id] ?? ''] ?? 0;
     const crlNumber = number + CRL_NUMBERS_SKIPPED;
-    return record('issuer', 'issuers', id, { ...issuerOf(json()), crlNumber });
+    const old = json<OldIssuer>();
+    const issuer = record('issuer', 'issuers', id, { ...issuerOf(old), crlNumber });
+    if (old.not_after_behavior !== ALWAYS_ENFORCED) return issuer;
+    const why =
+      'its leaf_not_after_behavior is "err" here, which does not apply to the certificates of CAs and ACME';
+    return [issuer, { kind: 'left', what: 'fields', path: `issuer/${id}`, why }];
   });
   yield* eachEntry(storage, 'revoked/', 'revocations', ({ name, json }) => {
     const old = json<{ certificate_bytes: string; revocation_time: number }>();
@@ -121,7 +133,7 @@ function* authorityItems(storage: OldStorage): Generator<Item> {
 }
 
 function issuerOf(old: OldIssuer) {
-  const leafNotAfter = ['err', 'truncate', 'permit'][old.not_after_behavior];
+  const leafNotAfter = ['err', 'truncate', 'permit', 'err'][old.not_after_behavior];
   if (leafNotAfter === undefined)
     throw invalidRequest('its leaf_not_after_behavior is not supported');
   // Issuers that are older than the usage for OCSP have it if they sign lists.

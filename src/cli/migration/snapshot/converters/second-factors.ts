@@ -1,8 +1,10 @@
 /** Converts login MFA. The numbers are those of the fields in helper/identity/mfa/types.proto. */
+
 import { invalidRequest } from '../../../../lib/index.ts';
 import { eachEntry, type Item, type OldMount, type OldNamespace } from '../converter.ts';
 import { ProtoFields } from '../reader/proto-fields.ts';
 import { codeAlgorithm } from './engine-settings.ts';
+import { methodSettings } from './method-settings.ts';
 import { ENTITIES, eachPacked, textsOf } from './packed-items.ts';
 
 const METHODS = 'sys/login-mfa/method/';
@@ -67,9 +69,17 @@ function reaches(old: ProtoFields, { id, mounts }: OldNamespace): boolean {
 }
 
 function ruleOf(old: ProtoFields, name: string, namespace: OldNamespace): Item {
+  // All external plug-ins have one type in the target, so their mounts are named one by one.
+  const plugins = namespace.mounts.filter(
+    ({ at, type }) =>
+      at.startsWith('auth/') &&
+      textsOf(old, 5).includes(type) &&
+      ![...Object.keys(methodSettings), 'oidc', 'token'].includes(type),
+  );
+  const accessors = [...textsOf(old, 4), ...plugins.map(({ accessor }) => accessor)];
   const value = {
     methodIds: textsOf(old, 3),
-    accessors: textsOf(old, 4).map((accessor) => namespace.accessorHere(accessor) ?? accessor),
+    accessors: accessors.map((accessor) => namespace.accessorHere(accessor) ?? accessor),
     types: textsOf(old, 5),
     groupIds: textsOf(old, 6),
     entityIds: textsOf(old, 7),

@@ -6,6 +6,11 @@ const CHUNK = { compressed: 0, plain: 1, firstSkippable: 0x80 } as const;
 const CHECKSUM_BYTES = 4;
 const BLOCK_BYTES_MAX = 65_536;
 
+/** Decompresses an entry that begins with Vault's mark "S" and Snappy's first chunk. Others stay as they are. */
+export function unpacked(entry: Buffer): Buffer {
+  return entry[0] === 0x53 && entry[1] === 0xff ? unsnappy(entry.subarray(1)) : entry;
+}
+
 /** @throws RangeError if the bytes are not in this format. */
 export function unsnappy(framed: Buffer): Buffer {
   const blocks: Buffer[] = [];

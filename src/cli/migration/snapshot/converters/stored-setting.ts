@@ -3,8 +3,8 @@
  * passes the checks of our own API. Fields that are not mentioned here are passed on, because the API refuses the
  * restrictions that it cannot obey.
  */
-import { invalidRequest, type Payload } from '../../../../lib/index.ts';
-import { type Converter, eachEntry, type Item } from '../converter.ts';
+import { invalidRequest, isPayload, type Payload } from '../../../../lib/index.ts';
+import { type Converter, eachEntry, type Item, type OldMount } from '../converter.ts';
 import type { OldStorage } from '../reader/old-storage.ts';
 
 export type Fields = Record<string, unknown>;
@@ -27,10 +27,7 @@ export interface StoredSetting {
   readonly durations?: string;
   /** Internal state, and settings that change nothing for clients. */
   readonly dropped?: string;
-  /**
-   * Fields that keep the object out if they have a value, other than one that follows "=". The API refuses them, too,
-   * but a check writes nothing, and so wouldn't learn of it.
-   */
+  /** Fields that keep the object out if they have a value, other than one that follows "=". */
   readonly refused?: string;
   /** Settings that restrict nothing and cannot come, with the reason. They are reported if they have a value. */
   readonly left?: Readonly<Record<string, string>>;
@@ -40,14 +37,18 @@ export interface StoredSetting {
   completed?(name: string, fields: Fields): Item | undefined;
 }
 
-/** The converter of a mount that only stores settings. @param unneeded its other entries, such as indexes. */
+/** The converter of a mount with settings. @param others its other entries: indexes, and those of `otherItems`. */
 export function settingsConverter(
   settings: readonly StoredSetting[],
-  unneeded: readonly string[] = [],
+  others: readonly string[] = [],
+  otherItems: (mount: OldMount) => Iterable<Item> = () => [],
 ): Converter {
   return {
-    knows: [...settings.map(({ stored }) => stored), ...unneeded],
-    convert: ({ storage }) => settingItems(storage, settings),
+    knows: [...settings.map(({ stored }) => stored), ...others],
+    *convert(mount) {
+      yield* settingItems(mount.storage, settings);
+      yield* otherItems(mount);
+    },
   };
 }
 
@@ -150,6 +151,12 @@ export const AZURE_SECRET_STATE =
 
 export function isEmpty(value: unknown): boolean {
   return typeof value === 'object' && value !== null ? Object.keys(value).length === 0 : !value;
+}
+
+/** Whether Go has stored the zero value of a type, also of a time or a struct. Such a setting asks for nothing. */
+export function isZero(value: unknown): boolean {
+  if (isPayload(value)) return Object.values(value).every(isZero);
+  return isEmpty(value) || value === '0001-01-01T00:00:00Z' || value === '0s';
 }
 
 const words = (list = ''): readonly string[] => list.split(' ').filter((word) => word !== '');

@@ -1,7 +1,7 @@
 import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import { type Converter, eachEntry, type OldNamespace } from '../converter.ts';
 import { engineSettings } from './engine-settings.ts';
-import { isEmpty, settingItems } from './stored-setting.ts';
+import { isZero, settingItems } from './stored-setting.ts';
 
 interface OldKey extends Payload {
   readonly type: number;
@@ -25,8 +25,9 @@ export const transitConverter: Converter = {
   *convert({ storage, namespace }) {
     yield* settingItems(storage, engineSettings.transit);
     yield* eachEntry(storage, 'policy/', what, ({ name, bytes }) => {
+      if (name.startsWith('import/')) return undefined;
       const key = parsed<OldKey>(bytes());
-      const unknown = Object.keys(key).find((field) => !KNOWN.has(field) && !isEmpty(key[field]));
+      const unknown = Object.keys(key).find((field) => !KNOWN.has(field) && !isZero(key[field]));
       if (unknown !== undefined) throw invalidRequest(`its setting ${unknown} is not supported`);
       const archive = storage.bytes(`archive/${name}`);
       const all = (archive && parsed<{ readonly keys?: readonly Payload[] }>(archive).keys) ?? [];

@@ -29,9 +29,13 @@ export interface MountEntry {
   readonly accessor: string;
   readonly options: Readonly<Record<string, string>> | null;
   readonly seal_wrap?: boolean;
+  readonly plugin_version?: string;
+  readonly running_sha256?: string;
   readonly tainted?: boolean;
   readonly namespace_id?: string;
   readonly config: {
+    /** Early releases have the type "plugin", and this name. */
+    readonly plugin_name?: string;
     readonly default_lease_ttl?: number;
     readonly max_lease_ttl?: number;
     readonly listing_visibility?: string;
@@ -199,7 +203,8 @@ function mountEntries(storage: OldStorage, namespaceId: string): readonly MountE
 
 function mountOf(namespace: FoundNamespace, entry: MountEntry): FoundMount {
   const isMethod = entry.table === 'auth';
-  const type = entry.type.replace(/^ns_/, '');
+  const type =
+    (entry.type === 'plugin' && entry.config.plugin_name) || entry.type.replace(/^ns_/, '');
   const folder = `${isMethod ? 'auth' : 'logical'}/${entry.uuid}/`;
   const builtIn = { system: 'sys/', token: 'sys/token/' }[type];
   return {

@@ -28,6 +28,7 @@ const fields = {
     'The rules of directories without a role: "sign-verbatim" allows any name, "role:NAME" what that role does, "forbid" nothing',
   ),
   dnsResolver: text("HOST:PORT of the DNS server, as an address; empty: the system's"),
+  maxTtlMs: { type: 'uint64', about: 'The longest lifetime of a certificate; default: 90 days' },
   eabPolicy: text(
     'Who needs an external account: nobody ("not-required"), new accounts ("new-account-required") or all ("always-required")',
   ),
@@ -42,6 +43,7 @@ const defaults: AcmeConfig = {
   allowRoleExtKeyUsage: false,
   defaultDirectoryPolicy: 'sign-verbatim',
   dnsResolver: '',
+  maxTtlMs: 90 * 86_400_000,
   eabPolicy: 'not-required',
 };
 
@@ -51,7 +53,8 @@ interface StoredConfig extends AcmeConfig {
 }
 
 export function acmeConfig(at: ReadIn): StoredConfig {
-  return readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...defaults, nonceKey: '' };
+  const stored = readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...defaults, nonceKey: '' };
+  return { ...stored, maxTtlMs: stored.maxTtlMs || defaults.maxTtlMs };
 }
 
 export const acmeConfigOperations: readonly Operation[] = [

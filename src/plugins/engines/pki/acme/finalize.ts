@@ -32,8 +32,6 @@ import type { AcmeReply, AcmeRequest } from './serve.ts';
 import { bytesOf } from './signed-message.ts';
 
 const DAY_MS = 86_400_000;
-/** The longest lifetime of an ACME certificate. Clients renew automatically, so they don't need more. */
-const CERTIFICATE_MS_MAX = 90 * DAY_MS;
 /** How long the certificate can be downloaded from its order. */
 const FETCHED_MS = 7 * DAY_MS;
 /** The maximum length of a common name (RFC 5280, appendix A). */
@@ -57,7 +55,7 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
     const names = namesFor(request, known, role);
     return asBadCsr(() => {
       requireFitting(role, request.key);
-      const lifeMs = Math.min(CERTIFICATE_MS_MAX, issuer.certificate.notAfterMs - nowMs);
+      const lifeMs = Math.min(directory.config.maxTtlMs, issuer.certificate.notAfterMs - nowMs);
       const rules = within(role, mount, { lifeMs, nowMs });
       const wanted = { publicKey: request.publicKey, names, issuerRef: issuer.id };
       return planCertificate({ ...at, mount, nowMs, requester: nobody }, rules, wanted);

@@ -82,11 +82,16 @@ const login: LeaseConverter<OldLease> = (lease, { storage }) => {
   return { importer: 'database.lease', data };
 };
 
+/** The version of a plug-in, unless it is that of a built-in one. */
+export function externalVersion(version = ''): string {
+  return version.includes('+builtin') ? '' : version;
+}
+
 function connectionOf(old: OldConnection): Payload {
   return {
     ...old.connection_details,
     plugin_name: old.plugin_name,
-    plugin_version: old.plugin_version ?? '',
+    plugin_version: externalVersion(old.plugin_version),
     allowed_roles: old.allowed_roles ?? [],
     root_rotation_statements: old.root_credentials_rotate_statements ?? [],
     password_policy: old.password_policy ?? '',

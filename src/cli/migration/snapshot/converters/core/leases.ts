@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../../../lib/index.ts';
+import { invalidRequest, type Payload, parseExactly } from '../../../../../lib/index.ts';
 import {
   type Converter,
   eachEntry,
@@ -12,14 +12,17 @@ import { fateOf, findToken } from './old-tokens.ts';
 
 const what = 'leases';
 
-interface LeaseEntry {
-  readonly client_token: string;
+export interface LeaseEntry {
+  /** What the client has received. */
+  readonly data?: Payload | null;
+  /** Null for a wrapped response, whose token has its lease under the path of the request. */
   readonly secret: {
     readonly lease: number;
     readonly max_ttl?: number;
     readonly renewable: boolean;
     readonly internal_data: { readonly secret_type: string };
-  };
+  } | null;
+  readonly client_token: string;
   readonly issue_time: string;
   readonly expire_time: string;
   readonly last_renewal_time: string;
@@ -42,10 +45,16 @@ interface ConvertedLease {
  */
 export type LeaseConverter<Internal = never> = (
   internal: Internal,
-  lease: Pick<OldMount, 'storage'> & { readonly issuedAtMs: number; readonly endsAtMs: number },
+  lease: Pick<OldMount, 'storage'> &
+    Pick<LeaseEntry, 'data'> & {
+      readonly path: string;
+      readonly issuedAtMs: number;
+      readonly endsAtMs: number;
+      readonly ttlMs: number;
+    },
 ) => ConvertedLease | undefined;
 
-/** By the old vault's name for the type of the secret. */
+/** By the old vault's name for the type of the secret, or "*" for all. */
 type LeaseConverters = Readonly<Record<string, LeaseConverter>>;
 
 /** Adds an engine's leases to its converter. */
@@ -68,9 +77,11 @@ export function* leaseItems(
   const nowMs = Date.now();
   let count = 0;
   const items = eachEntry(namespace.storage.within(`sys/expire/id/${at}/`), '', what, (entry) => {
-    const { secret, ...lease } = entry.json<LeaseEntry>();
+    const { secret, ...lease } = parseExactly(entry.bytes().toString()) as LeaseEntry;
+    if (secret === null) return undefined;
     const { secret_type: type } = secret.internal_data;
-    if (!Object.hasOwn(converters, type))
+    const convert = converters[Object.hasOwn(converters, type) ? type : '*'];
+    if (convert === undefined)
       throw invalidRequest(`leases of the type "${type}" cannot be imported`);
     const token = findToken(namespace, lease.client_token);
     const fate = token && fateOf(token, nowMs).kind;
@@ -78,7 +89,10 @@ export function* leaseItems(
     // Without its token, a lease must still end when that token would have ended.
     const tokenEndMs = fate === 'ended' ? issuedAtMs : fate === 'comes' ? 0 : token?.endsAtMs;
     const endsAtMs = Math.min(msOfTime(lease.expire_time), tokenEndMs || Number.POSITIVE_INFINITY);
-    const converted = converters[type]?.(secret.internal_data as never, {
+    const converted = convert(secret.internal_data as never, {
+      path: entry.name.slice(0, entry.name.lastIndexOf('/')),
+      data: lease.data ?? null,
+      ttlMs: msOfNs(secret.lease),
       storage,
       issuedAtMs,
       endsAtMs,
@@ -111,7 +125,8 @@ export function* leaseItems(
 /** Reports the leases of an engine whose converter doesn't bring them. */
 export function* leftLeases({ at, namespace }: OldMount): Generator<Item> {
   let count = 0;
-  for (const _ of namespace.storage.entries(`sys/expire/id/${at}/`)) count++;
+  for (const { json } of namespace.storage.entries(`sys/expire/id/${at}/`))
+    if (json<LeaseEntry>().secret !== null) count++;
   if (count === 0) return;
   const why = `${count} cannot be imported, so they can't be renewed or revoked here`;
   const next = `when their clients have new credentials, revoke the prefix ${at}/ in the old vault`;

@@ -1,10 +1,11 @@
 import { type Converter, type Item, msOfNs, type OldMount } from '../../converter.ts';
 import type { FoundMount, FoundNamespace, MountEntry } from '../../reader/old-vault.ts';
 import { engineConverters, methodConverters } from '../all-converters.ts';
-import { databaseConverter } from './database.ts';
+import { externalConverter } from '../external.ts';
+import { databaseConverter, externalVersion } from './database.ts';
 import { plainConverter, versionedConverter } from './kv.ts';
 
-const BUILT_IN: readonly string[] = ['system', 'identity', 'cubbyhole', 'token'];
+const BUILT_IN: readonly string[] = ['system', 'identity', 'cubbyhole', 'token', 'agent_registry'];
 const KV = /^(?:kv|kv-v1|kv-v2|generic)$/;
 /** The types of tokens, by the number that is stored for them. */
 export const TOKEN_TYPES = ['', 'service', 'batch', 'default-service', 'default-batch'] as const;
@@ -13,13 +14,13 @@ export function isBuiltIn({ type }: OldMount): boolean {
   return BUILT_IN.includes(type);
 }
 
-export function converterOf(mount: OldMount): Converter | undefined {
+export function converterOf(mount: OldMount): Converter {
   const { at, type } = mount;
   const table = at.startsWith('auth/') ? methodConverters : engineConverters;
   if (table === engineConverters && KV.test(type))
     return isVersioned(mount) ? versionedConverter : plainConverter;
   if (table === engineConverters && type === 'database') return databaseConverter;
-  return Object.hasOwn(table, type) ? table[type] : undefined;
+  return (Object.hasOwn(table, type) && table[type]) || externalConverter;
 }
 
 /** The engines and auth methods of a namespace, and the lifetimes of its token store. */
@@ -31,9 +32,6 @@ export function* mountItems({ mounts }: FoundNamespace): Generator<Item> {
     const isTuned = Boolean(entry.config.default_lease_ttl || entry.config.max_lease_ttl);
     if (isBuiltIn(mount)) {
       if (type === 'token' && isTuned) yield mountItem(mount, what);
-    } else if (converterOf(mount) === undefined) {
-      const why = `the type "${type}" cannot be imported`;
-      yield { kind: 'left', what, path, why, next: 'keep the old vault for it, or replace it' };
     } else {
       yield mountItem(mount, what);
       const why = 'it is imported without seal wrap, which had no effect in the old vault';
@@ -50,11 +48,23 @@ function mountItem(mount: FoundMount, what: string): Item {
   const value = {
     id: entry.uuid,
     accessor,
-    ...(KV.test(type) ? kv : { type, options: {} }),
+    ...(KV.test(type) ? kv : { type: type === 'openldap' ? 'ldap' : type, options: {} }),
+    ...(!isBuiltIn(mount) && converterOf(mount) === externalConverter && externalOf(mount)),
     description: entry.description,
     tuning: tuningOf(entry),
   };
   return { kind: 'record', what, importer: 'import.mount', name: at, value };
+}
+
+/** A type that isn't built in here may be registered as an external plug-in, also if the old vault had it built in. */
+function externalOf({ at, options, entry }: FoundMount) {
+  return {
+    options: at.startsWith('auth/') ? { ...options, allowed_policies: '*' } : options,
+    external: {
+      version: externalVersion(entry.plugin_version),
+      sha256: entry.running_sha256 ?? '',
+    },
+  };
 }
 
 function isVersioned({ type, options }: OldMount): boolean {

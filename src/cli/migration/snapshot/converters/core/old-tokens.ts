@@ -34,9 +34,6 @@ interface TokenLease {
   readonly last_renewal_time: string;
   readonly auth: OldLogin & {
     readonly renewable: boolean;
-    readonly max_ttl?: number;
-    readonly period?: number;
-    readonly explicit_max_ttl?: number;
   };
 }
 

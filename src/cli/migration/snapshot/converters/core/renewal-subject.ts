@@ -1,4 +1,5 @@
 import { hex, type Payload, sha256 } from '../../../../../lib/index.ts';
+import { IMPORTED_LOGIN } from '../../../../../vault/index.ts';
 import type { OldMount } from '../../converter.ts';
 import { isEmpty } from '../stored-setting.ts';
 
@@ -6,18 +7,26 @@ type Facts = Readonly<Partial<Record<string, string>>>;
 
 /** The details of a login, which the old vault stores in the lease of its token. */
 export interface OldLogin {
+  readonly lease?: number;
+  readonly max_ttl?: number;
+  readonly period?: number;
+  readonly explicit_max_ttl?: number;
+  readonly display_name?: string;
   readonly internal_data?: Facts | null;
   readonly metadata?: Facts | null;
-  readonly alias?: { readonly name: string } | null;
+  readonly alias?: { readonly name: string; readonly metadata?: Facts | null } | null;
   readonly group_aliases?: readonly { readonly name: string }[] | null;
 }
 
 /**
  * Returns the `subject` with which an auth method repeats the checks of a login, or undefined if the snapshot lacks it.
- * Nothing is inferred from a role's bounds, because they may have been narrowed since the login. So there is none for JWT
- * (the claims), Kubernetes (the pod's token) and LDAP (the user's DN).
+ * Nothing is inferred from a role's bounds, because they may have been narrowed since the login.
  */
-export function renewalSubject({ type, storage }: OldMount, login: OldLogin): string | undefined {
+export function renewalSubject(
+  { at, type, storage }: OldMount,
+  login: OldLogin,
+  path: string,
+): string | undefined {
   const internal = login.internal_data ?? {};
   const meta = login.metadata ?? {};
   const roleOf = (name = '') => storage.json<Payload>(`role/${name.toLowerCase()}`);
@@ -32,7 +41,16 @@ export function renewalSubject({ type, storage }: OldMount, login: OldLogin): st
     case 'approle':
       return '';
     case 'cert':
-      return internal['certificate'] && hex(sha256(Buffer.from(internal['certificate'], 'base64')));
+      if (internal['certificate'])
+        return hex(sha256(Buffer.from(internal['certificate'], 'base64')));
+      return meta['serial_number'] && IMPORTED_LOGIN;
+    case 'jwt':
+    case 'oidc':
+    case 'kubernetes':
+      return IMPORTED_LOGIN;
+    case 'ldap':
+      // The user's DN is unknown, so a periodic token could outlive its owner under a name that was given to another.
+      return login.period ? undefined : IMPORTED_LOGIN;
     case 'github':
       return internal['token'];
     case 'aws':
@@ -42,8 +60,23 @@ export function renewalSubject({ type, storage }: OldMount, login: OldLogin): st
     case 'azure':
       return cloud(internal['role'], (role) => azureCaller(login, role));
     default:
-      return undefined;
+      return JSON.stringify({ path: path.slice(at.length + 1), login: pluginLogin(login) });
   }
+}
+
+/** The login as an external plug-in has returned it. */
+function pluginLogin(login: OldLogin) {
+  return {
+    lifetime: { ttl: login.lease, maxTtl: login.max_ttl, isRenewable: true },
+    internalJson: JSON.stringify(login.internal_data ?? {}),
+    displayName: login.display_name,
+    metadata: login.metadata ?? {},
+    period: login.period,
+    explicitMaxTtl: login.explicit_max_ttl,
+    alias: login.alias
+      ? { name: login.alias.name, metadata: login.alias.metadata ?? {} }
+      : undefined,
+  };
 }
 
 function awsCaller(facts: Facts, role: Payload) {

@@ -1,14 +1,17 @@
 /** Converts what a namespace stores below "sys/", apart from tokens and leases. */
 import { hex, sha256 } from '../../../../../lib/index.ts';
-import { parsePolicy } from '../../../../../vault/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldNamespace } from '../../converter.ts';
 import { unknownEntries } from '../../unknown-entries.ts';
+import { mayBeHeld } from './policy-uses.ts';
 
 /** Policies that each server has built in, and that nobody can change. */
 const FIXED = /^(?:root|response-wrapping|control-group)$/;
 
-/** The hash of the default policy that OpenBao 2.6 creates. */
-const BUILT_IN_DEFAULT = '1b6ea8e97975b572c64fcc41c30e1aa0560fb2c680687b5dbdc874bdbef823a9';
+/** The hashes of policies as OpenBao 2.6 and Vault 2.0 create them. The target's own of these names do the same. */
+const BUILT_IN = new Map([
+  ['default', '1b6ea8e97975b572c64fcc41c30e1aa0560fb2c680687b5dbdc874bdbef823a9'],
+  ['default-ceiling', 'dcd2b0c209ce2dcf2721dae600ff5d7899e8e51c2a7e4f3699d84800028f9e06'],
+]);
 
 const KNOWN = [
   // Keys, leader and other state of the old cluster. Its mount tables were read before.
@@ -24,6 +27,8 @@ const KNOWN = [
   'sys/quotas/rate-limit/',
   'sys/quotas/lease-count/',
   'sys/quotas/config',
+  'sys/config/cors',
+  'sys/audited-headers-config/',
   'sys/quotas/default_rate_limit_exempt_paths_toggle',
   // Salts of audit devices, and the bookkeeping of background jobs.
   'audit/',
@@ -31,11 +36,16 @@ const KNOWN = [
   'index/',
   'index-dr/',
   'sys/census/',
+  'sys/billing/',
+  'sys/pki-certificate-counts/',
+  'sys/activation-flags',
+  // Headers for Vault's own web pages.
+  'sys/uiconfig',
+  'sys/uiconfig_plaintext',
 ];
 
 interface OldPolicy {
   readonly Raw: string;
-  readonly DataVersion?: number;
   readonly CASRequired?: boolean;
   readonly Expiration?: string;
   readonly AllowWildcardsInIdentityTemplates?: boolean;
@@ -49,13 +59,15 @@ interface OldQuota {
   readonly role?: string;
   readonly inheritable?: boolean;
   readonly rate?: number;
+  readonly group_by?: string;
+  readonly secondary_rate?: number;
   readonly interval?: number;
   readonly block_interval?: number;
   readonly max_leases?: number;
 }
 
-export function* policyItems({ storage }: OldNamespace): Generator<Item> {
-  const system = storage.within('sys/');
+export function* policyItems(old: OldNamespace): Generator<Item> {
+  const system = old.storage.within('sys/');
   yield* eachEntry(system, 'password_policy/', 'password policies', (entry) => ({
     kind: 'write',
     what: 'password policies',
@@ -66,16 +78,19 @@ export function* policyItems({ storage }: OldNamespace): Generator<Item> {
     FIXED.test(entry.name) ? [] : policyItem(entry.name, entry.json()),
   );
   // Without the old vault's version of a policy, tokens would get no rules for its name, or other ones.
-  for (const item of policies)
-    yield item.kind === 'left' && item.isExpected === true ? item : { ...item, guardsLogins: true };
+  for (const item of policies) {
+    if (item.kind === 'record' || (item.kind === 'left' && item.isExpected === true)) yield item;
+    else
+      yield {
+        ...item,
+        guardsLogins: () => mayBeHeld(old, item.path.replace(/^polic(?:y|ies\/acl)\//, '')),
+      };
+  }
 }
 
 function policyItem(name: string, policy: OldPolicy): readonly Item[] {
   const [what, path] = ['policies', `policies/acl/${name}`];
-  // This vault's default policy stays unless somebody has changed the old one. The version doesn't tell, because a
-  // policy that is older than versions gets the number 1 with its first change.
-  const isFirst = name === 'default' && policy.DataVersion === 1;
-  if (isFirst && hex(sha256(policy.Raw)) === BUILT_IN_DEFAULT) return [];
+  if (BUILT_IN.get(name) === hex(sha256(policy.Raw))) return [];
   if (msOfTime(policy.Expiration) > 0) {
     const why = 'it expires, which policies cannot do here';
     return [{ kind: 'left', what, path, why, next: 'remove its expiration, or delete it' }];
@@ -87,8 +102,8 @@ function policyItem(name: string, policy: OldPolicy): readonly Item[] {
     }),
     ...(policy.AllowSlashesInIdentityTemplates && { allow_slashes_in_identity_templates: true }),
   };
-  const item: Item = { kind: 'write', what, path, body, check: () => parsePolicy(policy.Raw) };
-  if (name === 'default')
+  const item: Item = { kind: 'write', what, path, body };
+  if (BUILT_IN.has(name))
     return [{ ...item, stays: true, isUntouched: ({ version }) => version === 1 }];
   if (policy.CASRequired !== true) return [item];
   const why = 'it is imported without cas_required, so that a newer snapshot can replace it';
@@ -131,6 +146,11 @@ function quotaOf(quota: OldQuota) {
     quota.max_leases === undefined
       ? {
           rate: quota.rate,
+          ...(quota.group_by &&
+            quota.group_by !== 'ip' && {
+              group_by: quota.group_by,
+              secondary_rate: quota.secondary_rate,
+            }),
           interval: msOfNs(quota.interval) / 1000,
           block_interval: msOfNs(quota.block_interval) / 1000,
         }

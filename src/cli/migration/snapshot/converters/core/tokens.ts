@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import {
   type Converter,
   eachEntry,
@@ -47,7 +48,7 @@ export const tokenConverter: Converter = {
       const { method, lease } = token;
       if (fate.kind !== 'comes' || method === undefined || lease?.auth.renewable !== true)
         return tokenItem(token, fate);
-      const subject = renewalSubject(method, lease.auth);
+      const subject = renewalSubject(method, lease.auth, token.entry.path);
       if (subject === undefined) unrenewable.set(method.at, (unrenewable.get(method.at) ?? 0) + 1);
       return tokenItem(token, fate, subject);
     });
@@ -70,7 +71,7 @@ export const cubbyholeConverter: Converter = {
     if (storage.entries().next().done === true) return;
     for (const stored of namespace.storage.entries('sys/token/id/')) {
       const entry = stored.json<TokenEntry>();
-      const own = storage.within(`${entry.cubbyhole_id}/`);
+      const own = storage.within(`${entry.cubbyhole_id || saltedFolder(storage, stored.name)}/`);
       if (own.entries().next().done === true) continue;
       if (fateOf(tokenOf(namespace, stored.name, entry), nowMs).kind !== 'comes') continue;
       yield* eachEntry(own, '', 'secrets', (secret) => ({
@@ -83,6 +84,13 @@ export const cubbyholeConverter: Converter = {
     }
   },
 };
+
+/** The cubbyhole of a token whose text a person has chosen: the token's stored name, hashed with the mount's id. */
+function saltedFolder({ base }: OldMount['storage'], name: string): string {
+  return createHash('sha1')
+    .update(`${base.split('/').at(-2)}${name}`)
+    .digest('hex');
+}
 
 /** @param subject absent if the token cannot be renewed. */
 function tokenItem(

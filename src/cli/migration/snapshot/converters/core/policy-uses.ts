@@ -1,0 +1,25 @@
+import type { OldNamespace } from '../../converter.ts';
+import { ENTITIES, GROUPS } from '../packed-items.ts';
+import { unpacked } from '../snappy.ts';
+
+/**
+ * Whether a token, role, user, entity or group may have a policy. It searches their entries for the name, whatever their
+ * format, so it may wrongly say yes.
+ */
+export function mayBeHeld({ mounts }: OldNamespace, policy: string): boolean {
+  // JSON may escape the other characters.
+  if (/^default(?:-ceiling)?$|[^\w./:@ -]/.test(policy)) return true;
+  const folders = mounts.flatMap(({ at, type, storage }) => {
+    if (type === 'identity') return [storage.within(ENTITIES), storage.within(GROUPS)];
+    return at.startsWith('auth/') ? [storage] : [];
+  });
+  try {
+    return folders.some((folder) =>
+      folder
+        .entries()
+        .some(({ bytes }) => unpacked(bytes()).toString('latin1').toLowerCase().includes(policy)),
+    );
+  } catch {
+    return true;
+  }
+}
