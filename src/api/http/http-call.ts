@@ -40,7 +40,9 @@ export interface HttpCallDeps {
   readonly isFolder: boolean;
   /** The namespace and mount of the request's path, as far as this node knows. */
   readonly location: ReturnType<Vault['locationOf']>;
-  readonly route: Pick<Route, 'isOpen' | 'aliasOf' | 'timeoutMs'> | undefined;
+  readonly route:
+    | Pick<Route, 'isOpen' | 'aliasOf' | 'timeoutMs' | 'template' | 'type' | 'verb'>
+    | undefined;
   readonly caller: CallHeaders;
   readonly runner: CallRunner;
   /** Set for streams: all open ones, so that a stopping node can end them. */

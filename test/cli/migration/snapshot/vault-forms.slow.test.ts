@@ -230,7 +230,7 @@ it('lists each object and field that cannot come', () => {
     'auth/aws/config/client: its role_arn is left out',
     'auth/aws/role/machine: its setting auth_type is not supported',
     'aws/config/root: its rotation_period is left out',
-    'aws/static-roles/ci: creating a static role replaces its access key',
+    'aws/static-roles/ci: it has no access key',
     'transit/policy/type-10: it is in an HSM',
     'transit/policy/type-12: its type is not supported',
   ]);
