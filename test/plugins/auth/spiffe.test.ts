@@ -68,6 +68,7 @@ it('an X.509-SVID without a common name has its ID as the alias', async () => {
   expect(await login('C=US, O=SPIRE', ID)).toBe(ID);
   expect(await login('', ID)).toBe(ID);
   expect(await login('CN=web', ID)).toBe('web');
+  expect(await login(`CN=${ID}-admin`, ID)).toBe(ID);
   expect(await login('O=SPIRE', `${ID}-admin`, ID)).toBe('');
   expect(await login('O=SPIRE', `${ID}-admin`)).toBe(400);
   const { certificate } = await make({ name: '', uris: [ID], by });

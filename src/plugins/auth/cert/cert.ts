@@ -202,8 +202,13 @@ function login(checker: CertificateChecker): Operation {
 }
 
 /** The common name, or else the only URI, such as a SPIFFE ID. A role may have checked just one of several URIs. */
-function aliasNameOf({ commonName, uris: [uri = '', ...others] }: Certificate): string {
-  return commonName || (others.length === 0 && uri.includes('://') ? uri : '');
+function aliasNameOf({ commonName, uris }: Certificate): string {
+  // CAs and roles check an SVID's URI, so its common name must not lead to another workload's entity.
+  const isOtherId =
+    commonName.startsWith('spiffe://') && uris.length > 0 && !uris.includes(commonName);
+  if (commonName !== '' && !isOtherId) return commonName;
+  const [uri = ''] = uris;
+  return uris.length === 1 && uri.includes('://') ? uri : '';
 }
 
 /** The metadata by which a token of HashiCorp Vault names its certificate. */

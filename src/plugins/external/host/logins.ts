@@ -130,7 +130,6 @@ function grantOf(mount: MountRef, path: string, login: Login): TokenGrant {
     ...lifeOf(mount, login),
     numUses: login.uses,
     boundCidrs: checkNetworks(login.networks),
-    isIssuedAnywhere: true,
     noDefaultPolicy: login.noDefaultPolicy,
     type: TOKEN_TYPES[login.tokenType] ?? '',
     meta: login.metadata,

@@ -13,7 +13,9 @@ beforeAll(async () => {
     exportable: true,
     allow_plaintext_backup: true,
   });
-  await v.tell('POST restore/moved', await v.tell('GET backup/own'));
+  const { backup } = await v.tell('GET backup/own');
+  const ofOtherVault = atob(backup).replace(',"oaep_only":true', '');
+  await v.tell('POST restore/moved', { backup: base64(ofOtherVault) });
   publicKey = (await v.tell('GET keys/moved')).keys[1].public_key;
 });
 afterAll(() => v[Symbol.asyncDispose]());
@@ -53,4 +55,12 @@ it('a key that was created here refuses it, and every key an unknown scheme', as
   const ciphertext = byOpenssl(Buffer.from('old'));
   expect(await v.refusal('POST decrypt/own', { ciphertext, ...pkcs1 })).toMatch(/^400 .*unsafe/);
   await expect(decrypted(ciphertext, { padding_scheme: 'pss' })).rejects.toThrow('must be');
+});
+
+it('a backup and its restore neither enable nor disable it', async () => {
+  for (const name of ['own', 'moved'])
+    await v.tell(`POST restore/${name}-again`, await v.tell(`GET backup/${name}`));
+  const request = { ciphertext: byOpenssl(Buffer.from('old')), ...pkcs1 };
+  expect(await v.refusal('POST decrypt/own-again', request)).toMatch(/^400 .*unsafe/);
+  expect((await v.tell('POST decrypt/moved-again', request)).plaintext).toBe(base64('old'));
 });

@@ -116,6 +116,8 @@ export const backupForm = z.object({
     auto_rotate_period: nanoseconds,
     Imported: flag,
     AllowImportedKeyRotation: flag,
+    /** Our own field, so that a restore doesn't enable PKCS #1 v1.5 for an RSA key. Other vaults ignore it. */
+    oaep_only: flag,
     backup_info: withDefault(z.object({ time: z.string(), version: versionNumber }), undefined),
   }),
   archived_keys: withDefault(z.object({ keys: withDefault(z.array(storedVersion), []) }), {

@@ -41,6 +41,7 @@ export function backupText(name: string, { key, versions }: WholeKey): string {
     Imported: key.isImported ?? false,
     AllowImportedKeyRotation: key.mayRotate ?? false,
     soft_deleted: false,
+    ...(isRsa(key.type) && key.mayUsePkcs1 !== true ? { oaep_only: true } : {}),
   };
   // Vault finds versions by their index, counted from the first available one.
   const archived = minAvailable === 0 ? [{}, ...stored] : stored;

@@ -74,7 +74,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
     mayDelete: policy.deletion_allowed,
     isImported: policy.Imported,
     mayRotate: policy.AllowImportedKeyRotation,
-    ...(isRsa(type) ? { mayUsePkcs1: true } : {}),
+    ...(isRsa(type) && !policy.oaep_only ? { mayUsePkcs1: true } : {}),
     ...(backedUp && { backedUp: [timeOf(backedUp.time), backedUp.version] }),
   };
 }

@@ -44,7 +44,7 @@ export class KeyInUse {
     if (scheme !== 'pkcs1v15') throw invalid('the padding scheme must be "oaep" or "pkcs1v15"');
     if (this.record.mayUsePkcs1 === true) return true;
     throw invalid(
-      'the padding scheme "pkcs1v15" is unsafe, and only works with RSA keys from another vault or a backup',
+      'the padding scheme "pkcs1v15" is unsafe, and only works with RSA keys from another vault',
     );
   }
 
