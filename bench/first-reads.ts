@@ -14,6 +14,8 @@ const RECORDED_MS_MAX = 300_000;
 interface ReadNodes {
   /** The nodes that the load reads from. */
   readonly urls: readonly string[];
+  /** The number of secrets that the load reads. */
+  readonly keys?: number;
   readonly token: string;
   readonly caFile?: string | undefined;
 }
@@ -28,7 +30,7 @@ export async function untilOnlyReads(
 ): Promise<void> {
   let before = await untilRecorded(nodes);
   for (let run = 0; run < RUNS_MAX; run++) {
-    await loadAllKeys(read);
+    await loadAllKeys(read, nodes.keys);
     const after = await untilRecorded(nodes);
     if (after - before <= BACKGROUND_WRITES_MAX + 2 * nodes.urls.length) return;
     before = after;

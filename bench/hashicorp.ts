@@ -60,6 +60,7 @@ await compareLoad(`writes a second, ${IN_FLIGHT} in flight`, 'http.put', IN_FLIG
 await load(vault, 'http.get', IN_FLIGHT, Number(flags.seconds));
 await untilOnlyReads((seconds) => load(strongroom, 'http.get', IN_FLIGHT, seconds), {
   ...strongroom,
+  keys,
   urls: [(await leaderOf(strongroom)).url],
 });
 await compareLoad(`reads a second, ${IN_FLIGHT} in flight`, 'http.get', IN_FLIGHT, 'perSecond');

@@ -67,9 +67,12 @@ export async function fill(cluster: StrongroomCluster): Promise<void> {
  * Repeats a load until one run has reached all keys. Several short runs would leave gaps, because each
  * counts its keys up from a random start.
  */
-export async function loadAllKeys(load: (seconds: number) => Promise<Sample>): Promise<void> {
+export async function loadAllKeys(
+  load: (seconds: number) => Promise<Sample>,
+  keys = KEYS,
+): Promise<void> {
   let seconds = 4;
-  while ((await load(seconds)).perSecond * seconds < KEYS * 1.1) seconds *= 2;
+  while ((await load(seconds)).perSecond * seconds < keys * 1.1) seconds *= 2;
 }
 
 /** Runs a generator in a process of its own beside the servers, and measures both. */
