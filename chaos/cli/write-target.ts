@@ -3,6 +3,7 @@ import { parse, resolve } from 'node:path';
 import { type Document, parseDocument } from 'yaml';
 import type { ChaosConsole, TargetOptions } from '../../src/cli/index.ts';
 import { writeSecret } from '../../src/cli/local-cluster/index.ts';
+import { exactDurationText } from '../../src/cli/output/times.ts';
 import { parseAddress } from '../../src/client/address.ts';
 import type { ResponseOf } from '../../src/client/index.ts';
 import { errorMessage, StrongroomError, shellWord } from '../../src/lib/index.ts';
@@ -10,7 +11,6 @@ import { runTool } from '../environments/live/platforms/run-tool.ts';
 import { type TargetFile, targetSchema } from '../environments/live/target-schema.ts';
 import { policyFor } from '../environments/live/token-policy.ts';
 import { parseYaml, readText } from '../scenario/read-yaml.ts';
-import { formatDuration } from '../scenario/units.ts';
 
 type Member = ResponseOf<'cluster.status'>['members'][number];
 
@@ -92,7 +92,7 @@ export async function writeTarget(options: TargetOptions, console: ChaosConsole)
   console.print({
     document: { file, name, nodes: members.map((one) => one.name), policy, tokenFile, ttlMs },
     table: () => `Wrote ${file} for the ${members.length} members of "${name}". Read what it allows.
-Its token has the policy ${policy}, and expires in ${formatDuration(ttlMs)}. Next:
+Its token has the policy ${policy}, and expires in ${exactDurationText(ttlMs)}. Next:
 
   strongroom chaos day --target ${shellWord(file)} --dry-run\n`,
   });
@@ -134,13 +134,24 @@ async function describeMembers(
       'addresses',
       members.map((one) => one.apiAddress),
     );
-  const nodes = members.map((member) => ({
-    name: member.name,
-    host: document.has('kubernetes') ? undefined : hostOf(member),
-    ...previous?.nodes?.find(({ name }) => name === member.name),
-    kind: member.kind === 'replica' ? 'replica' : 'voter',
-    region: member.region || undefined,
-  }));
+  const listed = (member: Member) => previous?.nodes?.find(({ name }) => name === member.name);
+  // Scenarios call the voters by these names.
+  const aliases = members
+    .map((_, at) => `voter-${at + 1}`)
+    .filter((alias) => !members.some((one) => one.name === alias || listed(one)?.as === alias));
+  const nodes = members
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+    .map((member) => {
+      const { name, kind, region } = member;
+      const needsAlias = kind !== 'replica' && !/^voter-\d+$/.test(name);
+      return {
+        name,
+        host: listed(member)?.host ?? (document.has('kubernetes') ? undefined : hostOf(member)),
+        kind: kind === 'replica' ? 'replica' : 'voter',
+        region: region || undefined,
+        as: listed(member)?.as ?? (needsAlias ? aliases.shift() : undefined),
+      };
+    });
   document.set(
     'nodes',
     nodes.map((node) => document.createNode(node, { flow: true })),

@@ -35,11 +35,10 @@ export async function holdStandardDay(installation: Installation): Promise<void>
 /** Kills the runner while one node is down, one is cut off and one has no HSM. Nobody heals them. */
 export async function killRunner(installation: Installation): Promise<void> {
   const { sh, leftovers } = installation;
-  const [down, isolated, third] = (await members(installation)).map(({ name }) => name);
   const run = await prepareRun(installation, 'killed', 'error-rate > 100% for 1s', [
-    { at: '0s', fault: 'hsm-unreachable', on: third },
-    { at: '50s', fault: 'partition', on: isolated },
-    { at: '50s', fault: 'kill', on: down },
+    { at: '0s', fault: 'hsm-unreachable', on: 'voter-3' },
+    { at: '50s', fault: 'partition', on: 'voter-2' },
+    { at: '50s', fault: 'kill', on: 'voter-1' },
   ]);
   await sh(`${run} > killed.log 2>&1 & echo $! > runner`);
   await expect.poll(() => restartReady(installation), SLOWLY).toBe(2);
@@ -99,7 +98,7 @@ async function prepareRun(
   return `strongroom chaos run ${name}.yaml --on live --target ${target}.yaml --yes ${target} --out ${name}`;
 }
 
-async function members({ sh }: Installation): Promise<readonly { readonly name: string }[]> {
+async function members({ sh }: Installation): Promise<unknown> {
   return JSON.parse(await sh('strongroom operator members list --format json')).members;
 }
 

@@ -45,7 +45,7 @@ export async function bootMachines(
       ip(`-n ${name} address add 10.77.0.${at + 1}/24 dev eth0`);
       for (const device of ['lo', 'eth0']) ip(`-n ${name} link set ${device} up`);
       const machine = { host, sh: await boot(root, name, shared) };
-      await machine.sh(`echo '127.0.0.1 localhost\n${names}' > /etc/hosts
+      await machine.sh(`echo "127.0.0.1 localhost $(hostname)\n${names}" > /etc/hosts
         mount --bind /var/tmp /var/tmp
         for folder in /tmp /var/tmp /dev/shm; do mount -o remount,bind,noexec $folder; done`);
       return machine;
@@ -68,7 +68,8 @@ async function boot(
     `--directory=${root}`,
     '--volatile=overlay',
     `--machine=${name}`,
-
+    // For the firewall of the machine's own network.
+    '--capability=CAP_NET_ADMIN',
     '--register=no',
     '--keep-unit',
     '--console=passive',
@@ -79,7 +80,8 @@ async function boot(
     ...Object.entries(shared).map(([inside, outside]) => `--bind=${outside}:${inside}`),
   ];
   const env = { LD_LIBRARY_PATH: `${libraries}/systemd:${libraries}`, SYSTEMD_NSPAWN_LOCK: '0' };
-  const child = spawn('/bin/sh', ['-c', `${enter}; exec "$@"`, 'sh', ...nspawn], {
+  // The unit's CPUWeight has no effect here, and on a busy machine the nodes would hold one election after another.
+  const child = spawn('/bin/sh', ['-c', `${enter}; exec nice -n -7 "$@"`, 'sh', ...nspawn], {
     env,
     stdio: ['ignore', 'ignore', 'pipe'],
   });
