@@ -198,7 +198,8 @@ const IMPLIED: Readonly<Record<string, string>> = {
 
 /** Flags without an effect on this server's responses. */
 const UNSEEN: Readonly<Record<string, RegExp>> = {
-  // They print nothing, but Vault accepts the flag.
+  // They print no response, but Vault accepts the flag.
+  'kv delete': /field/,
   'namespace unlock': /format/,
   'operator raft snapshot save': /format/,
   'operator raft snapshot restore': /format/,

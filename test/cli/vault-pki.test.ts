@@ -13,7 +13,7 @@ beforeAll(async () => {
   pki = await startPki();
   command = await vaultCommandFor(pki);
   pki.vault.clock.nowMs = Date.now();
-  const root = { common_name: 'Root', key_type: 'ec', ttl: '87000h' };
+  const root = { common_name: 'Root', issuer_name: 'root', key_type: 'ec', ttl: '87000h' };
   await pki.data('POST pki/root/generate/internal', root);
   await pki.ask('POST sys/mounts/below', { type: 'pki' });
 });
@@ -30,6 +30,7 @@ it('"vault pki issue" creates an intermediate authority, and the other commands 
   );
   expect([made.status, made.err]).toEqual([0, '']);
   expect(made.out).toMatch(/issuer_name +web/);
+  expect((await vault('read below/issuer/root/crl')).err).toContain('unable to find a CRL');
   const listed = await vault('pki list-intermediates pki/issuer/default below');
   expect(listed.out.match(/below\/issuer\/\S+ +true/g)).toHaveLength(2);
   const verified = await vault('pki verify-sign -format=json pki/issuer/default below/issuer/web');

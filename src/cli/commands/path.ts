@@ -138,8 +138,8 @@ export const pathCommands: CommandTable = {
     args: ['<path>'],
     flags: { format: printed.format },
     request: (_, path) => ['GET', `${path}?help=1`],
-    print: (c, body: { readonly help: string }) =>
-      c.out.print(body, () => `${String(body.help).trim()}\n`),
+    print: (c, body: { readonly help: string; readonly openapi?: object }) =>
+      c.out.print({ ...body.openapi, ...body }, () => `${String(body.help).trim()}\n`),
   }),
 };
 

@@ -13,13 +13,17 @@ export const paged = {
   limit: flag.count('the maximum number of names'),
 };
 
-export async function writeAt(c: VaultCall<'force'>, method: string, path: string): Promise<void> {
+export async function writeAt(
+  c: VaultCall<'force' | 'field'>,
+  method: string,
+  path: string,
+): Promise<void> {
   if (c.args.length === 1 && !c.options.flag('force'))
     throw usageError('Must supply data or use -force');
   const { status, body } = await c.api.send(method, path, await dataOfArgs(c));
   if (status === 404) throw noValue(c, path, body);
   if (body !== undefined) await c.out.envelope(body);
-  else c.out.done(`Success! Data written to: ${path}`);
+  else if (!c.options.has('field')) c.out.done(`Success! Data written to: ${path}`);
 }
 
 interface Listing {

@@ -4,7 +4,7 @@ import { usageError } from '../errors/usage.ts';
 import { readKeyValues } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { UNWRAPPED } from './api.ts';
-import { required } from './failures.ts';
+import { Refused, required } from './failures.ts';
 import type { VaultCall } from './form.ts';
 
 type IssueCall = VaultCall<'issuer_name' | 'type'>;
@@ -136,5 +136,21 @@ async function makeBelow(c: IssueCall, parent: string, child: string, data: obje
   const id = Object.keys(mapping).find((candidate) => mapping[candidate] !== '') ?? '';
   const issuerPath = `${child}/issuer/${id}`;
   if (name !== undefined) await c.api.send('PATCH', issuerPath, { issuer_name: name }, UNWRAPPED);
+  for (const other of Object.keys(mapping).filter((one) => one !== id))
+    await copyName(c, trimSlashes(parent), `${child}/issuer/${other}`);
   await c.out.envelope(await c.api.fetch('GET', issuerPath));
+}
+
+/** Gives the parent's name to its certificate in the other mount, so that scripts can refer to it there. */
+async function copyName({ api }: VaultCall, parent: string, imported: string): Promise<void> {
+  type Named = { readonly certificate: string; readonly issuer_name: string };
+  try {
+    const source = await api.getData<Named>(parent);
+    const copy = await api.getData<Named>(imported);
+    if (source?.issuer_name && copy?.certificate === source.certificate && !copy.issuer_name)
+      await api.send('PATCH', imported, { issuer_name: source.issuer_name }, UNWRAPPED);
+  } catch (error) {
+    // The new CA works, even if the name is taken or the token may not set it.
+    if (!(error instanceof Refused)) throw error;
+  }
 }

@@ -33,9 +33,9 @@ export class Printer {
     this.#io.out(`${text}\n`);
   }
 
-  /** Prints a success message, except with `-field`, JSON or YAML, where the exit status is enough. */
+  /** Prints a success message, except in JSON or YAML, where the exit status is enough. */
   done(text: string): void {
-    if (this.isTable && !this.#options.has('field')) this.line(text);
+    if (this.isTable) this.line(text);
   }
 
   /** Prints the document for programs, or the text of `table` for people. */

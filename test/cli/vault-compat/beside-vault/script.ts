@@ -48,7 +48,7 @@ const MOUNTS: readonly Step[] = [
 ];
 
 const PATHS: readonly Step[] = [
-  'write one/a @values.json',
+  ...both('write', 'one/a @values.json'),
   ...both('read', 'one/a'),
   'read -format=yaml one/a',
   'read -format=raw one/a',

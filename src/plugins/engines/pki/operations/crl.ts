@@ -171,10 +171,10 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       access: 'anonymous',
       engine: 'pki',
       http: {
-        // Vault's command line cannot parse an empty list, but skips an issuer whose list is refused.
+        // Vault's command line cannot parse an empty list, but skips the issuer after "unable to find".
         statusOf({ crl }) {
           if (!crl)
-            throw refused('The issuer has no CRL: it needs a key and the usage crl-signing');
+            throw refused('unable to find a CRL: the issuer has no key, or may not sign CRLs');
           return undefined;
         },
       },
