@@ -46,7 +46,7 @@ export class Player {
     const send = () => ask(`${this.#side.address}/v1/${path}`, method, headers, body);
     const deadlineMs = Date.now() + RESPONSE_MS;
     let answer = await send();
-    while (UNFINISHED.test(JSON.stringify(answer.body ?? '')) && Date.now() < deadlineMs) {
+    while (isUnfinished(method, answer) && Date.now() < deadlineMs) {
       await sleep(20);
       answer = await send();
     }
@@ -60,6 +60,11 @@ export class Player {
   #filled(text: string): string {
     return text.replace(/\{(\w+)\}/g, (whole, name: string) => this.#kept.get(name) ?? whole);
   }
+}
+
+/** A read that generates an RSA key can also miss its deadline on a busy machine. */
+function isUnfinished(method: string, { status, body }: Answer): boolean {
+  return (method === 'GET' && status === 504) || UNFINISHED.test(JSON.stringify(body ?? ''));
 }
 
 /** `fetch` follows redirects in its own way, and refuses some methods. */

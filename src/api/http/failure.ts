@@ -124,7 +124,7 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
   const text = textOf(failure, path);
   const { refusal } = details;
   if (typeof refusal !== 'string') return { status, body: { errors: [text] } };
-  // Clients show all errors, but recognise the cause by the first. Some recognise an expired token by the whole response.
+  // Clients show all errors, but recognise the cause by the first. An invalid token gets only Vault's message.
   const errors = isTokenInvalid(failure) ? [text] : lines(text, `strongroom why ${refusal}`);
   return { status, body: { errors }, headers: { 'x-strongroom-refusal': refusal } };
 }

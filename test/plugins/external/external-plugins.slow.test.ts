@@ -550,7 +550,9 @@ describe.runIf(hasGo)('a database plug-in', () => {
     await expect(connect('skip', { skip_static_role_import_rotation: true })).rejects.toThrow(
       'not supported',
     );
-    await expect(connect('absent', { plugin_name: 'absent' })).rejects.toThrow('is unknown');
+    await expect(connect('absent', { plugin_name: 'absent' })).rejects.toThrow(
+      'not found in the catalog',
+    );
   });
 
   it('removes a login for which no lease can be stored', async () => {

@@ -156,7 +156,11 @@ async function slotHealth(c: RouteCall): Promise<Reply> {
   const { slots = [] } = await c.invoke('seal.status');
   // Slots are hidden from callers who may not read `sys/seal-status`.
   if (slots.length === 0) throw new HttpFault(403, 'permission denied');
-  const backends = slots.map(({ name = '', health: state }) => ({ name, healthy: state === 'ok' }));
+  // A stale slot still unseals.
+  const backends = slots.map(({ name = '', health: state }) => ({
+    name,
+    healthy: state === 'ok' || state === 'stale',
+  }));
   return { bare: { healthy: backends.every(({ healthy }) => healthy), backends } };
 }
 

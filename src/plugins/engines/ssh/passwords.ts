@@ -92,7 +92,7 @@ function create(): Operation {
         const found = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
           const stored = roles.read(at, request.role);
-          if (stored === undefined) throw invalidRequest(`There is no role ${request.role}`);
+          if (stored === undefined) throw invalidRequest(`Unknown role: ${request.role}`);
           if (stored.keyType !== 'otp')
             throw invalidRequest(
               `Role ${request.role} signs certificates at sign/, and does not issue passwords`,

@@ -44,7 +44,7 @@ export function zeroAddressOperations(): readonly Operation[] {
         handle(c, { roles: names }) {
           if (names.length === 0) throw invalidRequest('Name at least one role in roles');
           const missing = names.find((name) => roles.read(c, name) === undefined);
-          if (missing !== undefined) throw invalidRequest(`There is no role ${missing}`);
+          if (missing !== undefined) throw invalidRequest(`Unknown role: ${missing}`);
           setting.write(c, { roles: names });
           return {};
         },

@@ -32,7 +32,7 @@ export function untagged(
   if (!text.startsWith(START) || end < 0 || !/^[1-9]\d{0,8}$/.test(version))
     throw invalid(`invalid ${what}: it does not begin with "vault:v" and the version of the key`);
   const bytes = decode(text.slice(end + 1));
-  if (bytes === undefined) throw invalid(`the ${what} is not valid base64`);
+  if (bytes === undefined) throw invalid(`invalid ${what}: it is not valid base64`);
   return { version: Number(version), bytes };
 }
 
