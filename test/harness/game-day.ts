@@ -11,6 +11,7 @@ export interface Installation {
 
 /** Each look starts processes, and the cluster needs the processor. */
 const SLOWLY = { interval: 4_000, timeout: 300_000 };
+const NEVER = 'error-rate > 100% for 1s';
 
 /** Types the three commands of the guide. */
 export async function holdStandardDay(installation: Installation): Promise<void> {
@@ -35,7 +36,7 @@ export async function holdStandardDay(installation: Installation): Promise<void>
 /** Kills the runner while one node is down, one is cut off and one has no HSM. Nobody heals them. */
 export async function killRunner(installation: Installation): Promise<void> {
   const { sh, leftovers } = installation;
-  const run = await prepareRun(installation, 'killed', 'error-rate > 100% for 1s', [
+  const run = await prepareRun(installation, 'killed', NEVER, [
     { at: '0s', fault: 'hsm-unreachable', on: 'voter-3' },
     { at: '50s', fault: 'partition', on: 'voter-2' },
     { at: '50s', fault: 'kill', on: 'voter-1' },
@@ -71,21 +72,43 @@ export async function exceedLimit(installation: Installation): Promise<void> {
   await expectAsBefore(installation);
 }
 
-/** Writes a scenario whose faults outlast the test, and a target that allows them. @returns the command that runs it. */
+/** Restarts a node while it has no HSM. It must stay sealed, although its processes are new. */
+export async function restartWithoutHsm(
+  installation: Installation,
+  more: readonly object[] = [],
+): Promise<void> {
+  const timeline = [
+    { at: '0s', for: '80s', fault: 'hsm-unreachable', on: 'voter-2' },
+    { at: '5s', for: '2s', fault: 'kill', on: 'voter-2' },
+    ...more,
+  ];
+  const run = await prepareRun(installation, 'overlap', NEVER, timeline, '100s');
+  await installation.sh(`${run} >&2`);
+  const { faults, samples } = JSON.parse(await installation.sh('cat overlap/run.json'));
+  const [{ healedAt, nodes }] = faults;
+  const { observation } = samples.findLast(({ at }: { at: number }) => at < healedAt);
+  expect(observation.nodes).toContainEqual(
+    expect.objectContaining({ name: nodes[0], seal: expect.not.stringMatching('unsealed') }),
+  );
+  await expectAsBefore(installation);
+}
+
+/** Writes a scenario, and a target that allows its faults. @returns the command that runs it. */
 async function prepareRun(
   { sh }: Installation,
   name: string,
   limit: string,
   timeline: readonly object[],
+  duration = '1h',
 ): Promise<string> {
   const scenario = {
     name,
-    title: 'No majority',
-    purpose: 'To end early.',
+    title: name,
+    purpose: 'To try the built-in faults.',
     cluster: { voters: 3, seal: 'pkcs11' },
     grounds: ['live'],
     steady: { for: '3s', expect: ['write-rate > 1/s'] },
-    duration: '1h',
+    duration,
     timeline,
     workloads: [{ use: 'register', with: { clients: 1, pause: '100ms' } }],
     checks: ['linearizable'],
@@ -93,7 +116,7 @@ async function prepareRun(
   const target = `${name}-target`;
   await sh(`echo '${JSON.stringify(scenario)}' > ${name}.yaml
     strongroom chaos target ${target}.yaml
-    sed -i 's/, at-once.* }/ }/; /error-rate/d; s|write-rate.*|${limit}|; s/^undo-after.*/undo-after: 30s/' ${target}.yaml
+    sed -i 's/, at-once.* }/ }/; s/transfer-leadership/pause/; /error-rate/d; s|write-rate.*|${limit}|; s/^undo-after.*/undo-after: 30s/' ${target}.yaml
     echo 'may-harm-majority: true' >> ${target}.yaml`);
   return `strongroom chaos run ${name}.yaml --on live --target ${target}.yaml --yes ${target} --out ${name}`;
 }

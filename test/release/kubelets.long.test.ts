@@ -8,6 +8,7 @@ import {
   holdStandardDay,
   type Installation,
   killRunner,
+  restartWithoutHsm,
 } from '../harness/game-day.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
 import {
@@ -205,6 +206,9 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
   });
 
   it('passes the standard game day without hooks', () => holdStandardDay(installation));
+
+  it('keeps the HSM from a container that restarts during its outage', () =>
+    restartWithoutHsm(installation));
 
   it("is healthy again after a game day's runner was killed", () => killRunner(installation));
 

@@ -2,7 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { exceedLimit, holdStandardDay, killRunner } from '../harness/game-day.ts';
+import {
+  exceedLimit,
+  holdStandardDay,
+  killRunner,
+  restartWithoutHsm,
+} from '../harness/game-day.ts';
 import { bootMachines, type Machine } from '../harness/machines.ts';
 import { releaseFile, releaseFolder } from '../harness/release.ts';
 import { hasRoot } from '../harness/requirements.ts';
@@ -127,6 +132,8 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     await expect(sh(`${day} --yes wrong`)).rejects.toThrow('this host runs another node');
 
     await holdStandardDay({ sh, leftovers });
+    const pause = { at: '85s', after: 'healed', for: '5s', fault: 'pause', on: 'leader' };
+    await restartWithoutHsm({ sh, leftovers }, [pause]);
     await killRunner({ sh, leftovers });
     await exceedLimit({ sh, leftovers });
   }, 2_400_000);
