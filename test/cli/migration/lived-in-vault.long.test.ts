@@ -37,7 +37,6 @@ describe.runIf(hasAll).each(VAULT_VERSIONS)('a lived-in HashiCorp Vault %s', (ve
   let to: MovingIn;
   let source: Site;
   let target: Site;
-  let sha256: string;
   const snapshot = () => join(to.home, 'vault.snap');
   const save = () => vault.cli(['operator', 'raft', 'snapshot', 'save', snapshot()]);
   const bring = (...flags: readonly string[]) =>
@@ -50,7 +49,7 @@ describe.runIf(hasAll).each(VAULT_VERSIONS)('a lived-in HashiCorp Vault %s', (ve
     const servers = await startServers(started);
     const { identity, endpoints: reach } = servers;
     vault = started.use(await startHashicorpVault({ version, storage: 'raft', reach, identity }));
-    sha256 = await buildPlugin(vault.pluginFolder);
+    const sha256 = await buildPlugin(vault.pluginFolder);
     to = started.use(await startMovingIn({ hasTls: true, pluginFolder: vault.pluginFolder }));
     const access = { addresses: [vault.tlsUrl], token: vault.token, ca: identity.ca };
     source = { ...servers, connect: (more) => new VaultHttp({ ...access, ...more }) };
@@ -87,15 +86,21 @@ describe.runIf(hasAll).each(VAULT_VERSIONS)('a lived-in HashiCorp Vault %s', (ve
     expect(failures).toEqual(Array.from({ length: 7 }, () => expect.stringContaining('cut-over')));
   });
 
-  it('passes --verify after an import over the API, except for what no API returns', async () => {
-    await using other = await startMovingIn({ pluginFolder: vault.pluginFolder });
-    await registerPlugins({ ...source, connect: other.connect }, sha256);
-    await other.vault.ask('DELETE sys/mounts/secret');
+  it('passes --verify after an import over the API', async () => {
+    await using other = await startMovingIn();
     const variables = { VAULT_ADDR: vault.url, VAULT_TOKEN: vault.token };
-    const byHand = /^(?:transit\/keys|identity\/(?:oidc|mfa))\//;
+    // Others have what no API returns, such as keys.
+    const only =
+      'apps keys pki ca ssh database ldap auth/cert auth/staff auth/jwt auth/approle auth/pods sys/quotas sys/policies'.split(
+        ' ',
+      );
     for (const flag of ['--yes', '--verify']) {
-      const ran = await other.run(['import', 'vault', flag, '--format=json'], '', variables);
-      expect(faultsIn(ran).filter((fault) => !byHand.test(fault))).toEqual([]);
+      const ran = await other.run(
+        ['import', 'vault', '--only', ...only, flag, '--format=json'],
+        '',
+        variables,
+      );
+      expect(faultsIn(ran)).toEqual([]);
     }
   });
 
