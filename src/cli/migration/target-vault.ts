@@ -10,17 +10,9 @@ const NEEDLESS = 'x-strongroom-needless-fields';
 export class TargetVault {
   readonly #http: Pick<VaultHttp, 'send'>;
   readonly #namespace: string;
-  readonly #side: string;
   readonly #signal: AbortSignal | undefined;
 
-  /** @param side how errors name this vault. */
-  constructor(
-    http: Pick<VaultHttp, 'send'>,
-    namespace: string,
-    signal?: AbortSignal,
-    side = 'here',
-  ) {
-    this.#side = side;
+  constructor(http: Pick<VaultHttp, 'send'>, namespace: string, signal?: AbortSignal) {
     this.#http = http;
     this.#namespace = namespace;
     this.#signal = signal;
@@ -34,7 +26,7 @@ export class TargetVault {
   async read<Data = Payload>(path: string): Promise<Data | undefined> {
     const response = await this.#send('GET', path);
     if (response.status === 404) return undefined;
-    return dataOf(requireResponse(response, `Cannot read ${path} ${this.#side}`));
+    return dataOf(requireResponse(response, `Cannot read ${path} here`));
   }
 
   async write(path: string, body: Payload): Promise<Payload> {
