@@ -47,7 +47,7 @@ export function clientTypes(
     [...files].map(([file, lines]) => {
       const sorted = [...lines].sort(([a], [b]) => a - b).map(([, line]) => line);
       const text = sorted.join('\n').replace(/(["']\.[\w./-]+?)(?:\.d)?\.ts(["'])/g, '$1.js$2');
-      return [file, file.endsWith('/methods.d.ts') ? compact(text) : text];
+      return [file, file.endsWith('/methods.d.ts') ? compact(text) : text.replace(/^ +/gm, '')];
     }),
   );
 }
@@ -64,8 +64,12 @@ function compact(messages: string): string {
       const same = names.get(fields);
       if (same === undefined) names.set(fields, name);
       const short = fields.replace(/ {2}readonly (\w+\??): (.*)\n/g, '$1:$2');
-      return `export type ${name}=${same ?? `Readonly<{${short}}>`}`;
+      // A declaration file without a list of exports exports all its types.
+      return `type ${name}=${same ?? `Readonly<{${short}}>`}`;
     })
     .replace(/^ {2}readonly ('.*'): Method<\1, (.*)>;/gm, '$1:Method<string,$2>')
-    .replace(/ ?([|,]) /g, '$1');
+    .replace(/ ?([|,]) /g, '$1')
+    .replaceAll('|undefined;', '|U;')
+    .replaceAll('readonly string[]', 'Texts')
+    .concat('\ntype U=undefined\ntype Texts=readonly string[]\n');
 }
