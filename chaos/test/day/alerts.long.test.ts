@@ -40,8 +40,10 @@ test.runIf(hasMonitoring && localFacts().lacks.hsm === undefined)(
     // Until the second scrape, the interval is unknown.
     for (const label of ['main', 'blind'])
       await expect
-        .poll(async () => (await Prometheus.open({ url, cluster: label })).rules[0]?.slackMs)
-        .toBeLessThan(15_000);
+        .poll(async () => (await Prometheus.open({ url, cluster: label })).rules[0]?.slackMs, {
+          interval: 2_000,
+        })
+        .toBeLessThan(30_000);
 
     const out = temporaryFolder();
     const day = ['chaos', 'day', '--target', target.file, '--yes', 'trial', '--out', out];
@@ -135,7 +137,7 @@ function watch({ nodes }: LocalCluster) {
     ],
   };
   const config = {
-    global: { scrape_interval: '4s', evaluation_interval: '2s' },
+    global: { scrape_interval: '8s', evaluation_interval: '4s' },
     rule_files: [resolve('deploy/prometheus/*.rules.yaml')],
     scrape_configs: [job],
   };

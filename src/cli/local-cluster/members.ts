@@ -26,7 +26,8 @@ export async function initialise(
   client: StrongroomClient,
   { byShares }: { readonly byShares: boolean },
 ): Promise<Founded> {
-  const options = { timeoutMs: CALL_MS };
+  // An HSM may generate an RSA key, which takes long on a busy machine.
+  const options = { timeoutMs: 4 * CALL_MS };
   const { rootToken, shares } = await client.call('seal.init', byShares ? SHARES : {}, options);
   return { rootToken, shares };
 }
