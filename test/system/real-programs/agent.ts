@@ -45,7 +45,7 @@ export async function startAgent(
     policy: `path "${secret}" { capabilities = ["read"] }`,
   });
   // The token outlives the test, so only a refusal can cause another login. With `exec`, the agent ignores
-  // refusals, also those of Vault, and logs in only when its token's time is up.
+  // refusals, and logs in only when its token's time is up.
   const token_ttl = delivery === 'exec' ? '15s' : '24h';
   await write(role, { role_id: name, token_policies: [name], token_ttl });
   await write(secret, { data: { password: 'first' } });

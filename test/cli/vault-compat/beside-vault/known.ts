@@ -47,6 +47,7 @@ export const OF_COMMAND_LINES: readonly Known[] = [
   ['-remove-data removes the key, and does not store null', /^kv get -field=data/, /^- >pin: null/],
   ['A sentence is not JSON', /^kv enable-versioning -format/, /^- Success/],
   ['Released output', /^path-help -format/, /^- >openapi: /],
+  ['An empty list stays a list', /^plugin list/, /^- >details: null/],
   ['Released output', /^ssh -format/, /port: "22"/],
   ['Released output', /^(?:plugin deregister|namespace delete)/, ANY_OUTPUT],
   ['Empty members that the server did not send', /^(?:operator members|operator raft autopilot state)/, /^- >.*: (?:0|""|null)$/],

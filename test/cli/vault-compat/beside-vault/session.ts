@@ -32,9 +32,10 @@ export async function startSession(server: string, client: string, postgres: Pos
   const child = network.spawn(server, ['server', '-config=server.json'], { stdio: 'ignore' });
   await untilAnswering(child, () => fetch(`${url}/v1/sys/seal-status`));
 
-  async function isWritable(): Promise<boolean> {
+  async function untilServed(path: string, request: RequestInit = {}): Promise<void> {
     const headers = { 'x-vault-token': variables['VAULT_TOKEN'] ?? '' };
-    return (await fetch(`${url}/v1/cubbyhole/a`, { method: 'PUT', headers, body: '{"a":1}' })).ok;
+    const isServed = async () => (await fetch(`${url}/v1/${path}`, { ...request, headers })).ok;
+    await eventually(isServed, path);
   }
 
   async function run(step: Step): Promise<Output> {
@@ -44,7 +45,9 @@ export async function startSession(server: string, client: string, postgres: Pos
     const own = Object.fromEntries(words.slice(0, first).map((word) => word.split('=')));
     const output = await network.run(client, words.slice(first), { env: { ...variables, ...own } });
     if (typeof step !== 'string') Object.assign(variables, step[1].exec(output.stdout)?.groups);
-    if (ELECTS.test(line)) await eventually(isWritable, `a leader after "${line}"`);
+    if (ELECTS.test(line)) await untilServed('cubbyhole/a', { method: 'PUT', body: '{"a":1}' });
+    // The first request creates an RSA key, and may time out on a busy machine.
+    if (line === 'secrets enable transit') await untilServed('transit/wrapping_key');
     return { ...output, stdout: output.stdout.replaceAll(network.home, '~') };
   }
 
