@@ -91,7 +91,7 @@ describe.runIf(hasAll).each(VAULT_VERSIONS)('a lived-in HashiCorp Vault %s', (ve
     const variables = { VAULT_ADDR: vault.url, VAULT_TOKEN: vault.token };
     // Others have what no API returns, such as keys.
     const only =
-      'apps keys pki ca ssh database ldap auth/cert auth/staff auth/jwt auth/approle auth/pods sys/quotas sys/policies'.split(
+      'apps plain keys pki ca ssh database ldap auth/cert auth/staff auth/jwt auth/approle auth/pods sys/quotas sys/policies'.split(
         ' ',
       );
     for (const flag of ['--yes', '--verify']) {

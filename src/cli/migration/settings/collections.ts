@@ -254,7 +254,15 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
       { item: 'config/urls' },
       { item: 'config/crl' },
       { item: 'config/cluster' },
-      { list: 'roles', item: 'roles/{name}' },
+      {
+        list: 'roles',
+        item: 'roles/{name}',
+        // Vault 2.0 returns 0 for the default of an RSA role.
+        written: (role) =>
+          role['key_type'] === 'rsa'
+            ? { ...role, signature_bits: role['signature_bits'] || 256 }
+            : role,
+      },
       // OpenBao requires that the roles in these settings exist.
       { item: 'config/acme' },
     ],
@@ -275,6 +283,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
       {
         list: 'config',
         item: 'config/{name}',
+        without: ['verify_connection'],
         written: ({ connection_details: details, ...rest }) => ({
           ...rest,
           ...(details as Payload | undefined),
@@ -329,7 +338,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
       {
         item: CONFIG,
         // The configuration gets a random password, because one is required and the source doesn't return its own.
-        first: () => ({ bindpass: randomBytes(48).toString('base64') }),
+        first: () => ({ bindpass: randomBytes(48).toString('base64'), verify_connection: false }),
         byHand: {
           why: 'its password for the directory cannot be exported',
           next: 'strongroom write {at}/config bindpass=-',

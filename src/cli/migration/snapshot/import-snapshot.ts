@@ -77,7 +77,9 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace) {
   await system.send(() => policyItems(old));
   await system.send(() => lockoutItems(old));
   const lacksFactor = await convert(builtIn('identity'), identityConverter);
-  await convert(builtIn('agent_registry'), { ...NOTHING, knows: [] });
+  const agents = builtIn('agent_registry');
+  if (agents !== undefined)
+    await into(agents.at, true).send(() => unknownEntries(agents.storage, []));
   if (system.lacksGuard || lacksFactor) {
     for (const { at } of [...methods, { at: 'auth/token' }]) old.arrived.delete(at);
     await system.send(() => [NO_LOGINS]);

@@ -71,6 +71,7 @@ function pluginLogin(login: OldLogin) {
     internalJson: JSON.stringify(login.internal_data ?? {}),
     displayName: login.display_name,
     metadata: login.metadata ?? {},
+    groups: [],
     period: login.period,
     explicitMaxTtl: login.explicit_max_ttl,
     alias: login.alias

@@ -37,7 +37,8 @@ const KNOWN = [
   'index-dr/',
   'sys/census/',
   'sys/billing/',
-  'sys/pki-certificate-counts/',
+  'billing/',
+  'pki-certificate-counts/',
   'sys/activation-flags',
   // Headers for Vault's own web pages.
   'sys/uiconfig',
