@@ -107,6 +107,11 @@ export function steadily({ clock }: Observed, forMs: number, probe: Probe): Prob
   };
 }
 
+/** On a running cluster, a silence must last for a second look, because one request can fail for other reasons. */
+export function confirmed(cluster: Observed, create: () => Probe): Probe {
+  return cluster.aftermath === undefined ? create() : steadily(cluster, 500, () => create()());
+}
+
 /** Measures all nodes at the same time. */
 export async function levelsOf(
   cluster: Observed,

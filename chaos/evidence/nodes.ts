@@ -1,6 +1,7 @@
 import { type Observation, whyBehind } from '../environments/observation.ts';
 import {
   all,
+  confirmed,
   type FaultEvidence,
   finding,
   namesOf,
@@ -55,7 +56,7 @@ export function sealed(cluster: Observed, node: string): Probe {
 
 export const nodesDown: FaultEvidence = {
   watch: ({ cluster, nodes }) => ({
-    during: all(nodes.map((node) => down(cluster, node))),
+    during: all(nodes.map((node) => confirmed(cluster, () => down(cluster, node)))),
     after: back(cluster, nodes),
   }),
 };
@@ -65,7 +66,7 @@ export const nodesRestarted: FaultEvidence = {
     const startOf = async (node: string) => (await NodeMetrics.read(cluster, node)).startedAt;
     const probes = nodes.map(async (node): Promise<Probe> => {
       const wasUp = before.nodes.some(({ name, up }) => name === node && up);
-      const previous = wasUp ? await startOf(node) : undefined;
+      const previous = wasUp || cluster.aftermath !== undefined ? await startOf(node) : undefined;
       return async () =>
         finding(
           (await startOf(node)) !== previous,

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { sleep } from '../../src/lib/index.ts';
+import { errorMessage, sleep } from '../../src/lib/index.ts';
 import type { LinkChange } from '../environments/fault-controls.ts';
 import { linksAre } from '../evidence/cut-links.ts';
-import { type Scene, steadily } from '../evidence/evidence.ts';
+import { confirmed, type Scene, steadily } from '../evidence/evidence.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { cutDirections, type Direction, partitionShapes } from './partition-shapes.ts';
@@ -40,7 +40,7 @@ export const partition = defineFault<Parameters>({
       const { flapping } = scene.parameters;
       const open = () => linksAre(cluster, links, 'open');
       return {
-        during: linksAre(cluster, links, 'cut'),
+        during: confirmed(cluster, () => linksAre(cluster, links, 'cut')),
         after: flapping === undefined ? open() : steadily(cluster, 2 * flapping, () => open()()),
       };
     },
@@ -51,13 +51,18 @@ export const partition = defineFault<Parameters>({
     const changes = changesOf(injection);
     if (changes.length === 0) throw new Error('The partition cuts nothing: name nodes with "on"');
     const over = new AbortController();
+    let failure: Error | undefined;
     undo('join the network again', async () => {
       over.abort();
       await network.removeLayer(id);
+      if (failure !== undefined) throw failure;
     });
     await network.addLayer(id, changes);
     const { flapping } = injection.parameters;
-    if (flapping !== undefined) void flap(injection, changes, flapping, over.signal);
+    if (flapping !== undefined)
+      flap(injection, changes, flapping, over.signal).catch((cause: unknown) => {
+        failure = new Error(`the flapping had failed: ${errorMessage(cause)}`, { cause });
+      });
   },
 });
 

@@ -67,6 +67,12 @@ export class FaultRun {
     this.#record = { id, fault: step.fault, parameters: step.parameters, nodes: [], ...times };
   }
 
+  /** Whether the fault is planned to be over before this time of the timeline. */
+  endsBefore(ms: number): boolean {
+    const { atMs, step } = this.#occurrence;
+    return atMs + (this.#fault.lasting ? (step.forMs ?? FOREVER_MS) : 0) < ms;
+  }
+
   get isHealing(): boolean {
     return this.#record.healedAt !== undefined;
   }
@@ -90,6 +96,8 @@ export class FaultRun {
     this.#endsByItself = true;
     await this.#undo();
     active.delete(this);
+    // A running cluster may still have the fault, so it must not get another one.
+    if (record.error !== undefined && this.#parts.cluster.aftermath !== undefined) return false;
     if (probes === undefined || record.error !== undefined || interrupted.aborted) return true;
     const injection =
       record.evidence?.injection ?? this.#judge(await this.#await(probes.during, 'injection'));

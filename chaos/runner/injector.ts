@@ -12,6 +12,7 @@ import { TimelineClock } from './timeline-clock.ts';
 
 /** Shorter waits for earlier faults are not reported. */
 const REPORTED_WAIT_MS_MIN = 1_000;
+const LATE_POLL_MS = 100;
 const CALIBRATIONS_MAX = 5;
 const CALIBRATE_AGAIN_MS = 1_000;
 
@@ -81,7 +82,10 @@ export class Injector {
       for (const one of occurrences) {
         const { step } = one;
         await timeline.until(one.atMs, over);
-        // The limits of a running cluster assume that a fault is gone after its heal.
+        // The limits of a running cluster assume that a fault is gone after its planned time.
+        const isLate = () => !over.aborted && [...active].some((run) => run.endsBefore(one.atMs));
+        while (cluster.aftermath !== undefined && isLate())
+          await timeline.pauseFor(sleep(cluster.clock, LATE_POLL_MS, over));
         if (cluster.aftermath !== undefined && [...active].every((run) => run.isHealing))
           await timeline.pauseFor(Promise.all(done));
         const obstacle = step.afterHealed
