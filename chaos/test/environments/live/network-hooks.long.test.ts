@@ -139,7 +139,7 @@ checks: [linearizable, same-state]
   test('fails the run and names the fault if the inject hook does nothing', async () => {
     const { out, err, status } = await play('uncut', target('inject'));
     expect(out + err).toMatch(/no evidence of partition voter-\d: voter-\d still reached/);
-    expect(status).toBe(1);
+    expect(status).toBe(3);
   });
 
   test('fails the run and names the voter that stays cut off if the heal hook does nothing', async () => {
@@ -147,6 +147,6 @@ checks: [linearizable, same-state]
     const [cut = ''] = (await readRecord(file('unhealed'))).faults[0]?.nodes ?? [];
     expect(out + err).toContain(`no evidence that partition ${cut} was healed`);
     expect(out + err).toMatch(new RegExp(`not every member is back: .*${cut}`));
-    expect(status).toBe(1);
+    expect(status).toBe(3);
   });
 });
