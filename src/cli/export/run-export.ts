@@ -146,9 +146,12 @@ function reportOf(findings: Findings, success: string): string {
       [what, found, brought, same, left].map(String),
     ),
   );
-  const section = (title: string, isFault: boolean) => {
+  const section = (title: string, kind: 'left' | 'warning' | 'fault') => {
     const lines = remarks
-      .filter((remark) => (remark.isFault === true) === isFault)
+      .filter(
+        (remark) =>
+          kind === (remark.isFault ? 'fault' : 'isWarning' in remark ? 'warning' : 'left'),
+      )
       .map(
         ({ path, why, next }) =>
           `  ${safeForTerminal(`${path}: ${why}${next ? `; ${next}` : ''}`)}\n`,
@@ -157,5 +160,5 @@ function reportOf(findings: Findings, success: string): string {
   };
   const more = untold === 0 ? '' : `... and ${untold} more\n`;
   const end = faults === 0 ? success : `Incomplete: ${faults} missing or different.`;
-  return `${table}${section('Stays behind:', false)}${section('Missing or different:', true)}${more}\n${end}\n`;
+  return `${table}${section('Stays behind:', 'left')}${section('Check in the target:', 'warning')}${section('Missing or different:', 'fault')}${more}\n${end}\n`;
 }

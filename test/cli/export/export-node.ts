@@ -10,8 +10,13 @@ import { Strongroom } from '../../harness/strongroom-process.ts';
 
 const main = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 
-/** Starts a development node, whose one custodian consents to what the test asks for. */
-export async function startNode() {
+/**
+ * Starts a development node, whose one custodian consents to what the test asks for.
+ * @param runWith runs a command; by default, in a process of the built program.
+ */
+export async function startNode(
+  runWith: typeof Strongroom.runWith = (...all) => Strongroom.runWith(...all),
+) {
   const home = mkdtempSync(join(tmpdir(), 'strongroom-export-'));
   const node = await startDevelopmentNode([main], home);
   const url = `http://${node.address}`;
@@ -19,7 +24,7 @@ export async function startNode() {
   const api = new VaultApi(http);
   const share = Buffer.from(node.unsealKey, 'base64').toString();
   const run = (line: string, token = rootToken) =>
-    Strongroom.runWith(
+    runWith(
       {
         HOME: home,
         STRONGROOM_ADDR: node.address,

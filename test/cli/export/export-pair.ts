@@ -1,3 +1,5 @@
+import { runCli } from '../../../src/cli/index.ts';
+import { processIo } from '../../../src/cli/process-io.ts';
 import { VaultHttp } from '../../../src/client/vault-http/index.ts';
 import { type Json, VaultApi } from '../../harness/everything/vault-api.ts';
 import {
@@ -10,21 +12,24 @@ export type ExportPair = Awaited<ReturnType<typeof startExportPair>>;
 
 /** A node as the source, and HashiCorp Vault as the target. */
 export async function startExportPair(options: HashicorpVaultOptions) {
-  const [node, vault] = await Promise.all([startNode(), startHashicorpVault(options)]);
+  const [node, vault] = await Promise.all([startNode(runInProcess), startHashicorpVault(options)]);
   const http = new VaultHttp({ addresses: [vault.url], token: vault.token, retriesMax: 0 });
   const target = new VaultApi(http);
   let tenants = 0;
-  /** @returns the exit status, and the faults with one on each line. */
+  /** @returns the exit status, and the faults and warnings with one on each line. */
   async function run(rest: string) {
-    const line = `export to-vault ${vault.url} --to-token env:OTHER --format json ${rest}`.trim();
+    const token = rest.includes('--to-token') ? '' : ' --to-token env:OTHER';
+    const line = `export to-vault ${vault.url}${token} --format json ${rest}`.trim();
     const { status, out, err } = await (rest.includes('--with-keys')
       ? node.runAgreed(line)
       : node.run(line));
     const remarks: Json[] = out === '' ? [] : (JSON.parse(out).remarks ?? []);
-    const faults = remarks
-      .filter(({ isFault }) => isFault)
-      .map(({ path, why }) => `${path}: ${why}`);
-    return { status, faults: faults.join('\n') + err };
+    const lines = (kind: string) =>
+      remarks
+        .filter((one) => one[kind])
+        .map(({ path, why }) => `${path}: ${why}`)
+        .join('\n');
+    return { status, faults: lines('isFault') + err, warnings: lines('isWarning') };
   }
   return {
     node,
@@ -35,7 +40,11 @@ export async function startExportPair(options: HashicorpVaultOptions) {
     async fresh() {
       const name = `tenant-${++tenants}`;
       await Promise.all([empty(target), node.api.write(`sys/namespaces/${name}`)]);
-      return { source: node.api.in(name), target, run: (rest = '') => run(`${name} ${rest}`) };
+      return {
+        source: node.api.in(name),
+        target,
+        run: (rest = '', path = '') => run(`${name}${path} ${rest}`),
+      };
     },
     async [Symbol.asyncDispose]() {
       http[Symbol.dispose]();
@@ -60,6 +69,24 @@ export async function addAlias(vault: VaultApi, entity: string, method: string, 
     canonical_id: (await vault.read(`identity/entity/name/${entity}`)).id,
     mount_accessor: (await vault.read('sys/auth'))[`${method}/`].accessor,
   });
+}
+
+/** Runs a command with real connections but without a process, because these tests export a hundred times. */
+async function runInProcess(env: Readonly<Record<string, string>>, ...args: readonly string[]) {
+  const printed = { out: '', err: '' };
+  const status = await runCli(args, {
+    ...processIo(new AbortController().signal),
+    env,
+    homeDir: env['HOME'],
+    isTerminal: false,
+    out: (text) => {
+      printed.out += text;
+    },
+    err: (text) => {
+      printed.err += text;
+    },
+  });
+  return { status, ...printed };
 }
 
 /** Deletes everything. Vault refuses that for its built-in items. */

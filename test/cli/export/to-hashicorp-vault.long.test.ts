@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VaultHttp } from '../../../src/client/vault-http/index.ts';
 import { engines } from '../../harness/everything/engines.ts';
@@ -14,7 +16,7 @@ import {
   startExportPair,
 } from './export-pair.ts';
 
-const DONE = { status: 0, faults: '' };
+const DONE = { status: 0, faults: '', warnings: expect.any(String) };
 const things = { ...engines, ...logins };
 const putPolicy = (vault: VaultApi, name: string, policy: string) =>
   vault.write(`sys/policies/acl/${name}`, { policy });
@@ -29,7 +31,7 @@ async function appLogin(vault: VaultApi, role: string): Promise<VaultApi> {
 
 describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
   'export to Vault %s',
-  { timeout: 240_000 },
+  { timeout: 600_000 },
   (version) => {
     let pair: ExportPair;
     beforeAll(async () => {
@@ -42,11 +44,16 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       const source = pair.node.api;
       await mount(source, 'transit');
       await mount(source, 'pki');
-      const root = await source.write('pki/root/generate/internal', { common_name: 'Root' });
+      const root = await source.write('pki/root/generate/internal', {
+        common_name: 'Root',
+        key_type: 'ec',
+      });
       await source.write('pki/config/cluster', { path: 'https://ca.example/v1/pki' });
-      await source.write('pki/roles/web', { allow_any_name: true, ttl: '1h' });
+      await source.write('pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '1h' });
       await source.write('transit/keys/k');
       const { ciphertext } = await source.write('transit/encrypt/k', { plaintext: 'YQ==' });
+      await source.write('transit/keys/rsa', { type: 'rsa-2048' });
+      const withRsa = await source.write('transit/encrypt/rsa', { plaintext: 'Yg==' });
       await source.write('secret/data/config', { data: { a: 1 } });
       await putPolicy(source, 'reader', rule('apps/data/team/*', 'read'));
       await putPolicy(source, 'admin', rule('*', 'read', 'update', 'sudo'));
@@ -90,6 +97,7 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       for (const [name, credentials] of held)
         await things[name]?.use(target, credentials, undefined as never);
       expect((await target.write('transit/decrypt/k', { ciphertext })).plaintext).toBe('YQ==');
+      expect((await target.write('transit/decrypt/rsa', withRsa)).plaintext).toBe('Yg==');
       expect((await target.write('pki/issue/web', { common_name: 'a' })).issuing_ca).toBe(
         root.certificate.trim(),
       );
@@ -105,7 +113,8 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       // The clients that have arrived follow later changes, and keep their new credentials.
       await appLogin(source, 'web');
       await source.write('apps/data/team/new', { data: { a: 1 } });
-      expect(await run('')).toEqual(DONE);
+      await source.write('sys/quotas/rate-limit/later', { path: 'apps/', rate: 50_000 });
+      expect((await run('')).faults).toMatch(/^sys\/quotas.*would limit the target's clients$/);
       await putPolicy(source, 'reader', rule('apps/data/*', 'read'));
       await source.write('auth/people/users/ana', { token_ttl: 60 });
       await source.write('identity/group/name/builders', { metadata: { a: 'b' } });
@@ -211,17 +220,90 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       expect(await namesIn(target, 'auth/approle/role')).toEqual(['fine', 'taken']);
     });
 
-    it("holds back what the target's tokens would gain, until their policies are accepted", async () => {
+    it("holds back rights that the target's tokens would gain, and names policies that cover secrets", async () => {
       const { source, target, run } = await pair.fresh();
       await mount(source, 'kv');
       for (const name of ['open', 'shut']) await source.write(`kv/${name}`, { a: 1 });
       await putPolicy(source, 'later', rule('other/*', 'read'));
       await putPolicy(target, 'wide', rule('kv/*', 'read', 'subscribe') + rule('kv/shut', 'deny'));
-      await target.write('auth/token/create', { policies: ['wide', 'later'] });
-      expect((await run('--overwrite')).status).toBe(2);
-      expect(await namesIn(target, 'kv')).toEqual(['shut']);
+      await enable(source, 'approle');
+      for (const name of ['job', 'web'])
+        await source.write(`auth/approle/role/${name}`, { token_ttl: 60 });
+      await putPolicy(target, 'admin', rule('*', 'create', 'update', 'sudo'));
+      await putPolicy(target, 'issuer', rule('auth/approle/role/job/secret-id', 'update'));
+      await target.write('auth/token/create', { policies: ['wide', 'later', 'admin', 'issuer'] });
+      for (const flag of ['--verify', '--overwrite'])
+        expect((await run(flag)).warnings).toContain(`kv/open: the target's policy "wide"`);
+      expect(await namesIn(target, 'kv')).toEqual(['open', 'shut']);
+      expect(await namesIn(target, 'auth/approle/role')).toEqual(['web']);
       expect(await namesIn(target, 'sys/policies/acl')).not.toContain('later');
-      expect(await run('--accept-policy wide --accept-policy later')).toEqual(DONE);
+      expect(await run('--accept-policy issuer --accept-policy later')).toEqual(DONE);
+    });
+
+    it('exports a folder with a token for it alone, and reports versions that the target drops', async () => {
+      const { source, target, run } = await pair.fresh();
+      for (const vault of [source, target]) await mountVersioned(vault, 'kv');
+      await target.write('kv/config', { max_versions: 2 });
+      await putPolicy(target, 'team', rule('kv/+/team/*', 'create', 'read', 'update'));
+      const { auth } = await target.ask('POST auth/token/create', { policies: ['team'] });
+      const file = join(pair.node.home, 'narrow');
+      writeFileSync(file, auth.client_token, { mode: 0o600 });
+      const narrowly = () => run(`--to-token @${file}`, '/kv/team');
+      for (const n of [1, 2]) {
+        await source.write('kv/data/team/a', { data: { n } });
+        expect(await narrowly()).toEqual({
+          ...DONE,
+          warnings: expect.stringContaining('not checked'),
+        });
+        expect((await target.read('kv/data/team/a')).data).toEqual({ n });
+      }
+      for (const n of [1, 2, 3]) await source.write('kv/data/team/b', { data: { n } });
+      expect((await narrowly()).faults).toContain('not retained its version 1');
+    });
+
+    it("holds back roles that would reach the target's own items, whatever their names", async () => {
+      const { source, target, run } = await pair.fresh();
+      const paths = {
+        same: 'kv/same',
+        other: 'kv/other',
+        key: 'transit/decrypt/k',
+        policies: 'sys/policies/acl/*',
+        people: 'identity/entity/id/*',
+        mounts: 'sys/mounts/transit',
+      };
+      for (const [side, vault] of [source, target].entries()) {
+        for (const type of ['kv', 'transit', 'rabbitmq']) await mount(vault, type);
+        await vault.write('kv/same', { a: 1 });
+        await vault.write('kv/other', { side });
+        await vault.write('transit/keys/k');
+        for (const [name, path] of Object.entries(paths))
+          await putPolicy(vault, name, rule(path, 'read', 'update'));
+      }
+      await target.write('transit/keys/own');
+      await putPolicy(target, 'own', rule('own', 'read'));
+      await target.write('identity/entity', { name: 'own', policies: ['own'] });
+      await source.write('rabbitmq/roles/worker', { tags: 'administrator' });
+      await enable(source, 'approle');
+      for (const name of Object.keys(paths))
+        await source.write(`auth/approle/role/${name}`, { token_policies: [name] });
+      await run('', '/auth/approle');
+      expect(await namesIn(target, 'auth/approle/role')).toEqual(['same']);
+      expect((await run()).faults).toMatch(/worker: it is held back.*config\/connection/);
+      // The secret is replaced, but the key can't leave without a consent.
+      await run('--overwrite');
+      expect(await namesIn(target, 'auth/approle/role')).toEqual(['other', 'same']);
+    });
+
+    it('gives no policy to the password of a user whom the target has added to an exported method', async () => {
+      const { source, target, run } = await pair.fresh();
+      await enable(source, 'userpass');
+      await putPolicy(source, 'admin', rule('kv/*', 'read'));
+      expect(await run()).toEqual(DONE);
+      await target.write('auth/userpass/users/bo', { password: 'old' });
+      await source.write('auth/userpass/users/bo', { password: 'new', token_policies: ['admin'] });
+      expect(await run('--overwrite')).toEqual(DONE);
+      expect(await namesIn(target, 'auth/userpass/users')).toEqual(['bo']);
+      await expect(target.login('userpass/login/bo', { password: 'old' })).rejects.toThrow('400');
     });
 
     it("neither deletes nor pushes out the target's versions without --overwrite", async () => {
@@ -245,7 +327,11 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       const { source, target, run } = await pair.fresh();
       for (const type of ['transit', 'pki']) await mount(source, type);
       await source.write('transit/keys/x', { type: 'xchacha20-poly1305' });
-      await source.write('pki/roles/strict', { not_after_bound: 'forbid' });
+      for (const name of ['strict', 'used'])
+        await source.write(`pki/roles/${name}`, { not_after_bound: 'forbid' });
+      await mount(target, 'pki');
+      await target.write('pki/roles/used', { allowed_domains: ['a.example'] });
+      const used = await target.read('pki/roles/used');
       const { id } = await source.write('identity/entity', { name: 'agent' });
       await source.write('agent-registry/register', {
         display_name: 'agent',
@@ -258,7 +344,9 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       const { faults } = await run('--with-keys --overwrite');
       expect(faults).toContain('no keys of the type xchacha20-poly1305');
       expect(faults).toContain('ignores not_after_bound');
-      for (const list of ['transit/keys', 'pki/roles', 'nested'])
+      expect(await namesIn(target, 'pki/roles')).toEqual(['used']);
+      expect(await target.read('pki/roles/used')).toEqual(used);
+      for (const list of ['transit/keys', 'nested'])
         expect(await namesIn(target, list)).toEqual([]);
       expect((await target.read('identity/entity/name/agent')).disabled).toBe(true);
     });

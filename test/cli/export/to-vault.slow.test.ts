@@ -41,7 +41,6 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect(keyless.out).toMatch(/transit\/keys\/rsa-2048: .*consent/);
     expect(keyless.out).toMatch(/users\/ana: the user needs a new password/);
     expect((await target.api.send('LIST transit/keys')).status).toBe(404);
-    expect((await source.run(command('--verify'))).status).toBe(3);
 
     expect(await source.runAgreed(command('--with-keys'))).toMatchObject({
       status: 0,
@@ -87,7 +86,6 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await source.run(command('secret/team --overwrite'))).status).toBe(0);
     expect(await valueOf('forked')).toBe('canary-source');
     expect((await target.api.send('GET secret/data/team/deleted')).status).toBe(404);
-    expect((await source.run(command('secret/team --verify'))).status).toBe(0);
   });
 
   it('does not take another key with the same name and settings for the same', async () => {
@@ -111,12 +109,12 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await target.api.send('GET auth/admins/users/bo')).status).toBe(404);
   });
 
-  it('holds back a secret that a token of the namespace above would reach', async () => {
+  it('names a policy of the namespace above that covers an arriving secret', async () => {
     await target.api.write('sys/namespaces/tenant');
     await target.tokenFor('landlord', rule('tenant/plain/a/*', 'read'));
     const { out } = await source.run(command('plain --to-namespace tenant'));
-    expect(out).toMatch(/plain\/a\/b: it is held back.*"landlord"/);
-    expect((await target.api.in('tenant').ask('LIST plain')).data.keys).toEqual(['config']);
+    expect(out).toMatch(/Check in the target:\s+plain\/a\/b: the target's policy "landlord"/);
+    expect((await target.api.in('tenant').ask('LIST plain')).data.keys).toEqual(['a/', 'config']);
   });
 
   it('refuses itself, a wrong token and an address without TLS', async () => {

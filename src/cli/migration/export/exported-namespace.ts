@@ -200,6 +200,12 @@ export class ExportedNamespace {
     this.options.findings.remark({ path: this.fullPath(path) || '/', why });
   }
 
+  /** Reports something about the target that the operator should check. */
+  warn(path: string, why: string): void {
+    const warning = { path: this.fullPath(path) || '/', why, isWarning: true };
+    this.options.findings.remark(warning);
+  }
+
   /** Reports the failure of one item. @throws the error if it affects the whole export. */
   failed(path: string, error: unknown): 'left' {
     if (!isItemFailure(error) || String(error.code) === 'export.no-consent') throw error;

@@ -83,12 +83,27 @@ export class Access {
     return [...this.entries.values()].filter(({ kind }) => kinds.includes(kind));
   }
 
+  get hasClients(): boolean {
+    return this.tokens.length > 0 || this.ofKind('login').length > 0;
+  }
+
   /** @param wants selects the auth methods whose roles are read. */
   async read(wants: (at: string) => boolean = () => true): Promise<void> {
     await this.readMethods();
     for (const method of this.methods.values())
       if (wants(method.at)) await this.#readLogins(method);
     await this.#readIdentities();
+    await this.readPolicies();
+    await this.#each('identity/mfa/login-enforcement', async (_, path) => {
+      const rule = (await this.#vault.read(path)) ?? {};
+      const fields = ['auth_method_accessors', 'identity_entity_ids', 'identity_group_ids'];
+      const named = fields.flatMap((field) => this.#pathsOf(rule[field]));
+      for (const one of [...named, ...texts(rule['auth_method_types'])])
+        this.factors.set(one, path);
+    });
+  }
+
+  async readPolicies(): Promise<void> {
     await this.#each(POLICIES, async (name, path) => {
       const response = BUILT_IN.includes(name) ? undefined : await this.#vault.read(path);
       if (response === undefined) return;
@@ -101,13 +116,6 @@ export class Access {
         response,
         settings: this.policyOf(response),
       });
-    });
-    await this.#each('identity/mfa/login-enforcement', async (_, path) => {
-      const rule = (await this.#vault.read(path)) ?? {};
-      const fields = ['auth_method_accessors', 'identity_entity_ids', 'identity_group_ids'];
-      const named = fields.flatMap((field) => this.#pathsOf(rule[field]));
-      for (const one of [...named, ...texts(rule['auth_method_types'])])
-        this.factors.set(one, path);
     });
   }
 

@@ -6,6 +6,7 @@ import type { Rules } from './rules.ts';
 /** Writes the steps that the rules allow. After a failure they decide again, so nothing arrives without what it needs. */
 export async function apply(plan: Plan, rules: Rules): Promise<void> {
   rules.decide();
+  rules.reportCovering();
   // New items come first, because a replacement takes effect at once and may rely on them.
   for (const stage of STAGES)
     for (const isNew of [true, false]) {
@@ -33,7 +34,10 @@ async function write(plan: Plan, rules: Rules, step: Step): Promise<void> {
     return void tally.same++;
   }
   const outdated = rules.whyOutdated(step, current);
-  if (outdated !== undefined) return plan.leave(step, outdated);
+  if (outdated !== undefined) {
+    step.difference = current;
+    return plan.leave(step, outdated);
+  }
   await item.write(current?.kind === 'missing');
   const left = item.isExact === true ? undefined : await item.compare();
   if (left !== undefined) return plan.leave(step, { why: `it was written, but ${left.why}` });

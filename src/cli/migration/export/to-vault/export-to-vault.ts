@@ -10,18 +10,18 @@ import { quotaCollections } from '../../settings/collections.ts';
 import type { Mounted } from '../../settings/mounts.ts';
 import { bodyOf, dataOf } from '../../source-vault.ts';
 import { builtIn } from '../exported-collections.ts';
-import { ExportedNamespace, type ExportOptions } from '../exported-namespace.ts';
+import { ExportedNamespace, type ExportOptions, mountPath } from '../exported-namespace.ts';
 import { reportLeft } from '../left-behind.ts';
 import { Access } from './access.ts';
 import { apply } from './apply.ts';
 import { namespaceItem, planMounts } from './mount-items.ts';
 import { type Content, ownContents } from './own-contents.ts';
-import { MISSING, Plan, text } from './plan.ts';
+import { different, type Item, MISSING, Plan, text } from './plan.ts';
 import { planMethod, planOwnAccess } from './plan-access.ts';
 import { planEngine } from './plan-engine.ts';
 import { reaches } from './policy-reach.ts';
 import { Rules, whyWithoutFactor } from './rules.ts';
-import { planCollection, settingItem } from './settings-items.ts';
+import { planCollection, type Setting, settingItem } from './settings-items.ts';
 import { Sides } from './sides.ts';
 import { type Reader, Target, unlessRejected } from './target.ts';
 
@@ -50,7 +50,7 @@ export async function exportToVault(options: VaultOptions): Promise<void> {
     throw invalidRequest('Cannot export a vault into itself: both addresses belong to one cluster');
   const exporter = text((await target.read('auth/token/lookup-self'))?.['accessor']);
   const run = { ...options, exporter };
-  const above = run.isVerifying ? undefined : await rulesAbove(run, source, target);
+  const above = await rulesAbove(run, source, target);
   await exportNamespace(run, new Plan(source, target, run.overwrites), above);
 }
 
@@ -62,10 +62,11 @@ async function exportNamespace(run: Run, plan: Plan, above: Rules | undefined): 
   const own = run.isVerifying ? [] : await reachedContents(plan, sides);
   const rules = new Rules({ plan, sides, accepted: run.accepted, ownContents: own, above });
   reportMissingFactors(plan, sides, mounts);
-  if (run.isVerifying)
+  if (run.isVerifying) {
+    rules.reportCovering();
     for (const step of plan.steps.values())
       plan.leave(step, step.item.obstacle ?? step.difference ?? MISSING);
-  else await apply(plan, rules);
+  } else await apply(plan, rules);
   if (run.scope.folder === '') for (const mount of mounts) await reportLeft(source, 'vault', mount);
   if (source.isWhole) await reportLeft(source, 'vault');
   for (const name of inner)
@@ -86,40 +87,65 @@ async function planAll(
   if (source.isWhole) await planOwnAccess(plan, sides);
   for (const mount of mounts)
     await (mount.at.startsWith('auth/') ? planMethod(plan, sides, mount) : planEngine(plan, mount));
-  if (source.isWhole && source.source.namespace === '' && target.namespace === '')
-    for (const quotas of quotaCollections)
-      await planCollection(plan, 'dependent', builtIn('sys/quotas'), quotas, (setting) => {
-        const item = { ...settingItem(plan, setting), usedAt: [] };
-        // This quota is built in, and protects only this product.
-        return item.path === 'sys/quotas/lease-count/default' ? undefined : item;
-      });
   for (const path of inner.map((name) => `sys/namespaces/${name}`))
     await plan.addOne('mount', path, () => namespaceItem(plan, path));
+  if (source.isWhole && source.source.namespace === '' && target.namespace === '')
+    for (const quotas of quotaCollections)
+      await planCollection(plan, 'dependent', builtIn('sys/quotas'), quotas, (setting) =>
+        quotaItem(plan, sides, setting),
+      );
   return mounts;
 }
 
+function quotaItem(plan: Plan, sides: Sides, setting: Setting): Item | undefined {
+  const item = { ...settingItem(plan, setting), usedAt: [] };
+  // This quota is built in, and protects only this product.
+  if (item.path === 'sys/quotas/lease-count/default') return undefined;
+  const isForNew = text(setting.settings['path'])
+    .split('/')
+    .map((_, last, parts) => parts.slice(0, last + 1).join('/'))
+    .some((at) => plan.isNew(mountPath({ at })) || plan.isNew(`sys/namespaces/${at}`));
+  if (isForNew || !sides.target.hasClients) return item;
+  return {
+    ...item,
+    async compare() {
+      const difference = await item.compare();
+      return difference === MISSING
+        ? different("it is missing there, and would limit the target's clients")
+        : difference;
+    },
+  };
+}
+
+function hasLogins({ scope }: Run): boolean {
+  return scope.mount === '' || scope.mount.startsWith('auth/');
+}
+
 async function readSides(run: Run, { source, target }: Plan): Promise<Sides> {
-  const hasLogins = source.isWhole || run.scope.mount.startsWith('auth/');
-  const unknown = new Access(readerOf(source));
-  if (run.isVerifying && !hasLogins) return new Sides(unknown, new Access(target));
+  if (!hasLogins(run)) {
+    // An engine gives nobody a right, so the target's policies are needed only for the report.
+    const policies = await targetAccess(run, target).catch(unlessRejected);
+    if (policies === undefined)
+      source.warn(
+        '',
+        "not checked: which of the target's policies cover the export, because the token may not read them",
+      );
+    return new Sides(new Access(readerOf(source)), policies ?? new Access(target));
+  }
   const inTarget = await targetAccess(run, target).catch(cannotCheck('target'));
-  if (!hasLogins && inTarget.ofKind('login', 'entity', 'group').length === 0)
-    return new Sides(unknown, inTarget);
   const read = async () => {
     const access = new Access(readerOf(source));
     await access.readCeilings();
     await access.read((at) => source.isWhole || at === run.scope.mount || inTarget.methods.has(at));
     return access;
   };
-  // The owner of a folder may not be allowed to read logins. All clients of the target then count as outsiders.
-  const inSource = await read().catch(hasLogins ? cannotCheck('source') : unlessRejected);
-  return new Sides(inSource ?? unknown, inTarget);
+  return new Sides(await read().catch(cannotCheck('source')), inTarget);
 }
 
 async function targetAccess(run: Run, target: Target): Promise<Access> {
   const access = new Access(target);
-  await access.read();
-  if (!run.isVerifying) await access.readTokens(target, run.exporter);
+  await (hasLogins(run) ? access.read() : access.readPolicies());
+  if (hasLogins(run) && !run.isVerifying) await access.readTokens(target, run.exporter);
   return access;
 }
 
@@ -133,7 +159,7 @@ async function rulesAbove(
   const target = inner.at(inner.namespace.split('/').slice(0, -1).join('/'));
   const access = await targetAccess(run, target).catch(unlessRejected);
   if (access === undefined)
-    return void source.remark(
+    return void source.warn(
       '',
       `not checked: who has access from above the target's namespace "${inner.namespace}", because the token may not read that`,
     );
@@ -150,10 +176,9 @@ async function rulesAbove(
 async function reachedContents(plan: Plan, sides: Sides): Promise<readonly Content[]> {
   if (![...plan.steps.keys()].some((key) => sides.source.entries.has(key))) return [];
   const policies = [...sides.source.rules.values()];
-  const wants = (...paths: readonly string[]) => policies.some((rules) => reaches(rules, paths));
+  const wants = (paths: readonly string[]) => policies.some((rules) => reaches(rules, paths));
   const reached: Content[] = [];
-  for await (const content of ownContents(readerOf(plan.source), plan.target, wants))
-    if (wants(...content.usedAt)) reached.push(content);
+  for await (const content of ownContents(plan, wants)) reached.push(content);
   return reached;
 }
 
@@ -166,8 +191,7 @@ function reportMissingFactors(plan: Plan, sides: Sides, mounts: readonly Mounted
   }
 }
 
-function readerOf(namespace: ExportedNamespace): Reader {
-  const { source } = namespace;
+function readerOf({ source }: ExportedNamespace): Reader {
   return {
     async read<Data>(path: string) {
       const response = await source.get(path);
@@ -182,7 +206,6 @@ function readerOf(namespace: ExportedNamespace): Reader {
       for await (const { name } of source.namesIfAny(path)) names.push(name);
       return names;
     },
-    inside: (name) => readerOf(namespace.inside(name)),
   };
 }
 

@@ -2,7 +2,7 @@ import { type Payload, sleep, waitingClock } from '../../../../lib/index.ts';
 import { type Mounted, mountsThere, settingsOf } from '../../settings/mounts.ts';
 import { collectionsOf } from '../exported-collections.ts';
 import { mountPath } from '../exported-namespace.ts';
-import { differenceOf, type Item, MISSING, type Plan } from './plan.ts';
+import { differenceOf, type Item, MISSING, type Plan, text } from './plan.ts';
 import { unlessRejected } from './target.ts';
 
 /** The option of an exported auth method that has its accessor in the source. */
@@ -12,13 +12,13 @@ const PREPARING = { attempts: 300, pauseMs: 100 };
 
 /** Plans the engines and auth methods. @returns those that the target has or can get. */
 export async function planMounts(plan: Plan): Promise<readonly Mounted[]> {
-  const { source, target } = plan;
+  const { source } = plan;
   const all = await source.mounts();
   const usable = new Set<Mounted>();
   for (const base of ['sys/mounts', 'sys/auth'] as const) {
     const mounts = all.filter((mount) => mountPath(mount).startsWith(base));
     if (mounts.length === 0) continue;
-    const table = await mountsThere(target, base);
+    const table = await targetMounts(plan, base);
     await plan.add({ what: `${base}/*`, stage: 'mount', pathOf: mountPath }, mounts, (mount) => {
       const { at, type } = mount;
       if (collectionsOf(mount) === undefined)
@@ -29,7 +29,7 @@ export async function planMounts(plan: Plan): Promise<readonly Mounted[]> {
       const found = table.find(
         (other) => `${at}/`.startsWith(`${other.at}/`) || other.at.startsWith(`${at}/`),
       );
-      const read = async () => (await mountsThere(target, base)).find((other) => other.at === at);
+      const read = async () => (await targetMounts(plan, base)).find((other) => other.at === at);
       const item = mountItem(plan, mount, read);
       if (found !== undefined && !isSameEngine(mount, found)) {
         const why = `the target has another type or version of mount at ${found.at}`;
@@ -41,6 +41,23 @@ export async function planMounts(plan: Plan): Promise<readonly Mounted[]> {
     });
   }
   return all.filter((mount) => usable.has(mount) && !plan.unknown.has(mountPath(mount)));
+}
+
+/** The table of mounts, or only the exported engine if the token has no right to the table. */
+async function targetMounts(
+  { source, target }: Plan,
+  base: 'sys/mounts' | 'sys/auth',
+): Promise<readonly Mounted[]> {
+  const at = source.options.scope.mount;
+  try {
+    return await mountsThere(target, base);
+  } catch (error) {
+    unlessRejected(error);
+    if (at === '' || base === 'sys/auth') throw error;
+    const found = await target.read(`sys/internal/ui/mounts/${at}`).catch(unlessRejected);
+    const table = found && { [text(found['path'])]: found };
+    return await mountsThere({ read: <Data>() => Promise.resolve(table as Data) }, base);
+  }
 }
 
 export function isSameEngine(one: Mounted, other: Mounted): boolean {

@@ -20,7 +20,7 @@ import {
   type Plan,
   text,
 } from './plan.ts';
-import { planCollection, type Setting, settingItem } from './settings-items.ts';
+import { planCollection, type Setting, settingItem, tryOut } from './settings-items.ts';
 import { isUnchanged, type Sides } from './sides.ts';
 
 /** The lifetime of tokens in a vault in which nobody has changed it. */
@@ -57,7 +57,7 @@ export async function planOwnAccess(plan: Plan, sides: Sides): Promise<void> {
       sides.source.paths.get(id) ?? id,
       "it is exported disabled, because an AI agent's ceiling stays behind",
     );
-  await planCollection(plan, 'policy', builtIn('sys/policies'), listed('password'), (setting) => ({
+  await planCollection(plan, 'mount', builtIn('sys/policies'), listed('password'), (setting) => ({
     ...settingItem(plan, { ...setting, settings: { policy: setting.settings['policy'] } }),
     usedAt: [],
   }));
@@ -70,7 +70,7 @@ export async function planOwnAccess(plan: Plan, sides: Sides): Promise<void> {
   const oidc = builtIn('identity/oidc');
   await planCollection(plan, 'key', oidc, listed('key'));
   for (const list of ['role', 'scope'])
-    await planCollection(plan, 'content', oidc, listed(list), (setting) =>
+    await planCollection(plan, 'dependent', oidc, listed(list), (setting) =>
       templatedItem(plan, sides, identities, setting),
     );
   await planMethod(plan, sides, TOKENS);
@@ -80,12 +80,18 @@ function methodItem(plan: Plan, sides: Sides, setting: Setting): Item {
   const item = settingItem(plan, setting);
   const existing = sides.target.get(item.path);
   const hasCredentials = ['approle', 'userpass'].includes(setting.mount.type);
-  if (!existing || !hasCredentials || sides.hasSameClients(existing) || sides.isEqual(item.path))
-    return item;
+  if (!existing || !hasCredentials || sides.isEqual(item.path)) return item;
+  // The target may have added a user of this name to an exported method, so a password never gets other policies.
+  const policies = sides.source.get(item.path)?.policies;
+  const mayGain =
+    setting.mount.type === 'userpass' &&
+    differenceOf({ policies }, { policies: existing.policies }) !== undefined;
+  if (sides.hasSameClients(existing) && !mayGain) return item;
   return {
     ...item,
     // An update would leave the password or the secret ids valid, with the source's policies.
     async write() {
+      await tryOut(plan, setting);
       await plan.target.delete(item.path);
       await item.write(true);
     },
@@ -154,8 +160,7 @@ async function tokenLifetimes(plan: Plan, sides: Sides): Promise<Item | undefine
 
 /** A built-in value counts as missing while the target has no clients to whom it applies. */
 function ofDefault({ target }: Sides, difference: Difference | undefined): Difference | undefined {
-  const isUnused = target.tokens.length === 0 && target.ofKind('login').length === 0;
-  return difference && isUnused ? MISSING : difference;
+  return difference && !target.hasClients ? MISSING : difference;
 }
 
 /** A role or a scope for identity tokens. */

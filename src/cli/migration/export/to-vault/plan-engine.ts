@@ -2,9 +2,9 @@ import type { Collection } from '../../settings/collections.ts';
 import { collectionsOf, isProtected, type Mount } from '../exported-collections.ts';
 import { mountPath } from '../exported-namespace.ts';
 import { Issuers } from './issuers.ts';
-import { totpKey, transitKey } from './key-items.ts';
+import { picked, totpKey, transitKey } from './key-items.ts';
 import { inMount } from './mount-items.ts';
-import { different, type Item, type Plan, type Stage, text } from './plan.ts';
+import { differenceOf, different, type Item, type Plan, type Stage, text } from './plan.ts';
 import { plainSecret, versionedSecret } from './secret-items.ts';
 import { planCollection, type Setting, settingItem } from './settings-items.ts';
 
@@ -47,15 +47,28 @@ function stageOf({ item }: Collection): Stage {
   return item.startsWith('config') ? 'configuration' : 'content';
 }
 
-function engineSetting(plan: Plan, setting: Setting): Item | undefined {
+async function engineSetting(plan: Plan, setting: Setting): Promise<Item | undefined> {
   const { mount, collection, settings } = setting;
   const item = settingItem(plan, setting);
   const connection = collectionsOf(mount)?.find((one) => isProtected(mount, one));
   if (connection === undefined) return item;
   if (connection !== collection) {
+    if (collection.list === undefined) return item;
     // A role must not create accounts through another connection of the same name.
     const path = `${mount.at}/${connection.item.replace('{name}', () => text(settings['db_name']))}`;
-    return plan.isNew(path) ? item : { ...item, needs: [path] };
+    if (plan.isNew(path) || plan.isNew(mountPath(mount))) return item;
+    if (!plan.compared.has(path) && (mount.type === 'rabbitmq' || (await plan.target.read(path))))
+      plan.unknown.add(path);
+    return { ...item, needs: [path] };
+  }
+  if (mount.type === 'aws') {
+    // Only the id of the key shows which account it is.
+    const key = picked(setting.response, 'access_key');
+    return {
+      ...item,
+      compare: async () =>
+        (await item.compare()) ?? differenceOf(key, await plan.target.read(item.path)),
+    };
   }
   if (mount.type !== 'rabbitmq') return item;
   const why = 'the other vault cannot show whether it has it';

@@ -5,17 +5,20 @@ import { differingFields } from '../../settings/same-settings.ts';
 import { AT_ONCE, type ExportedNamespace } from '../exported-namespace.ts';
 import type { Target } from './target.ts';
 
-/** The order of writing. Whatever restricts a login precedes it, so an interrupted export is safe, too. */
+/**
+ * The order of writing. Contents are replaced before anybody gets access to their paths, and whatever restricts a login
+ * precedes it, so a failed or interrupted export is safe, too.
+ */
 export const STAGES = [
   'mount',
+  'key',
+  'configuration',
+  'content',
   'policy',
   'guard',
   'entity',
   'group',
   'login',
-  'key',
-  'configuration',
-  'content',
   'dependent',
 ] as const;
 export type Stage = (typeof STAGES)[number];
@@ -59,7 +62,7 @@ export interface Step {
   readonly stage: Stage;
   readonly tally: Tally;
   /** Undefined if only its write-only secret may differ. */
-  readonly difference: Difference | undefined;
+  difference: Difference | undefined;
   state: 'planned' | 'written' | 'left';
 }
 
@@ -70,10 +73,22 @@ export class Plan {
   readonly overwrites: boolean;
   /** By the paths of their items. */
   readonly steps = new Map<string, Step>();
-  /** The items and lists that could not be read. */
+  /** The items and lists that could not be read or compared. */
   readonly unknown = new Set<string>();
+  /** The keys of the items that were compared with the target. */
+  readonly compared = new Set<string>();
+  readonly #unread: Item[] = [];
+  /** The items that are the same on both sides, but work through another one. */
+  readonly #dependents: Item[] = [];
+  readonly #wants: (item: Item) => boolean;
 
-  constructor(source: ExportedNamespace, target: Target, overwrites: boolean) {
+  constructor(
+    source: ExportedNamespace,
+    target: Target,
+    overwrites: boolean,
+    wants: (item: Item) => boolean = () => true,
+  ) {
+    this.#wants = wants;
     this.source = source;
     this.target = target;
     this.overwrites = overwrites;
@@ -95,8 +110,8 @@ export class Plan {
     await eachAtOnce(names, AT_ONCE, async (name) => {
       try {
         const item = await itemOf(name);
-        if (item === undefined) return;
-        const difference = await item.compare();
+        if (item === undefined || !this.#wants(item)) return;
+        const difference = await this.#compare(item);
         if (difference === undefined && !(item.isWriteOnly && this.overwrites)) tally.same++;
         else
           this.steps.set(item.key ?? item.path, {
@@ -132,6 +147,29 @@ export class Plan {
   /** Whether the target lacked an item when it was planned. */
   isNew(path: string): boolean {
     return this.steps.get(path)?.difference?.kind === 'missing';
+  }
+
+  /** The items whose names stand for something else in the target, or may do so, even if the planned steps succeed. */
+  conflicts(): readonly Item[] {
+    const stays = (step?: Step) => step?.state === 'left' && step.difference?.kind === 'different';
+    const isForeign = (key: string) => this.unknown.has(key) || stays(this.steps.get(key));
+    return [
+      ...[...this.steps.values()].filter(stays).map(({ item }) => item),
+      ...this.#unread,
+      ...this.#dependents.filter(({ needs }) => needs?.some(isForeign)),
+    ];
+  }
+
+  async #compare(item: Item): Promise<Difference | undefined> {
+    try {
+      const difference = await item.compare();
+      this.compared.add(item.key ?? item.path);
+      if (difference === undefined && item.needs !== undefined) this.#dependents.push(item);
+      return difference;
+    } catch (error) {
+      this.#unread.push(item);
+      throw error;
+    }
   }
 }
 

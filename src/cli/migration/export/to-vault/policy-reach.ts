@@ -54,6 +54,10 @@ export function isDeny({ capabilities }: PathRule): boolean {
   return capabilities.includes('deny');
 }
 
+export function isReadOnly({ capabilities }: PathRule): boolean {
+  return capabilities.length > 0 && capabilities.every((one) => one === 'read' || one === 'list');
+}
+
 /** The paths at which clients use a role or a key. */
 export function pathsOfName(at: string, name: string): readonly string[] {
   return ['+', 'export/+', 'byok-export/+', 'datakey/+', 'issuer/+/+'].flatMap((action) => [

@@ -6,15 +6,20 @@
  *
  * For the second rule, a login is *complete* if its policies, guards, second factors, entities and groups will be the
  * same on both sides. Only complete logins arrive, and only if they reach none of the target's own contents. Whoever has
- * access to the target in another way than through a complete login of the source is an *outsider*. Nothing arrives that
- * an outsider would get or reach. Leaving a step never makes another one safe, so the decision is repeated until it is
- * stable.
+ * access to the target in another way than through a complete login of the source is an *outsider*. No right arrives that
+ * an outsider would get. Leaving a step never makes another one safe, so the decision is repeated until it is stable.
+ *
+ * The contents of engines arrive even if a policy of the target covers their paths, because the capabilities of its
+ * holders don't change. The report names such policies.
  */
+import { joined } from '../exported-namespace.ts';
 import { aliasKey, type Entry, keyOf, POLICIES, type Token } from './access.ts';
-import type { Content } from './own-contents.ts';
+import { type Content, contentOf } from './own-contents.ts';
 import { type Difference, type Plan, type Reason, type Step, text } from './plan.ts';
-import { isDeny, pathsOfName, reaches } from './policy-reach.ts';
+import { isDeny, isReadOnly, reaches } from './policy-reach.ts';
 import type { Sides } from './sides.ts';
+
+const BUILT_IN = new Set([`${POLICIES}/default`, `${POLICIES}/default-ceiling`]);
 
 interface Outsiders {
   /** One outsider for each method, entity and group that has any. */
@@ -52,6 +57,24 @@ export class Rules {
     while (this.#leave((step) => this.#whyWidening(step)));
   }
 
+  /** Names the target's policies that cover planned contents, in this namespace and those above. */
+  reportCovering(): void {
+    const { source, steps } = this.#plan;
+    const contents = [...steps.values()].filter(
+      ({ state, item }) => state === 'planned' && !this.#sides.source.get(item.path),
+    );
+    for (const { level, prefixed } of this.#levels())
+      for (const [name, rules] of level.#sides.target.rules) {
+        const covered = contents.find(({ item }) => reaches(rules, prefixed(item.usedAt ?? [])));
+        const where = level === this ? '' : ` in the namespace "${level.#plan.target.namespace}/"`;
+        if (covered !== undefined)
+          source.warn(
+            covered.item.path,
+            `the target's policy "${name}"${where} covers it, and may cover more of the export`,
+          );
+      }
+  }
+
   /** Checks a step against what the target has just before the write. */
   whyOutdated({ item, difference }: Step, current: Difference | undefined): Reason | undefined {
     if (current?.kind !== 'different' || difference?.kind === 'different' || item.isBuiltIn)
@@ -79,7 +102,9 @@ export class Rules {
     const { path, needs = [], usedAt = [] } = step.item;
     const entry = this.#sides.source.get(path);
     const reason =
-      this.#lacking(needs) ?? (entry && this.#whyGaining(entry)) ?? this.#whyExposed(usedAt);
+      this.#lacking(needs) ??
+      (entry && this.#whyGaining(entry)) ??
+      (entry?.kind === 'login' ? this.#whyExposed(path, usedAt) : undefined);
     return reason && { ...reason, why: `it is held back, because ${reason.why}` };
   }
 
@@ -94,7 +119,7 @@ export class Rules {
       return this.#whyIncomplete(entry) ?? this.#whyIntruding(this.#policiesOfLogin(entry));
     if (this.#sides.isBlank(key)) return undefined;
     const granted = this.#policiesOf(this.#sides.withGroups([key]));
-    const outsider = this.#outsiders('strict').byKey.get(kind === 'guard' ? at : key);
+    const outsider = this.#outsiders().byKey.get(kind === 'guard' ? at : key);
     if (outsider === undefined) return this.#whyIntruding(granted);
     const why = `it would apply to ${outsider} of the target`;
     if (granted.length === 0 || this.#sides.target.get(key)?.settings['disabled']) return { why };
@@ -102,7 +127,7 @@ export class Rules {
   }
 
   #whyPolicyGains(name: string): Reason | undefined {
-    const outsider = this.#outsiders('strict').byPolicy.get(name);
+    const outsider = this.#outsiders().byPolicy.get(name);
     if (outsider !== undefined)
       return this.#unlessAccepted(
         name,
@@ -166,7 +191,7 @@ export class Rules {
     return first(policies, (name) =>
       this.#cached(`intruding ${name}`, () => {
         const rules = this.#sides.source.rules.get(name) ?? [];
-        const found = this.#ownContents().find(({ usedAt }) => reaches(rules, usedAt));
+        const found = this.#ownContents().find(({ usedAt = [] }) => reaches(rules, usedAt));
         return (
           found &&
           this.#unlessAccepted(
@@ -178,41 +203,43 @@ export class Rules {
     );
   }
 
-  /** Checks that no outsider reaches an arriving item, from this namespace or one above. */
-  #whyExposed(paths: readonly string[]): Reason | undefined {
-    const { above } = this.#input;
-    const reason = first(this.#outsiders('namesakes').byPolicy, ([name, outsider]) =>
-      reaches(this.#sides.target.rules.get(name) ?? [], paths)
-        ? this.#unlessAccepted(
-            name,
-            `${outsider} of the target would reach it with the policy "${name}"`,
-          )
-        : undefined,
+  /** Checks that no outsider can get credentials for a login, except an administrator who could have created it. */
+  #whyExposed(path: string, usedAt: readonly string[]): Reason | undefined {
+    return first(this.#levels(), ({ level, prefixed }) =>
+      first(level.#outsiders().byPolicy, ([name, outsider]) => {
+        const rules =
+          level.#sides.target.rules.get(name)?.filter((rule) => !isReadOnly(rule)) ?? [];
+        if (!reaches(rules, prefixed(usedAt)) || reaches(rules, prefixed([path]))) return undefined;
+        return this.#unlessAccepted(
+          name,
+          `${outsider} of the target could use it with the policy "${name}"`,
+        );
+      }),
     );
-    if (reason !== undefined || above === undefined) return reason;
-    const below = this.#plan.target.namespace.slice(above.#plan.target.namespace.length);
-    return above.#whyExposed(paths.map((path) => `${below.replace(/^\//, '')}/${path}`));
+  }
+
+  /** This namespace and those above, with a function that returns paths as their policies name them. */
+  *#levels(
+    inner: string = this.#plan.target.namespace,
+  ): Generator<{ level: Rules; prefixed: (paths: readonly string[]) => readonly string[] }> {
+    const { above } = this.#input;
+    const below = inner.slice(this.#plan.target.namespace.length).replace(/^\//, '');
+    yield { level: this, prefixed: (paths) => paths.map((path) => joined(below, path)) };
+    if (above !== undefined) yield* above.#levels(inner);
   }
 
   #ownContents(): readonly Content[] {
     return this.#cached('own', () => {
-      const conflicts = [...this.#plan.steps.values()]
-        .filter((step) => step.state === 'left' && step.difference?.kind === 'different')
-        .map(({ item: { path, usedAt = [] } }) => ({ path, usedAt }));
-      const logins = this.#sides.target
-        .ofKind('login')
-        .filter(({ path }) => !this.#willMatch(path))
-        .map(({ path, at, name }) => ({ path, usedAt: [path, ...pathsOfName(at, name)] }));
-      return [...this.#input.ownContents, ...conflicts, ...logins];
+      const entries = this.#sides.target
+        .ofKind('login', 'policy', 'entity', 'group')
+        .filter(({ path }) => !BUILT_IN.has(path) && !this.#sides.isBlank(keyOf(path)))
+        .filter(({ path }) => !this.#willMatch(keyOf(path)));
+      return [...this.#input.ownContents, ...this.#plan.conflicts(), ...entries.map(contentOf)];
     });
   }
 
-  /**
-   * @param trust with `namesakes`, a user with the same name, settings and rights on both sides counts as one person. That
-   *   is enough for new contents below their paths, but not for new rights.
-   */
-  #outsiders(trust: 'strict' | 'namesakes'): Outsiders {
-    return this.#cached(trust, () => {
+  #outsiders(): Outsiders {
+    return this.#cached('outsiders', () => {
       const sides = this.#sides;
       const { target } = sides;
       const found: Outsiders = { byKey: new Map(), byPolicy: new Map() };
@@ -225,9 +252,7 @@ export class Rules {
       for (const { path, policies } of target.ofKind('entity', 'group', 'guard'))
         if (!this.#willMatch(keyOf(path)) && !sides.isBlank(keyOf(path)))
           note(path, policies, sides.withGroups([keyOf(path)], [target]));
-      const insiders = new Set(
-        target.ofKind('login').filter((login) => this.#isInsider(login, trust)),
-      );
+      const insiders = new Set(target.ofKind('login').filter((login) => this.#isInsider(login)));
       for (const token of target.tokens) {
         if (this.#isIssuedBy(insiders, token)) continue;
         const entity = target.paths.get(token.entity_id);
@@ -250,13 +275,14 @@ export class Rules {
     });
   }
 
-  #isInsider(login: Entry, trust: 'strict' | 'namesakes'): boolean {
+  #isInsider(login: Entry): boolean {
     const sides = this.#sides;
     const twin = sides.source.get(login.path);
-    const isKnown =
-      sides.hasSameClients(login) || (trust === 'namesakes' && sides.isEqual(login.path));
     return (
-      twin !== undefined && isKnown && this.#willMatch(login.path) && !this.#whyIncomplete(twin)
+      twin !== undefined &&
+      sides.hasSameClients(login) &&
+      this.#willMatch(login.path) &&
+      !this.#whyIncomplete(twin)
     );
   }
 

@@ -1,10 +1,11 @@
-import type { Payload } from '../../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import type { http } from '../../../../lib/wire/index.ts';
 import { canonical } from '../../canonical.ts';
 import { type History, historyOf, isReadable } from '../../secrets/history.ts';
 import { differingFields } from '../../settings/same-settings.ts';
 import { type Difference, different, type Item, MISSING, type Plan } from './plan.ts';
 import { pathsOfSecret } from './policy-reach.ts';
+import { unlessRejected } from './target.ts';
 
 const VERSIONS_DEFAULT = 10;
 
@@ -77,16 +78,21 @@ async function continuation(plan: Plan, mount: string, name: string): Promise<Co
     return result(different('its metadata differ'));
   if (after === last) return result();
   const why = `its version ${last} is missing there`;
-  const limit =
-    inTarget.maxVersions ||
-    Number((await target.read(`${mount}/config`))?.['max_versions']) ||
-    VERSIONS_DEFAULT;
+  const limit = inTarget.maxVersions || (await versionsMax(plan, mount, inTarget));
   const live = inTarget.versions.filter(({ destroyed }) => !destroyed);
   if (live.some(({ version }) => version <= last - limit))
     return result(different(`${why}, and would push out an older one`));
   if (live.length > 0 && !wanted.includes(last))
     return result(different('its latest version is deleted in the source'));
   return result({ kind: 'behind', why });
+}
+
+/** The engine's limit. If the token may not read it, a history that has lost its beginning shows it. */
+async function versionsMax({ target }: Plan, mount: string, history: History): Promise<number> {
+  const config = await target.read(`${mount}/config`).catch(unlessRejected);
+  const { length } = history.versions;
+  if (config === undefined && length < lastOf(history)) return length;
+  return Number(config?.['max_versions']) || VERSIONS_DEFAULT;
 }
 
 async function whyForked(
@@ -132,6 +138,14 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
     if (version > after && !destroyed && !wanted.includes(version))
       source.remark(`${mount}/${name}`, `not exported: the deleted version ${version}`);
   }
+  if (lastOf(history) <= 1) return;
+  const stored = await target.read<http.KvMetadata>(at('metadata'));
+  const retained = stored === undefined ? [] : readableIn(historyOf(stored));
+  const lost = readableIn(history).filter((version) => !retained.includes(version));
+  if (lost.length > 0)
+    throw invalidRequest(
+      `the target has not retained its version ${lost.join(', ')}: raise max_versions there`,
+    );
 }
 
 function readableIn({ versions }: History): readonly number[] {

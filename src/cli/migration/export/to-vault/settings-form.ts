@@ -1,7 +1,6 @@
 /** Roles and configurations in a form that is the same in all three products. */
 import type { Payload } from '../../../../lib/index.ts';
 import type { Collection } from '../../settings/collections.ts';
-import { differingFields } from '../../settings/same-settings.ts';
 import { itemOf, kindOf, type Mount } from '../exported-collections.ts';
 import type { Reader } from './target.ts';
 
@@ -46,14 +45,6 @@ export async function readSettings(
 export function withImplied(inSource: Payload, inTarget: Payload): Payload {
   const implied = Object.entries(IMPLIED).filter(([field]) => Boolean(inSource[field]));
   return { ...Object.fromEntries(implied), ...inTarget };
-}
-
-/** The fields that are set in the source, but missing or empty in the target. */
-export function ignoredFields(inSource: Payload, inTarget: Payload): readonly string[] {
-  const set = differingFields(inTarget, {});
-  return differingFields(inSource, withImplied(inSource, inTarget)).filter(
-    (field) => !set.includes(field),
-  );
 }
 
 /** Converts the fields that Vault returns in a form that it doesn't accept. */

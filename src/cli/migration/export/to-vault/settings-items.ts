@@ -1,10 +1,11 @@
 import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import type { Collection } from '../../settings/collections.ts';
+import { differingFields } from '../../settings/same-settings.ts';
 import { isProtected, itemOf, kindOf, type Mount, mayHaveSecret } from '../exported-collections.ts';
 import { inMount } from './mount-items.ts';
 import { differenceOf, type Item, type Plan, required, type Stage } from './plan.ts';
 import { pathsOfName } from './policy-reach.ts';
-import { ignoredFields, readSettings, requestOf, withImplied } from './settings-form.ts';
+import { readSettings, requestOf, withImplied } from './settings-form.ts';
 
 /** A role or a configuration of the source. */
 export interface Setting {
@@ -21,7 +22,8 @@ export function planCollection(
   stage: Stage,
   mount: Mount,
   collection: Collection,
-  itemFor: (setting: Setting) => Item | undefined = (setting) => settingItem(plan, setting),
+  itemFor: (setting: Setting) => Promise<Item | undefined> | Item | undefined = (setting) =>
+    settingItem(plan, setting),
 ): Promise<void> {
   const { source } = plan;
   const pathOf = (name: string) => `${mount.at}/${itemOf(collection, name)}`;
@@ -29,7 +31,7 @@ export function planCollection(
   return plan.add({ what: pathOf('*'), stage, pathOf }, names, async (name) => {
     const found = await readSettings(source.source, mount, collection, name);
     if (found === undefined && name !== '') await source.listed(pathOf(name));
-    const item = found && itemFor({ mount, collection, name, ...found });
+    const item = found && (await itemFor({ mount, collection, name, ...found }));
     return item && inMount(plan, mount, item);
   });
 }
@@ -59,17 +61,36 @@ export function settingItem(
     async write(isNew) {
       const part = hasPart ? await secretOf(plan, setting, path) : {};
       const first = isNew && !('password_hash' in part) ? collection.first?.() : undefined;
+      const isRole = name !== '' && !isConnection;
+      const previous = isRole && !isNew ? await read() : undefined;
       await target.write(path, { ...first, ...requestOf(mount, wanted()), ...part });
-      if (name === '' || isConnection) return;
-      // Vaults ignore unknown fields, so only reading a role back shows that it has lost a restriction.
-      const ignored = ignoredFields(wanted(), (await read()) ?? {});
-      if (ignored.length === 0) return;
-      await target.delete(path);
-      throw invalidRequest(
-        `it was removed again, because the target ignores ${ignored.join(', ')}`,
-      );
+      try {
+        if (isRole) await requireStored(plan, { ...setting, settings: wanted() });
+      } catch (error) {
+        await (previous ? target.write(path, requestOf(mount, previous)) : target.delete(path));
+        throw error;
+      }
     },
   };
+}
+
+/** Checks that the target can store a user or an AppRole, with a temporary one whose credentials nobody knows. */
+export async function tryOut(plan: Plan, setting: Setting): Promise<void> {
+  const { mount, collection } = setting;
+  const { role_id: _, ...settings } = setting.settings;
+  const name = `export-${crypto.randomUUID()}`;
+  const path = `${mount.at}/${itemOf(collection, name)}`;
+  await plan.target.write(path, { ...collection.first?.(), ...settings });
+  await requireStored(plan, { ...setting, name, settings }).finally(() => plan.target.delete(path));
+}
+
+/** Vaults ignore unknown fields, so only reading a role back shows that it has lost a restriction. */
+async function requireStored({ target }: Plan, setting: Setting): Promise<void> {
+  const { mount, collection, name, settings } = setting;
+  const stored = (await readSettings(target, mount, collection, name))?.settings ?? {};
+  const ignored = differingFields(settings, withImplied(settings, stored));
+  if (ignored.length > 0)
+    throw invalidRequest(`the write was undone, because the target ignores ${ignored.join(', ')}`);
 }
 
 /** The write-only fields of an item. A user is created even if their password can't leave. */

@@ -12,7 +12,6 @@ import { joined } from '../exported-namespace.ts';
 export interface Reader {
   read<Data = Payload>(path: string): Promise<Data | undefined>;
   list(path: string): Promise<readonly string[]>;
-  inside(name: string): Reader;
 }
 
 interface Server {
@@ -79,14 +78,15 @@ export class Target implements Reader {
   /** A server or a proxy that drops the namespace header would send every write to the root namespace. */
   async #requireNamespace(): Promise<void> {
     const { namespace, server } = this;
-    const systemOf = async (target: Target) =>
-      (await target.read<Record<string, http.Mount>>('sys/mounts'))?.['sys/'];
-    const system = server.isCommunity ? undefined : await systemOf(this);
-    if (system?.type === 'ns_system') return;
-    // Some servers name the type as in the root namespace. They must at least reject a namespace that can't exist.
+    const table = await this.read<Record<string, http.Mount>>('sys/mounts').catch(unlessRejected);
+    if (table?.['sys/']?.type === 'ns_system') return;
+    // Some servers name the type as in the root namespace, and some tokens may not read it. The server must then at least
+    // reject a namespace that can't exist.
+    const probe = table === undefined ? 'auth/token/lookup-self' : 'sys/mounts';
+    const exists = async (target: Target) =>
+      (await target.read(probe).catch(unlessRejected)) !== undefined;
     const absent = this.inside(crypto.randomUUID());
-    if (system !== undefined && (await systemOf(absent).catch(unlessRejected)) === undefined)
-      return;
+    if (!server.isCommunity && (await exists(this)) && !(await exists(absent))) return;
     throw invalidRequest(
       `Cannot export into the namespace "${namespace}": the target has no such namespace, or ignores namespaces like Vault's community edition. Nothing was written`,
     );
