@@ -13,7 +13,7 @@ export async function sendOnce(
   body?: object,
   headers: object = {},
 ) {
-  const [method, path] = line.split(' ');
+  const [method, path = ''] = line.split(' ');
   const options = {
     method,
     agent: false,
@@ -21,7 +21,7 @@ export async function sendOnce(
     headers: { 'x-vault-token': cluster.rootToken, ...headers },
   };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(`https://${node.ready.apiAddress}/v1/${path}`, options, resolve)
+    request(new URL(path, `https://${node.ready.apiAddress}/v1/`), options, resolve)
       .on('error', reject)
       .end(JSON.stringify(body));
   });

@@ -101,6 +101,11 @@ beforeAll(async () => {
 
 afterAll(() => cluster[Symbol.asyncDispose]());
 
+test('replicas tell the console that they serve', async () => {
+  for (const node of west)
+    await eventually(async () => (await send(node, 'GET /ui/serves')).status === 204, 'it serves');
+});
+
 test('reads have no age until the operator sets a rule', async () => {
   for (const node of west)
     expect((await ok(node, 'GET secret/data/app')).headers[AGE]).toBeUndefined();
@@ -205,7 +210,12 @@ test('quiet watches stay open, and report the age', async () => {
   await Promise.all(west.map(watch));
 });
 
-test('replicas that are killed serve again, and their state is no younger for it', async () => {
+test('replicas that are killed serve again after key rotations, and their state is no younger', async () => {
+  await using client = await cluster.client({ addresses: [east.ready.apiAddress] });
+  await client.call('seal.rotateKeyring', {});
+  await client.call('seal.rotateRoot', {});
+  await client.call('seal.rotateKek', { slot: 'hsm' });
+  await ok(east, 'POST secret/data/rotated', { data: { n: 8 } });
   await Promise.all(west.map((node) => node.stop('SIGKILL')));
   await Promise.all(west.map((node) => node.start()));
   for (const node of west) {
@@ -246,6 +256,7 @@ test('a reset and a revocation reach the region when it heals, and warnings last
       const { status, headers } = await send(node, 'GET secret/data/app');
       return status === 200 && !(AGE in headers);
     }, 'reads are linearizable');
+    expect((await ok(node, 'GET secret/data/rotated')).json.data.data).toEqual({ n: 8 });
   }
   await eventually(
     async () => !(WARNING in (await ok(east, 'DELETE sys/policies/acl/other')).headers),

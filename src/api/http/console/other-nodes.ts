@@ -32,10 +32,11 @@ function hostOf(address: string): string {
  */
 export async function reportServing(
   call: HttpCall,
-  { leaderAddress }: Pick<NodeFacts, 'leaderAddress'>,
+  { leaderAddress, isReplica }: Pick<NodeFacts, 'leaderAddress' | 'isReplica'>,
 ): Promise<HttpResponse> {
   const { sealed, refusal = '' } = await call.invoke('seal.status');
-  const status = sealed === true || refusal !== '' || leaderAddress === undefined ? 503 : 204;
+  const lacksLeader = leaderAddress === undefined && !isReplica;
+  const status = sealed === true || refusal !== '' || lacksLeader ? 503 : 204;
   return {
     status,
     headers: { 'access-control-allow-origin': '*', 'cache-control': 'no-store' },
