@@ -210,8 +210,8 @@ export class PipelinedCall {
     });
   }
 
-  close(): void {
-    this.#end(unreachable('the client was closed', { isSent: true }));
+  close(why = 'the client was closed'): void {
+    this.#end(unreachable(why, { isSent: true }));
     this.#stream.cancel();
   }
 

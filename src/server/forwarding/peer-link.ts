@@ -104,9 +104,9 @@ export class PeerLink {
     if (!this.isAwaited) this.close();
   }
 
-  close(): void {
+  close(why = 'this node closed it'): void {
     this.#watching?.cancel();
-    this.#session.close();
+    this.#session.close(why);
   }
 
   /**
@@ -139,7 +139,9 @@ export class PeerLink {
       if (!this.isAwaited) return;
       if (!isSilent() || !this.accepted) return this.#watch();
       // After a pause of this process, its timers run before it reads the data that arrived meanwhile.
-      clock.after(SIGN_MS, () => setImmediate(() => isSilent() && this.close()));
+      clock.after(SIGN_MS, () =>
+        setImmediate(() => isSilent() && this.close('the node stopped responding')),
+      );
       this.send(SIGN, new CancelSource()).catch(() => {
         // A refusal is a sign of life, too.
       });

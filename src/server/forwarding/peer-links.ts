@@ -142,7 +142,7 @@ export class PeerLinks implements AsyncDisposable {
     clock.after(this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
       if (link.accepted || peer.link !== link) return;
       probes?.silent(address, peer.onBack);
-      link.close();
+      link.close('the attempt timed out');
       this.#connectInBackground(peer, node, address);
     });
     return link;
@@ -186,6 +186,6 @@ export class PeerLinks implements AsyncDisposable {
     const why = error.message;
     if (link.accepted) log.info({ why }, 'A peer connection ended');
     else if (peer.failures === FAILURES_USUAL) log.warn({ why }, 'Cannot connect to a peer');
-    else log.info({ why }, 'Cannot connect to a peer yet');
+    else if (peer.failures < FAILURES_USUAL) log.info({ why }, 'Cannot connect to a peer yet');
   }
 }

@@ -393,8 +393,6 @@ describe('the links to other nodes', () => {
     expect(said).toEqual([
       ...Array.from({ length: 9 }, () => usual),
       'warn: Cannot connect to a peer why',
-      usual,
-      usual,
     ]);
   });
 
