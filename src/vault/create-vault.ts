@@ -97,6 +97,8 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly features: (core: VaultCore) => Features;
   /** Checks that all nodes can read what the import of a snapshot stores. Default: there are no other nodes. */
   readonly prepareImport?: (signal: Cancellation) => Promise<void>;
+  /** Whether an import may store mounts of external plug-ins, and accessors of other types. Default: yes. */
+  readonly allowsForeignMounts?: () => boolean;
   /** Runs requests of an import against a copy of the state. Without it, imports cannot be checked. */
   readonly rehearse?: Rehearse;
   /** Verifies signed tokens of OAuth issuers. Without it, they aren't accepted. */
@@ -343,6 +345,7 @@ export function createVault<Features extends VaultFeatures>(
     imports: {
       plugins: () => plugins,
       prepare: options.prepareImport,
+      allowsForeignMounts: options.allowsForeignMounts,
       rehearse: options.rehearse,
       wake: () => worker.wake(),
     },

@@ -148,7 +148,7 @@ export {
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
-export { requireNotHeld } from './records/hold.ts';
+export { areLoginsClosed, requireNotHeld, setLoginsClosed } from './records/hold.ts';
 export type { ManagedKey } from './records/managed-key.ts';
 export type { ManagedKeys } from './records/managed-keys.ts';
 export type { MountRef } from './records/mount-record.ts';

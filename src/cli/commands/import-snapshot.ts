@@ -67,16 +67,20 @@ export async function cutOver(cli: Cli): Promise<void> {
   const { io, options } = cli;
   const { signal } = io;
   await using client = await io.connect(resolveTarget(io, options));
-  io.err(missingOf(await client.call('import.status', {}, { signal })));
+  const status = await client.call('import.status', {}, { signal });
+  io.err(missingOf(status));
   if (!options.flag('yes'))
     throw usageError(
       'The cut-over lets this cluster rotate passwords and revoke leases, and no snapshot of the old vault can be imported afterwards. Stop the old vault, and confirm with --yes',
     );
-  const document = await client.call(
-    'import.cutOver',
-    { acceptMissing: options.flag('accept-missing') },
-    { signal },
-  );
+  const acceptMissing = options.flag('accept-missing');
+  // A leader of the previous release would not refuse.
+  if (status.phase === 'imported' && status.faults > 0 && !acceptMissing)
+    throw new StrongroomError(
+      'import.refused',
+      'Cannot cut over: the last import was incomplete, and none is possible afterwards. Correct what is listed and import again, or add --accept-missing',
+    );
+  const document = await client.call('import.cutOver', { acceptMissing }, { signal });
   cli.print({
     document,
     table: () => 'This cluster now rotates and revokes. Do not start the old vault again.\n',
@@ -97,7 +101,7 @@ function textOf(outcome: SnapshotOutcome, isCheck: boolean): string {
   ]);
   const table = renderTable(['What', 'New', 'Changed', 'Same', 'Removed', 'Left out'], rows);
   const end = isCheck
-    ? 'Nothing was changed: this was a rehearsal on a temporary copy of the cluster.'
+    ? 'Nothing was changed: this was a rehearsal on a temporary copy of the cluster, which starts no plug-in.'
     : 'Nothing is rotated or revoked at other servers until "strongroom import cut-over".';
   const more = outcome.untold === 0 ? '' : '--report FILE writes all of them\n';
   return `${table}${remarksOf(outcome)}${more}\n${end}\n`;

@@ -11,7 +11,7 @@ import {
 import { catalogue } from './catalogue.ts';
 import { catalogueOperations } from './catalogue-operations.ts';
 import type { ExternalPlugins } from './external-plugins.ts';
-import { entryImporter } from './importers.ts';
+import { entryImporter, loginsImporter } from './importers.ts';
 import {
   kinds,
   loginResponse,
@@ -118,7 +118,7 @@ function authMethod(external: ExternalPlugins): Plugin {
     ...hosting(external),
     kind: 'auth',
     type: AUTH,
-    importers: { entry: entryImporter(external) },
+    importers: { entry: entryImporter(external), logins: loginsImporter },
     about: 'Auth methods that are external plug-ins.',
     operations: [
       ...mountOperations(external, AUTH),

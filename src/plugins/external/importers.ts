@@ -1,5 +1,5 @@
 import { invalidRequest } from '../../lib/index.ts';
-import type { ImportContext, Importer } from '../../vault/index.ts';
+import { type ImportContext, type Importer, setLoginsClosed } from '../../vault/index.ts';
 import type { ExternalPlugins } from './external-plugins.ts';
 import { kinds } from './mount-messages.ts';
 import { mountIdOf, pathOf, VALUE_BYTES_MAX } from './storage-keys.ts';
@@ -21,3 +21,10 @@ export function entryImporter(external: ExternalPlugins): Importer<{ readonly ba
     remove: (c, key) => c.storage.delete(...locate(c, key)),
   };
 }
+
+/** Opens or closes the logins of an auth method, because a plug-in may admit people without any stored entry. */
+export const loginsImporter: Importer<{ readonly isClosed: boolean }> = {
+  isAlwaysStored: true,
+  put: ({ storage, mount }, _, { isClosed }) => setLoginsClosed(storage, mount, isClosed),
+  remove: ({ storage, mount }) => setLoginsClosed(storage, mount, true),
+};

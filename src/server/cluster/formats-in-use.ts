@@ -19,6 +19,7 @@ import {
   CONSISTENCY_RECORD,
   DATA_FORMAT,
   DUAL_CONTROL_FORMAT,
+  FOREIGN_MOUNTS_FORMAT,
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
   LINKED_FORMAT,
@@ -115,6 +116,10 @@ const FEATURES = [DUAL_CONTROL, ...MARKED_FEATURES, SEAL_WRAPPED];
 /** The newest format that the cluster may store. */
 export function allowedFormat(records: Records): number {
   return formatIn(records.get(ALLOWED_FORMAT_RECORD));
+}
+
+export function allowsForeignMounts(records: Records): boolean {
+  return allowedFormat(records) >= FOREIGN_MOUNTS_FORMAT;
 }
 
 export function formatStatus(records: Records) {

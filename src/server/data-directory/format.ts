@@ -38,6 +38,8 @@ export const MONGODB_FORMAT = 4;
 /** The format with the consistency setting. An older release would skip the checks of tokens from an outage. */
 export const CONSISTENCY_FORMAT = 5;
 export const CONSISTENCY_RECORD = 'format/consistency';
+/** The format with imported plug-ins and accessors. An older release would compute other accessors, and allow closed logins. */
+export const FOREIGN_MOUNTS_FORMAT = 5;
 /** The format with dual control. An older release would not ask the custodians. */
 export const DUAL_CONTROL_FORMAT = 5;
 

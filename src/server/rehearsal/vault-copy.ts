@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ApiServerOptions, portlessHttp } from '../../api/index.ts';
 import type { SealWrapKey } from '../../barrier/index.ts';
-import { type Cancellation, invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, StrongroomError } from '../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../lib/telemetry/index.ts';
 import { anyMethods, decodeStrictly, encodeMessage } from '../../lib/wire/index.ts';
 import type { Entry, LogIndex } from '../../raft/index.ts';
@@ -16,6 +16,7 @@ import {
 import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../vault/index.ts';
 import { READ_ONCE } from '../backups/snapshots/read-once.ts';
 import {
+  allowsForeignMounts,
   ENGINE_FEATURES,
   type Feature,
   IMPORTED,
@@ -28,6 +29,7 @@ import type { Foundation } from '../wiring/foundation.ts';
 import { Gate } from '../wiring/gate.ts';
 import { openVault, type ProcessDeps } from '../wiring/open-vault.ts';
 import { bytesForCopy, copiesFolder } from '../workers/copies.ts';
+import { importOnly, notRehearsed } from './import-only.ts';
 
 /** What the copy shares with the node's own vault. */
 export interface CopyDeps {
@@ -42,16 +44,12 @@ export interface VaultCopy extends AsyncDisposable {
   readonly handle: Rehearse;
 }
 
-/** The paths that an import uses. Others could reach the node's real seal, members or programs. */
-const IMPORTED_PATHS =
-  /^(?:\{mount\}|auth\/|identity\/|sys\/(?:import|polic|quotas|namespaces|mounts|auth|config\/(?:cors|auditing|ui)))/;
-
 /** Opens a vault on a copy of this node's state. @throws StrongroomError `store.disk-full`, `seal.sealed` */
 export async function openVaultCopy(node: Foundation, deps: CopyDeps): Promise<VaultCopy> {
   const closers = new Closers(node.log);
   try {
     const store = await copyState(node, closers);
-    const vault = restricted(await openCopied(node, deps, store, closers));
+    const vault = importOnly(await openCopied(node, deps, store, closers));
     return {
       handle: handlerOf(node, deps, vault),
       [Symbol.asyncDispose]: () => closers.closeAll(),
@@ -139,6 +137,7 @@ async function openCopied(
     },
     hsms: noHsms,
     prepareImport: (signal) => allow(IMPORTED, signal),
+    allowsForeignMounts: () => allowsForeignMounts(records),
     prepareUse: (name, signal) => allow(ENGINE_FEATURES[name], signal),
     sinks: sinks.map(marked),
     seal,
@@ -177,26 +176,6 @@ function marked(sink: AuditSink): AuditSink {
       sink.append({ type, members: [first.replace('"operation":"', '$&rehearsal:'), ...others] }),
     head: () => sink.head(),
     close: () => Promise.resolve(),
-  };
-}
-
-/** Refuses what no import does, such as issuing credentials whose leases would be deleted with the copy. */
-function restricted(vault: RunningVault): RunningVault {
-  return {
-    ...vault,
-    handle(request) {
-      const {
-        pathTemplate = '',
-        makesNew,
-        consent,
-      } = vault.operations.get(request.operation) ?? {};
-      const isAllowed =
-        IMPORTED_PATHS.test(pathTemplate) &&
-        !/\/(?:rotate|cut-over)/.test(pathTemplate) &&
-        !makesNew &&
-        consent === undefined;
-      return isAllowed ? vault.handle(request) : Promise.reject(notRehearsed());
-    },
   };
 }
 
@@ -243,8 +222,4 @@ function handlerOf(
       body: response.body ?? new Uint8Array(),
     };
   };
-}
-
-function notRehearsed(): StrongroomError {
-  return invalidRequest('Cannot rehearse this request: it is not part of an import');
 }

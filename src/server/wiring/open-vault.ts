@@ -34,6 +34,7 @@ export interface ProcessDeps
     | 'firstRootToken'
     | 'random'
     | 'prepareImport'
+    | 'allowsForeignMounts'
     | 'rehearse'
   > {
   readonly access: ClusterAccess;
@@ -51,7 +52,8 @@ export interface ProcessDeps
  * a setting holds for each of them.
  */
 export async function openVault(
-  node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log' | 'metrics'>,
+  node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log'> &
+    Pick<VaultOptions, 'metrics'>,
   gate: Gate,
   { access, hsms, prepareLinks, prepareUse, preparePlugins, exports, ...own }: ProcessDeps,
 ) {

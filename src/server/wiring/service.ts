@@ -28,6 +28,7 @@ import { AuthorityFollower } from '../cluster/authority-follower.ts';
 import type { CaRotation } from '../cluster/ca-rotation.ts';
 import {
   allowOwnFormat,
+  allowsForeignMounts,
   CONSISTENCY,
   ENGINE_FEATURES,
   type Feature,
@@ -277,6 +278,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     hsms,
     prepareLinks: (signal) => allowFormat(LINKS, signal),
     prepareImport: (signal) => allowFormat(IMPORTED, signal),
+    allowsForeignMounts: () => allowsForeignMounts(records),
     preparePlugins: (signal) => allowFormat(PLUGINS, signal),
     prepareUse: (name, signal) => allowFormat(ENGINE_FEATURES[name], signal),
     custodians: dualControl,

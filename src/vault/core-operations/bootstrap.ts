@@ -12,6 +12,9 @@ import { TOKEN_KEY_PATH } from '../tokens/authenticator.ts';
 import { hashToken, newAccessor } from '../tokens/token-name.ts';
 import { addToken } from '../tokens/token-store.ts';
 
+/** The description of the engine `secret/` in a new vault. */
+export const FIRST_DESCRIPTION = 'key/value secret storage';
+
 const TOKEN_KEY_BYTES = 32;
 const single = systemArea(ROOT_NAMESPACE, systemKind.single);
 
@@ -62,7 +65,7 @@ export async function bootstrapVault(deps: {
           kind: 'secrets',
           path: 'secret',
           type: kv.type,
-          description: 'key/value secret storage',
+          description: FIRST_DESCRIPTION,
           options: {},
           plugins: engines,
           namespace: ROOT_NAMESPACE,

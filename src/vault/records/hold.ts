@@ -12,6 +12,7 @@ import { decodeRecord, encodeRecord } from './record-areas.ts';
 type Mount = Pick<MountRef, 'area'>;
 
 const HOLD = ['hold'];
+const CLOSED = ['closed'];
 const POSTPONED = 'postponed';
 
 export function isHeld(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
@@ -39,6 +40,20 @@ export function beginHold(storage: StorageTransaction, mount: Mount, oldId: stri
 
 export function endHold(storage: StorageTransaction, mount: Mount): void {
   storage.delete(mount.area(mountedKind.hold), HOLD);
+}
+
+/** Whether an imported auth method still lacks something that may restrict its logins. The cut-over doesn't change that. */
+export function areLoginsClosed(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
+  return storage.get(mount.area(mountedKind.hold), CLOSED) !== undefined;
+}
+
+export function setLoginsClosed(
+  storage: StorageTransaction,
+  mount: Mount,
+  isClosed: boolean,
+): void {
+  if (isClosed) storage.put(mount.area(mountedKind.hold), CLOSED, encodeRecord({}));
+  else storage.delete(mount.area(mountedKind.hold), CLOSED);
 }
 
 interface Postponed {

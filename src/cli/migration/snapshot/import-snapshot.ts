@@ -13,13 +13,10 @@ import { converterOf, isBuiltIn, mountItems } from './converters/core/mounts.ts'
 import { lockoutItems, serverItems } from './converters/core/server-settings.ts';
 import { policyItems, systemConverter } from './converters/core/system.ts';
 import { cubbyholeConverter, tokenConverter } from './converters/core/tokens.ts';
-import { externalConverter } from './converters/external.ts';
+import { externalConverter, loginItems } from './converters/external.ts';
 import { MountImport, type SnapshotRun } from './mount-import.ts';
 import type { ChildNamespace, FoundMount, FoundNamespace, OldVault } from './reader/old-vault.ts';
 import { unknownEntries } from './unknown-entries.ts';
-
-/** How much of what is left out the cluster stores for the cut-over. */
-const MISSING = { linesMax: 100, charactersMax: 500 };
 
 /** @throws StrongroomError if the cluster is unreachable or refuses the snapshot. Run it again to continue. */
 export async function importSnapshot(
@@ -31,12 +28,8 @@ export async function importSnapshot(
   const snapshot = { source: old.clusterId, index: old.index };
   const { run: number } = await call('import.begin', snapshot, { signal });
   await importNamespace({ ...options, number }, old.root);
-  const { faults, remarks } = report.outcome;
-  const missing = remarks
-    .filter(({ isFault }) => isFault)
-    .slice(0, MISSING.linesMax)
-    .map(({ path, why }) => `${path}: ${why}`.slice(0, MISSING.charactersMax));
-  await call('import.finish', { run: number, faults, missing }, { signal });
+  const { faults } = report.outcome;
+  await call('import.finish', { run: number, faults, missing: report.missing }, { signal });
 }
 
 async function importNamespace(run: SnapshotRun, old: FoundNamespace) {
@@ -56,17 +49,11 @@ async function importNamespace(run: SnapshotRun, old: FoundNamespace) {
     const one = into(mount.at, isShared);
     await one.send(() => converter.convert(mount));
     await one.send(() => leftovers(mount, converter));
+    if (converter === externalConverter && mount.at.startsWith('auth/'))
+      await one.send(() => loginItems(one.lacksGuard));
     await one.removeMissed();
-    // This starts the plug-in, which then reports the paths that need no token. A rehearsal refuses it.
-    if (converter === externalConverter)
-      await run.http.send({
-        method: 'GET',
-        path: `${mount.at}/`,
-        query: { help: '1' },
-        namespace: old.path,
-        retriesMax: 0,
-        signal: run.signal,
-      });
+    if (converter === externalConverter && !(await startPlugin(run, mount)))
+      await one.send(() => [NOT_STARTED]);
     return one.lacksGuard;
   };
   const builtIn = (type: string) => old.mounts.find((mount) => mount.type === type);
@@ -114,6 +101,30 @@ const NO_LOGINS: Item = {
   why: 'no auth method and no token of this namespace was imported, because they would be less restricted than in the old vault',
   next: 'correct the policy, identity or rule above, and import again. Until then, disable LDAP and GitHub logins that an earlier import has configured',
 };
+
+const NOT_STARTED: Item = {
+  kind: 'left',
+  what: '',
+  path: '',
+  why: 'its plug-in does not start',
+  next: "see the leader's log, and import again",
+};
+
+/**
+ * Starts a mount's plug-in, which then reports the paths that need no token. A rehearsal refuses that with status 400.
+ * @returns false if the plug-in has failed.
+ */
+async function startPlugin({ http, signal }: SnapshotRun, mount: FoundMount): Promise<boolean> {
+  const { status } = await http.send({
+    method: 'GET',
+    path: `${mount.at}/`,
+    query: { help: '1' },
+    namespace: mount.namespace.path,
+    retriesMax: 0,
+    signal,
+  });
+  return status < 500;
+}
 
 async function importChild(
   at: { run: SnapshotRun; system: MountImport; target: TargetVault },

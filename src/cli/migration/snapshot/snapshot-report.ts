@@ -1,5 +1,8 @@
 import { Findings, type Remark } from '../findings.ts';
 
+/** How much of what is left out the cluster stores for the cut-over. */
+const MISSING = { linesMax: 100, charactersMax: 500 };
+
 /** The number of items of one kind, by result. */
 export interface Count {
   new: number;
@@ -21,6 +24,8 @@ export interface SnapshotOutcome {
 
 /** The results of a run. Their size doesn't grow with the number of items. */
 export class SnapshotReport {
+  /** The first faults, however many other remarks came before them. */
+  readonly missing: string[] = [];
   readonly #counts = new Map<string, Count>();
   readonly #findings = new Findings();
   readonly #onRemark: ((remark: Remark) => void) | undefined;
@@ -41,6 +46,8 @@ export class SnapshotReport {
 
   remark(remark: Remark): void {
     this.#findings.remark(remark);
+    if (remark.isFault && this.missing.length < MISSING.linesMax)
+      this.missing.push(`${remark.path}: ${remark.why}`.slice(0, MISSING.charactersMax));
     this.#onRemark?.(remark);
   }
 

@@ -130,7 +130,7 @@ function login(rules: DirectoryRules): Operation {
           throw wrongCredentials('The name now belongs to another user');
         const grant = grantTo(c, config, username, person);
         requireSamePolicies({ tokenPolicies: grant.policies }, policies);
-        return grant;
+        return { ...grant, nextSubject: person.dn };
       },
     },
   });

@@ -1,5 +1,6 @@
 import { addressOfPeer, isLike, StrongroomError } from '../../../lib/index.ts';
 import {
+  areLoginsClosed,
   checkNetworks,
   type IssuedToken,
   lifeTimes,
@@ -92,6 +93,8 @@ export class Logins {
 
   /** Hides why the plug-in refuses a login, like every auth method. */
   async #ask<T>(c: ProofContext, work: (backend: Backend) => Promise<T>): Promise<T> {
+    if (areLoginsClosed(c.storage, c.mount))
+      throw wrongCredentials('The auth method was not imported completely');
     try {
       return await this.#host.withMount(c.mount, c.signal, work);
     } catch (error) {

@@ -61,6 +61,7 @@ export type Rehearse = (
 
 export interface ImportDeps {
   readonly rehearse?: Rehearse | undefined;
+  readonly allowsForeignMounts?: (() => boolean) | undefined;
   readonly plugins: () => readonly Plugin[];
   /** Checks that all nodes can read what an import stores. @throws StrongroomError `cluster.change-refused` */
   readonly prepare?: ((signal: Cancellation) => Promise<void>) | undefined;
@@ -102,7 +103,7 @@ export function importPlugin(deps: ImportDeps): Plugin {
       rehearsal(deps),
     ],
     importers: {
-      mount: mountImporter(deps.plugins),
+      mount: mountImporter(deps.plugins, deps.allowsForeignMounts),
       namespace: namespaceImporter,
       lockout: lockoutImporter,
     },

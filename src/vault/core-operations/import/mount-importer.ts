@@ -9,7 +9,7 @@ import { type TuningRequest, tuned } from '../../mounts/tuning.ts';
 import { fullPath, read as readNamespace } from '../../namespaces/stored-namespaces.ts';
 import type { ImportContext, Importer } from '../../plugin/importer.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import { beginHold, heldFor } from '../../records/hold.ts';
+import { beginHold, heldFor, setLoginsClosed } from '../../records/hold.ts';
 import { mountRef } from '../../records/mount-record.ts';
 import {
   encodeRecord,
@@ -17,6 +17,7 @@ import {
   systemArea,
   systemKind,
 } from '../../records/record-areas.ts';
+import { FIRST_DESCRIPTION } from '../bootstrap.ts';
 import { findMountOfAccessor } from '../identity/mount-of-accessor.ts';
 
 /** An engine or auth method of another vault. Its name is its path, such as "auth/approle". */
@@ -36,10 +37,19 @@ interface ImportedMount {
 const SHARED_TYPES: readonly string[] = ['kv', 'kv1'];
 
 /** Creates mounts on hold. A mount isn't removed with a newer snapshot, because it may have data of its own by now. */
-export function mountImporter(plugins: () => readonly Plugin[]): Importer<ImportedMount> {
+export function mountImporter(
+  plugins: () => readonly Plugin[],
+  allowsForeign: () => boolean = () => true,
+): Importer<ImportedMount> {
   return {
     isAlwaysStored: true,
-    exists: (c, path) => ownMountOf(c.storage, c.namespace.uuid, path)?.tuning !== undefined,
+    exists(c, path, mount) {
+      const own = ownMountOf(c.storage, c.namespace.uuid, path);
+      if (own !== undefined) return own.tuning !== undefined;
+      // The --check of older command lines never gets to `put`.
+      if (defaultInTheWay(c, path, mount) === undefined) requireFit(c, path, mount, plugins());
+      return false;
+    },
     async put(c, path, mount) {
       const { storage, nowMs, random } = c;
       const namespace = c.namespace.uuid;
@@ -67,6 +77,10 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
       }
       const stored = readMount(storage, namespace, named.kind, named.path);
       const [, accessorType = stored.type] = /^auth_(.+)_[\da-f]{8}$/.exec(mount.accessor) ?? [];
+      if ((external !== undefined || accessorType !== stored.type) && !allowsForeign())
+        throw invalidRequest(
+          'the previous release would misread it: run "strongroom operator finish-upgrade", and import again',
+        );
       const record = {
         ...stored,
         ...(accessorType !== stored.type && { accessorType }),
@@ -77,6 +91,8 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
       storage.put(systemArea(namespace, systemKind.mount), path.split('/'), encodeRecord(record));
       if (!SHARED_TYPES.includes(plugin.type))
         beginHold(storage, mountRef(namespace, path, record), mount.id);
+      if (!isHere && external !== undefined && named.kind === 'auth')
+        setLoginsClosed(storage, mountRef(namespace, path, record), true);
     },
     remove({ storage, namespace }, path) {
       if (mountAt(storage, namespace.uuid, path)?.path === '') throw goneThere();
@@ -101,16 +117,30 @@ export const namespaceImporter: Importer<{ readonly id: string }> = {
   },
 };
 
-/** Removes the engine `secret/` of a new cluster if it is in the way, and nothing was ever stored in it. */
-async function dropUnusedDefault(
+/** Finds the engine `secret/` of a new cluster, if another mount needs its path and nobody has tuned it. */
+function defaultInTheWay(
   { storage, namespace }: ImportContext,
   path: string,
   { type }: ImportedMount,
-  plugins: readonly Plugin[],
-): Promise<void> {
+) {
   const here = mountAt(storage, namespace.uuid, path)?.mount;
   if (here?.path !== 'secret' || here.type !== 'kv' || (path === here.path && type === here.type))
-    return;
+    return undefined;
+  const { description, tuning = {} } = readMount(storage, namespace.uuid, 'secrets', here.path);
+  const isTuned = description !== FIRST_DESCRIPTION || Object.values(tuning).flat().some(Boolean);
+  return isTuned ? undefined : here;
+}
+
+/** Removes that engine if nothing was ever stored in it. */
+async function dropUnusedDefault(
+  c: ImportContext,
+  path: string,
+  mount: ImportedMount,
+  plugins: readonly Plugin[],
+): Promise<void> {
+  const { storage, namespace } = c;
+  const here = defaultInTheWay(c, path, mount);
+  if (here === undefined) return;
   const { records = {} } = pluginFor({ kind: 'secrets', type: here.type, plugins });
   for (const { number } of Object.values(records))
     if ((await storage.list(here.area(number), [], { limit: 1 })).names.length > 0) return;
@@ -148,6 +178,11 @@ function registered(
   const named =
     catalogue?.list(storage).filter((one) => one.kind === kind && one.name === name) ?? [];
   const { version } = named.find(({ sha256 }) => sha256 === external.sha256) ?? external;
+  // Without a version, the catalogue chooses the newest. That is only right for what the old vault had built in.
+  if (external.sha256 !== '' && named.length > 0 && !named.some((one) => one.version === version))
+    throw invalidRequest(
+      `the plug-in "${name}" is registered with another program and version: register the old vault's, and import again`,
+    );
   const found = catalogue?.choose(storage, namespace.uuid, { kind, name, version });
   if (found !== undefined) return found;
   throw invalidRequest(

@@ -49,7 +49,7 @@ async function renew(
   const { at, engine, record } = plan;
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
   const lease = { id: idOf(at), data: record.data, endsAtMs };
-  const changed: RenewedLease =
+  const changed: Omit<RenewedLease, 'data'> & Pick<LeaseRecord, 'data'> =
     (await engine.renew?.(asDuty(c, at.mount), lease, incrementMs)) ?? lease;
   const wantedMs = incrementMs || Math.min(record.ttlMs, changed.ttlMs || record.ttlMs);
   const granted = {

@@ -49,10 +49,14 @@ it('the copy refuses requests that would act outside it', async () => {
   for (const path of [
     'sys/seal',
     'sys/rotate',
+    'auth/token/revoke-self',
     'sys/import/cut-over',
     'sys/plugins/catalog/secret/a',
   ])
     expect(atob((await rehearse('POST', path)).body)).toContain('not part of an import');
+  // This rehearsal has not imported the mount.
+  for (const path of ['sys/mounts/pki', 'sys/auth/userpass', 'pki/roles/newer'])
+    expect(atob((await rehearse('DELETE', path)).body)).toContain('not part of an import');
   await rehearse('close');
   await expect(rehearse('GET', 'sys/mounts')).rejects.toThrow('Run it again');
 });
@@ -61,6 +65,15 @@ it('the cut-over repeats what is missing, and passes over it only if it is told 
   expect((await to.run(['import', 'status'])).out).toContain('pki/roles/wrong');
   const refused = await to.run(['import', 'cut-over', '--yes']);
   expect(refused.err).toMatch(/pki\/roles\/wrong.*--accept-missing/s);
+  await expect(to.vault.write('sys/import/cut-over', {})).rejects.toThrow('--accept-missing');
   expect((await to.vault.read('sys/import/status')).phase).toBe('imported');
   expect((await to.run(['import', 'cut-over', '--yes', '--accept-missing'])).status).toBe(0);
+});
+
+it('secret/ makes way for another engine only while nobody has tuned it', async () => {
+  const other = entriesOf({ totp: {} }).set('core/cluster/local/info', '{"id":"other"}');
+  other.set('core/mounts', String(other.get('core/mounts')).replace('totp/', 'secret/'));
+  expect((await to.bring(other, '--check')).faults).toEqual([]);
+  await to.vault.write('sys/mounts/secret/tune', { max_lease_ttl: 60 });
+  expect((await to.bring(other)).faults.join()).toContain('another mount is at its path');
 });
