@@ -49,8 +49,12 @@ describe.runIf(hasAll).each(VAULT_VERSIONS)('a lived-in HashiCorp Vault %s', (ve
     const servers = await startServers(started);
     const { identity, endpoints: reach } = servers;
     vault = started.use(await startHashicorpVault({ version, storage: 'raft', reach, identity }));
-    const sha256 = await buildPlugin(vault.pluginFolder);
-    to = started.use(await startMovingIn({ hasTls: true, pluginFolder: vault.pluginFolder }));
+    const { pluginFolder } = vault;
+    const [sha256, node] = await Promise.all([
+      buildPlugin(pluginFolder),
+      startMovingIn({ hasTls: true, pluginFolder }).then((one) => started.use(one)),
+    ]);
+    to = node;
     const access = { addresses: [vault.tlsUrl], token: vault.token, ca: identity.ca };
     source = { ...servers, connect: (more) => new VaultHttp({ ...access, ...more }) };
     target = { ...servers, connect: to.connect };

@@ -15,11 +15,13 @@ export type Servers = Awaited<ReturnType<typeof startServers>>;
 
 export async function startServers(started: StartedServers) {
   const identity = await serverIdentity();
-  const postgres = started.use(await startPostgres());
+  const [postgres, { uri, username, password }, moto] = await Promise.all([
+    startPostgres().then((server) => started.use(server)),
+    startRabbitmq(identity).then((server) => started.use(server)),
+    startMoto().then((server) => started.use(server)),
+  ]);
   await postgres.query(`CREATE ROLE manager LOGIN SUPERUSER PASSWORD 'managing'`);
   const { secureUrl, ca, base, root, rootPassword } = started.use(await startDirectory(identity));
-  const { uri, username, password } = started.use(await startRabbitmq(identity));
-  const moto = started.use(await startMoto());
   await moto.addUser('reports', ['iam:ListRoles']);
   const github = started.use(await startGithubUsers());
   github.organizations.set(7, 'shop');
