@@ -19,26 +19,30 @@ export async function planMounts(plan: Plan): Promise<readonly Mounted[]> {
     const mounts = all.filter((mount) => mountPath(mount).startsWith(base));
     if (mounts.length === 0) continue;
     const table = await targetMounts(plan, base);
-    await plan.add({ what: `${base}/*`, stage: 'mount', pathOf: mountPath }, mounts, (mount) => {
-      const { at, type } = mount;
-      if (collectionsOf(mount) === undefined)
-        return void source.fault(
-          at,
-          `mounts of the type "${type}" cannot be exported to another vault`,
+    await plan.add<Mounted>(
+      { what: `${base}/*`, stage: 'mount', pathOf: mountPath },
+      mounts,
+      (mount) => {
+        const { at, type } = mount;
+        if (collectionsOf(mount) === undefined)
+          return void source.fault(
+            at,
+            `mounts of the type "${type}" cannot be exported to another vault`,
+          );
+        const found = table.find(
+          (other) => `${at}/`.startsWith(`${other.at}/`) || other.at.startsWith(`${at}/`),
         );
-      const found = table.find(
-        (other) => `${at}/`.startsWith(`${other.at}/`) || other.at.startsWith(`${at}/`),
-      );
-      const read = async () => (await targetMounts(plan, base)).find((other) => other.at === at);
-      const item = mountItem(plan, mount, read);
-      if (found !== undefined && !isSameEngine(mount, found)) {
-        const why = `the target has another type or version of mount at ${found.at}`;
-        return { ...item, obstacle: { why, next: 'move one of the two' } };
-      }
-      usable.add(mount);
-      // A folder doesn't change the settings of a mount that it shares with others.
-      return found !== undefined && source.options.scope.folder !== '' ? undefined : item;
-    });
+        const read = async () => (await targetMounts(plan, base)).find((other) => other.at === at);
+        const item = mountItem(plan, mount, read);
+        if (found !== undefined && !isSameEngine(mount, found)) {
+          const why = `the target has another type or version of mount at ${found.at}`;
+          return { ...item, obstacle: { why, next: 'move one of the two' } };
+        }
+        usable.add(mount);
+        // A folder doesn't change the settings of a mount that it shares with others.
+        return found !== undefined && source.options.scope.folder !== '' ? undefined : item;
+      },
+    );
   }
   return all.filter((mount) => usable.has(mount) && !plan.unknown.has(mountPath(mount)));
 }
