@@ -58,6 +58,6 @@ describe.runIf(hasLoopbackNetwork())('unchanged programs for Vault, on one clust
 
   describe('after the leader was killed', () => {
     beforeAll(() => deployment.failOver());
-    testEach('continues with the same token');
+    testEach('continues unaided');
   });
 });

@@ -38,7 +38,7 @@ export async function startEncryptedMariadb(deployment: Deployment): Promise<Pro
       tokenFlag(),
       '--innodb-encrypt-tables=FORCE',
       '--innodb-encrypt-log=ON',
-      `--log-error=${folder.file('log')}`,
+      `--log-error=${folder.file('log.err')}`,
     ]),
   );
   await database.query('CREATE DATABASE bank');
@@ -65,7 +65,7 @@ export async function startEncryptedMariadb(deployment: Deployment): Promise<Pro
     async expectRevocation() {
       await write('auth/token/revoke', { token });
       await expect(restart()).rejects.toThrow('The server has ended');
-      expect(readFileSync(folder.file('log'), 'utf8')).toContain('permission denied');
+      expect(readFileSync(folder.file('log.err'), 'utf8')).toContain('permission denied');
       token = await tokenFor('mariadb');
       await restart();
     },
