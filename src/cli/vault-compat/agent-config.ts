@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { utf8Bytes } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
 import { usageError } from '../errors/usage.ts';
@@ -9,6 +8,7 @@ import { CommandFailure } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { addressOf, pathIn, type SecretAddress } from './kv.ts';
 import { noValue } from './paths.ts';
+import { tokenFile } from './token-file.ts';
 
 /** Writes a configuration with which an agent runs a program with KV secrets in its environment. */
 export async function generateAgentConfig(c: VaultCall<'type' | 'path' | 'exec'>): Promise<void> {
@@ -70,6 +70,9 @@ function quote(text: string): string {
 }
 
 function configOf(c: VaultCall, templates: Map<string, string>, command: string[]): string {
+  const tokenPath = tokenFile(c.io);
+  if (tokenPath === undefined)
+    throw usageError('Cannot find your token file without a home folder: set HOME');
   const blocks = [...templates].map(
     ([variable, template]) => `env_template ${quote(variable)} {
   contents             = ${quote(template)}
@@ -84,7 +87,7 @@ function configOf(c: VaultCall, templates: Map<string, string>, command: string[
 
 auto_auth {
   method "token_file" {
-    config = { token_file_path = ${quote(join(c.io.homeDir, '.vault-token'))} }
+    config = { token_file_path = ${quote(tokenPath)} }
   }
 }
 

@@ -33,17 +33,18 @@ interface Initialized {
 /** Prints the seal's state. Returns 0 if the server serves, 2 if it is sealed, and otherwise 1. Scripts wait for that. */
 export async function vaultStatus(c: VaultCall): Promise<number> {
   const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
-  await printSeal(c, seal);
+  const leader = seal.sealed ? await leaderIfKnown(c) : await c.api.get<Leader>('sys/leader');
+  await printSeal(c, seal, leader);
   if (seal.sealed) return 2;
   return seal.refusal === undefined ? 0 : 1;
 }
 
-async function printSeal(c: VaultCall, seal: http.SealStatus): Promise<void> {
-  // A sealed server may refuse this request.
-  const leader =
-    (await c.api.get<Leader>('sys/leader').catch((error: unknown) => {
-      if (!seal.sealed) throw error;
-    })) ?? {};
+/** A server that is sealed, or has only just been unsealed, may refuse this request. */
+function leaderIfKnown(c: VaultCall): Promise<Leader | undefined> {
+  return c.api.get<Leader>('sys/leader').catch(() => undefined);
+}
+
+async function printSeal(c: VaultCall, seal: http.SealStatus, leader: Leader = {}): Promise<void> {
   const { ha_enabled: isCluster, raft_committed_index: committed } = leader;
   const progress = seal.sealed
     ? { 'Unseal Progress': `${seal.progress}/${seal.t}`, 'Unseal Nonce': seal.nonce }
@@ -128,5 +129,6 @@ export async function vaultInit(c: VaultCall<InitFlag>): Promise<number | void> 
 export async function vaultUnseal(c: VaultCall<'reset'>): Promise<void> {
   const reset = c.options.flag('reset');
   const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
-  await printSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
+  const seal = await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body);
+  await printSeal(c, seal, await leaderIfKnown(c));
 }

@@ -4,7 +4,7 @@ import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 
 /** The file in which `vault login` stores its token. Other tools of Vault read it, too. */
-function tokenFile(io: CliIo): string | undefined {
+export function tokenFile(io: CliIo): string | undefined {
   return io.homeDir === undefined ? undefined : join(io.homeDir, '.vault-token');
 }
 
