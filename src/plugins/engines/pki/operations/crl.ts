@@ -170,14 +170,6 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       capability: 'read',
       access: 'anonymous',
       engine: 'pki',
-      http: {
-        // Vault's command line cannot parse an empty list, but skips the issuer after "unable to find".
-        statusOf({ crl }) {
-          if (!crl)
-            throw refused('unable to find a CRL: the issuer has no key, or may not sign CRLs');
-          return undefined;
-        },
-      },
       request: { mount, issuerRef },
       response: { revision, crl: { type: 'string', about: 'In PEM; empty: there is none' } },
       run: {
