@@ -57,18 +57,22 @@ export async function writeTarget(options: TargetOptions, console: ChaosConsole)
       .match(/[a-z0-9]+/g)
       ?.join('-') ||
       'cluster');
-  const tokenFile = previous?.['token-file'] ?? `${stem}.token`;
-  const caFile = previous?.['ca-file'] ?? `${stem}-ca.pem`;
-  const taken = [tokenFile, caFile]
+  // Other files that the target names may hold the team's own token or CAs.
+  const tokenFile = `${stem}.token`;
+  const caFile = `${stem}-ca.pem`;
+  const writesCa = caPem !== undefined && (previous?.['ca-file'] ?? caFile) === caFile;
+  const taken = [tokenFile, ...(writesCa ? [caFile] : [])]
+    .filter((one) => one !== previous?.['token-file'] && one !== previous?.['ca-file'])
     .map((one) => resolve(dir, one))
     .find((one) => existsSync(one) || one === resolve(file));
-  if (previous === undefined && taken !== undefined)
+  if (taken !== undefined)
     throw refused(`${taken} would be overwritten: remove it, or name another file`);
+  await requireFreePrefix(cli);
   const document: Document = parseDocument(text ?? `name: new\n\n${DEFAULTS}`);
   document.set('name', name);
   document.set('cluster', clusterId);
   document.set('token-file', tokenFile);
-  if (caPem !== undefined) document.set('ca-file', caFile);
+  if (writesCa) document.set('ca-file', caFile);
   if (options.insecurePlaintext) document.set('insecure-plaintext', true);
   if (options.hsm.length > 0) document.set('hsm-addresses', options.hsm);
   await describeMembers(document, members, previous, options);
@@ -87,7 +91,7 @@ export async function writeTarget(options: TargetOptions, console: ChaosConsole)
     renewable: false,
   });
   writeSecret(resolve(dir, tokenFile), token);
-  if (caPem !== undefined) writeFileSync(resolve(dir, caFile), caPem);
+  if (writesCa) writeFileSync(resolve(dir, caFile), caPem);
   writeFileSync(file, written);
   console.print({
     document: { file, name, nodes: members.map((one) => one.name), policy, tokenFile, ttlMs },
@@ -96,6 +100,19 @@ Its token has the policy ${policy}, and expires in ${exactDurationText(ttlMs)}. 
 
   strongroom chaos day --target ${shellWord(file)} --dry-run\n`,
   });
+}
+
+/** The policy opens every path that begins like the namespace of a run. */
+async function requireFreePrefix(cli: TargetOptions['cli']): Promise<void> {
+  const { namespaces } = await cli.call('namespace.list', {});
+  const { mounts } = await cli.call('namespace.listMounts', {});
+  const exposed = [...namespaces, ...mounts].find(({ path }) =>
+    /^chaos-(?![\da-f]{12}\/?$)/.test(path),
+  );
+  if (exposed !== undefined)
+    throw refused(
+      `the token would also get access to ${exposed.path}: rename that, or write the policy and the target file yourself`,
+    );
 }
 
 async function describeMembers(

@@ -116,7 +116,7 @@ async function prepareRun(
   const target = `${name}-target`;
   await sh(`echo '${JSON.stringify(scenario)}' > ${name}.yaml
     strongroom chaos target ${target}.yaml
-    sed -i 's/, at-once.* }/ }/; s/transfer-leadership/pause/; /error-rate/d; s|write-rate.*|${limit}|; s/^undo-after.*/undo-after: 30s/' ${target}.yaml
+    sed -i 's/, at-once.* }/ }/; s/transfer-leadership/pause/; /error-rate/d; s|write-rate.*|${limit}|' ${target}.yaml
     echo 'may-harm-majority: true' >> ${target}.yaml`);
   return `strongroom chaos run ${name}.yaml --on live --target ${target}.yaml --yes ${target} --out ${name}`;
 }

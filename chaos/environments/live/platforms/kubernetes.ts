@@ -17,6 +17,7 @@ import { runScript, runTool } from './run-tool.ts';
 const CONTAINER = 'strongroom';
 const API_PORT = 8200;
 const PEER_PORT = 8201;
+const METRICS_PORT = 8202;
 const FOLDER = '/tmp/strongroom-chaos';
 const NAME_BYTES = 4;
 const POLL_MS = 1_000;
@@ -137,8 +138,10 @@ export class KubernetesPlatform implements Platform {
   };
 
   /** Nothing keeps the kubelet from restarting a container, so the new process is kept out of reach. */
-  down(): Action {
-    return closePorts('close the API and peer ports', [API_PORT, PEER_PORT]);
+  down(ending: Ending): Action {
+    // Monitoring must see a crash. The startup probe tolerates a closed port for ten minutes.
+    const metrics = ending === 'kill' ? [METRICS_PORT] : [];
+    return closePorts("close the node's ports", [API_PORT, PEER_PORT, ...metrics]);
   }
 
   [Symbol.dispose](): void {

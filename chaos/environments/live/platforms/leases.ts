@@ -63,9 +63,11 @@ export class Leases {
     });
     this.#held.add(lease);
     const beginning = this.#begin(lease);
-    lease.renewals = beginning.then(
-      () => this.#renew(lease),
-      () => false,
+    // Renewals start at once, because stopping a node may take longer than a lease.
+    const renewing = this.#renew(lease);
+    beginning.catch(() => released.abort());
+    lease.renewals = Promise.allSettled([beginning, renewing]).then(
+      ([{ status }]) => status === 'fulfilled',
     );
     await beginning;
   }
@@ -100,14 +102,15 @@ export class Leases {
     await runScript(shell, script.join('\n'));
   }
 
-  async #renew(lease: Lease): Promise<true> {
+  async #renew(lease: Lease): Promise<void> {
     const { signal } = lease.released;
     const script = [this.#preamble(lease), 'test -e "$lease"', 'extend', lease.action.renew ?? ''];
+    const everyMs = (this.#seconds * 1_000) / RENEWALS_PER_LEASE;
     for (;;) {
-      await sleep(machineClock, (this.#seconds * 1_000) / RENEWALS_PER_LEASE, signal);
-      if (signal.aborted) return true;
+      await sleep(machineClock, everyMs, signal);
+      if (signal.aborted) return;
       // The next renewal may still be in time. If not, the release reports it.
-      await runScript(lease.shell, script.join('\n')).catch(() => undefined);
+      await runScript(lease.shell, script.join('\n'), everyMs).catch(() => undefined);
     }
   }
 
@@ -142,13 +145,14 @@ extend() { clock; echo $((now + seconds)) > "$lease.$$"; mv "$lease.$$" "$lease"
 while read -r end < "$lease" && clock && [ "$now" -lt "$end" ]; do
   ${repeat === undefined ? 'sleep 1' : `${repeat}; sleep 0.05`}
 done 2> /dev/null
-if rm "$lease" 2> /dev/null || ${repeat !== undefined}; then
-  for try in $(seq 30); do { ${undo}; } && break; sleep 2; done
-fi
+mv "$lease" "$lease.due" 2> /dev/null || { ${repeat === undefined ? ':' : undo}; }
+while [ -e "$lease.due" ]; do
+  if { ${undo}; }; then rm -f "$lease.due"; else sleep 5; fi
+done
 rm -f "$guard"`;
   }
 
   #undoScript(lease: Lease): string {
-    return `${this.#preamble(lease)}\n${lease.action.undo}\nrm "$lease" 2> /dev/null || echo ${EXPIRED}`;
+    return `${this.#preamble(lease)}\n${lease.action.undo}\nrm -f "$lease.due"; rm "$lease" 2> /dev/null || echo ${EXPIRED}`;
   }
 }

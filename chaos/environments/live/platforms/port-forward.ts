@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePorts } from '../../../../src/cli/local-cluster/index.ts';
 import { safeForTerminal } from '../../../../src/cli/output/table.ts';
-import { sleep } from '../../../../src/lib/index.ts';
+import { deferred, sleep } from '../../../../src/lib/index.ts';
 import { hookEnvironment } from '../../../heal/heal-step.ts';
 import { machineClock } from '../../machine-clock.ts';
 import { TOOL_MS } from './run-tool.ts';
@@ -34,7 +34,7 @@ export async function forwardPort(
     `pod/${pod}`,
     `${port}:${podPort}`,
   ];
-  const listening = Promise.withResolvers<void>();
+  const listening = deferred<void>();
   const timer = setTimeout(() => listening.reject(new Error('kubectl does not respond')), TOOL_MS);
   const forward = async () => {
     while (!signal.aborted) {

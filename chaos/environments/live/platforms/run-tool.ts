@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { safeForTerminal } from '../../../../src/cli/output/table.ts';
+import { deferred } from '../../../../src/lib/index.ts';
 import { hookEnvironment } from '../../../heal/heal-step.ts';
 import type { RemoteShell } from './platform.ts';
 
@@ -13,7 +14,11 @@ const ERROR_CHARS_MAX = 600;
  * @returns its output.
  * @throws Error with the end of its error output.
  */
-export function runTool([program = '', ...args]: readonly string[], input = ''): Promise<string> {
+export function runTool(
+  [program = '', ...args]: readonly string[],
+  input = '',
+  timeoutMs = TOOL_MS,
+): Promise<string> {
   const child = spawn(program, args, { env: hookEnvironment(), detached: true });
   let output = '';
   let errors = '';
@@ -24,13 +29,13 @@ export function runTool([program = '', ...args]: readonly string[], input = ''):
     errors = (errors + text).slice(-ERROR_CHARS_MAX);
   });
   child.stdin.on('error', () => undefined).end(input);
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const { promise, resolve, reject } = deferred<string>();
   const fail = (why: string) =>
     reject(new Error(`${program}: ${safeForTerminal(why.replaceAll(/\s+/g, ' '))}`));
   const timer = setTimeout(() => {
     child.kill('SIGKILL');
-    fail(`no response within ${TOOL_MS / 1_000} s`);
-  }, TOOL_MS);
+    fail(`no response within ${timeoutMs / 1_000} s`);
+  }, timeoutMs);
   child.once('error', ({ code, message }: NodeJS.ErrnoException) =>
     fail(code === 'ENOENT' ? 'it is not installed on this machine' : message),
   );
@@ -41,8 +46,11 @@ export function runTool([program = '', ...args]: readonly string[], input = ''):
   return promise.finally(() => clearTimeout(timer));
 }
 
-export const runScript = ({ command }: Pick<RemoteShell, 'command'>, script: string) =>
-  runTool(command, wholeScript(script));
+export const runScript = (
+  { command }: Pick<RemoteShell, 'command'>,
+  script: string,
+  timeoutMs?: number,
+) => runTool(command, wholeScript(script), timeoutMs);
 
 /** With the braces, a shell runs nothing of a script that a broken connection has cut short. */
 export const wholeScript = (script: string) =>

@@ -44,6 +44,20 @@ describe.runIf(process.platform === 'linux')('an action on a node', () => {
     expect(plan.steps).toEqual([]);
   });
 
+  test('is renewed while it still begins, and is not repeated after its release', async () => {
+    const { file, leases, left } = nodeWith(16_000);
+    const inject = 'until [ -e renewed ] && [ -e fault ]; do sleep 0.1; done';
+    await leases.hold('layer', 'a1', {
+      ...action,
+      inject,
+      renew: 'touch renewed',
+      repeat: 'touch fault',
+    });
+    await leases.release('layer');
+    await expect.poll(left).toEqual([]);
+    expect(existsSync(file('fault'))).toBe(false);
+  });
+
   test('that has failed halfway is undone by heal.sh', async () => {
     const { file, leases, left } = nodeWith(600_000);
     const failing = { ...action, inject: 'touch fault; echo refused >&2; false' };

@@ -161,6 +161,9 @@ describe('a game day on a running cluster', () => {
 
     writeFileSync(file('Our Team.token'), 'hvs.expired');
     expect((await dryRun()).err).toContain('Run "strongroom chaos target" again');
+    await client.call('namespace.create', { path: 'chaos-mesh' });
+    expect((await write()).err).toContain('would also get access to chaos-mesh');
+    await client.call('namespace.delete', { path: 'chaos-mesh' });
     writeFileSync(path, edited.replace(cluster.clusterId, '0a1b'));
     expect((await write()).err).toContain('is not for the cluster');
     await becomesAsBefore();
