@@ -39,7 +39,8 @@ function checkOutOf({ at, storage, namespace }: OldMount, library: string, usern
     ...namespace.storage.entries(`sys/expire/id/${at}/library/${library}/check-out/`),
   ]
     .map(({ name, json }) => ({ name, ...json<LeaseEntry>() }))
-    .filter(({ data }) => data?.['service_account_name'] === username)
+    // A renewal replaces a lease's `data`, so only the internal data still names the account.
+    .filter(({ secret }) => secret?.internal_data.service_account_name === username)
     .sort((a, b) => msOfTime(b.issue_time) - msOfTime(a.issue_time));
   const token = lease && findToken(namespace, lease.client_token);
   return {

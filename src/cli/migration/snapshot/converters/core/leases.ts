@@ -13,14 +13,17 @@ import { fateOf, findToken } from './old-tokens.ts';
 const what = 'leases';
 
 export interface LeaseEntry {
-  /** What the client has received. */
+  /** What the client has received last, which may be the empty response of a renewal. */
   readonly data?: Payload | null;
   /** Null for a wrapped response, whose token has its lease under the path of the request. */
   readonly secret: {
     readonly lease: number;
     readonly max_ttl?: number;
     readonly renewable: boolean;
-    readonly internal_data: { readonly secret_type: string };
+    readonly internal_data: {
+      readonly secret_type: string;
+      readonly service_account_name?: string;
+    };
   } | null;
   readonly client_token: string;
   readonly issue_time: string;
