@@ -3,12 +3,14 @@ import { once } from 'node:events';
 
 /** Runs a job while no other process runs one with this name. Test files use it to build what they share. */
 export async function exclusively<T>(name: string, job: () => Promise<T>): Promise<T> {
+  using _held = await lock(name);
+  return await job();
+}
+
+/** Waits until no other process has the lock with this name, and takes it. */
+export async function lock(name: string): Promise<Disposable> {
   // The lock ends with the pipe, so also if this process is killed.
   const holder = spawn('flock', [`node_modules/.${name}.lock`, 'sh', '-c', 'echo; cat']);
   await once(holder.stdout, 'data');
-  try {
-    return await job();
-  } finally {
-    holder.stdin.end();
-  }
+  return { [Symbol.dispose]: () => void holder.stdin.end() };
 }

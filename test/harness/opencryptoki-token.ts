@@ -12,6 +12,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TokenAddress } from '../../src/hsm/index.ts';
+import { exclusively, lock } from './exclusively.ts';
 import { hasRoot, requirement } from './requirements.ts';
 import { PIN } from './softhsm.ts';
 
@@ -30,7 +31,11 @@ const LABEL = 'strongroom-test';
 export const openCryptokiUsable =
   requirement('openCryptoki', existsSync(MODULE) && existsSync(DAEMON), 'install opencryptoki') &&
   hasRoot() &&
-  requirement('openCryptoki that nobody else uses', !daemonRuns(), 'stop its service');
+  requirement(
+    'openCryptoki that nobody else uses',
+    await exclusively('opencryptoki', async () => !daemonRuns()),
+    'stop its service',
+  );
 
 const INITIALIZE = `
   const p = require(process.argv[1]);
@@ -56,8 +61,22 @@ export class OpenCryptokiToken implements AsyncDisposable {
   readonly address: TokenAddress = { module: MODULE, label: LABEL };
   readonly #daemon: ChildProcess;
   readonly #backup = mkdtempSync(join(tmpdir(), 'strongroom-ock-'));
+  readonly #held: Disposable;
 
-  constructor() {
+  /** Waits until other test files are done with the token. */
+  static async open(): Promise<OpenCryptokiToken> {
+    const token = new OpenCryptokiToken(await lock('opencryptoki'));
+    try {
+      token.#initialize();
+    } catch (error) {
+      await token[Symbol.asyncDispose]();
+      throw error;
+    }
+    return token;
+  }
+
+  private constructor(held: Disposable) {
+    this.#held = held;
     cpSync(STATE, this.#backup, { recursive: true });
     empty(STATE);
     mkdirSync(join(STATE, 'TOK_OBJ'), { recursive: true, mode: 0o770 });
@@ -69,7 +88,7 @@ export class OpenCryptokiToken implements AsyncDisposable {
   }
 
   /** Retries until the daemon answers. */
-  initialize(): void {
+  #initialize(): void {
     const binding = createRequire(import.meta.url).resolve('pkcs11js');
     for (let tries = 20; ; tries--) {
       try {
@@ -84,10 +103,10 @@ export class OpenCryptokiToken implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    using _held = this.#held;
     const ended = new Promise((resolve) => this.#daemon.once('exit', resolve));
     // It ignores SIGTERM while it believes that clients are connected, and ours were killed.
-    this.#daemon.kill('SIGKILL');
-    await ended;
+    if (this.#daemon.kill('SIGKILL')) await ended;
     rmSync(PID_FILE, { force: true });
     // If the daemon ended in time, it has already deleted its memory, and this fails harmlessly.
     spawnSync('ipcrm', ['-M', SHARED_MEMORY_KEY], { stdio: 'ignore' });

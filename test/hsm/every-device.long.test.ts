@@ -36,11 +36,6 @@ const imitated = (device: PlayedDevice) => ({
   open: async (hsm: SoftHsm) =>
     new FaultyModule(await hsm.makeToken('alpha'), hsm.directory, device),
 });
-const initialized = (Real: typeof TpmToken | typeof OpenCryptokiToken) => async () => {
-  const token = new Real();
-  token.initialize();
-  return token;
-};
 const ED25519 = 'managed key ed25519';
 
 const devices: Readonly<Record<string, Device>> = {
@@ -55,14 +50,18 @@ const devices: Readonly<Record<string, Device>> = {
     isThere: tpmInstalled,
     mechanism: 'rsa-oaep-sha256',
     fails: [ED25519],
-    open: initialized(TpmToken),
+    async open() {
+      const token = new TpmToken();
+      token.initialize();
+      return token;
+    },
   },
   openCryptoki: {
     sample: 'opencryptoki',
     isThere: openCryptokiUsable,
     mechanism: 'rsa-oaep-sha256',
     fails: ['managed key ecdsa-p256', 'managed key ecdsa-p384', ED25519],
-    open: initialized(OpenCryptokiToken),
+    open: () => OpenCryptokiToken.open(),
   },
   NSS: {
     sample: 'nss',

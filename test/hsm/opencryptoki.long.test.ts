@@ -12,10 +12,9 @@ describe.skipIf(!openCryptokiUsable)('a token that locks', () => {
   let ock: OpenCryptokiToken;
   let files: SoftHsm;
 
-  beforeAll(() => {
+  beforeAll(async () => {
     files = new SoftHsm();
-    ock = new OpenCryptokiToken();
-    ock.initialize();
+    ock = await OpenCryptokiToken.open();
   });
   afterAll(async () => {
     await ock?.[Symbol.asyncDispose]();

@@ -10,8 +10,7 @@ describe.skipIf(!softHsmInstalled || !openCryptokiUsable)(
     let token: OpenCryptokiToken | undefined;
     afterAll(() => token?.[Symbol.asyncDispose]());
     holdsEveryKind(async () => {
-      token = new OpenCryptokiToken();
-      token.initialize();
+      token = await OpenCryptokiToken.open();
       return token.address;
     });
   },
