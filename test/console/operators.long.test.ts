@@ -226,7 +226,9 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
       { ...usual, node: 3, name: 'n3', healthy: false, role: 'unreachable', reason: 'It is off' },
     ];
     // Simulated, because starting a cluster and stopping one node would take longer than the test.
-    await page.route('**/cluster.status', (route) => route.fulfill({ json: { node: 1, members } }));
+    await page.route('**/cluster.status', (route) =>
+      route.fulfill({ json: { node: 1, members, regions: [] } }),
+    );
     await visitor(root).open('/ui/nodes');
     await page.getByText('Writes stop if one more voter fails').waitFor();
     const rows = await page.getByRole('row').allInnerTexts();

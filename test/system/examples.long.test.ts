@@ -40,7 +40,8 @@ test.runIf(hasTools)(
   async () => {
     const [typescript, cluster] = await Promise.all([
       buildExamples(),
-      TestCluster.start({ voters: 3, replicas: ['west'] }),
+      // A busy machine must not cause an election, because the README's commands don't retry.
+      TestCluster.start({ voters: 3, replicas: ['west'], config: { raft: { electionTicks: 80 } } }),
     ]);
     const owner = await cluster.client();
     const env = { STRONGROOM_CACERT: cluster.caFile, ...(await createRole(cluster)) };

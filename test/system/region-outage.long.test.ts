@@ -8,6 +8,7 @@ import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { hasHvac, PYTHON } from '../harness/python-modules.ts';
 import { sendOnce } from '../harness/send-once.ts';
+import { SoftHsm } from '../harness/softhsm.ts';
 
 // One story, whose steps build on each other. The second replica follows the first, and serves through a worker.
 const VOTERS = ['east-1', 'east-2'];
@@ -16,6 +17,7 @@ const AGE = 'x-strongroom-state-age-ms';
 const WARNING = 'x-strongroom-warning';
 
 const site = new Loopback(1);
+const hsm = new SoftHsm();
 let cluster: TestCluster;
 let east: NodeProcess;
 let west: readonly NodeProcess[];
@@ -59,7 +61,10 @@ const newToken = async (): Promise<string> =>
 const audit = (node: NodeProcess) => readFileSync(join(node.dataDir, 'audit.log'), 'utf8');
 
 beforeAll(async () => {
+  const { module, label, environment } = await hsm.makeToken('alpha');
+  const pinFile = hsm.pinFile();
   cluster = await TestCluster.start({
+    slots: [{ name: 'hsm', kind: 'pkcs11', module, token: label, pinFile, environment }],
     voters: 2,
     voterRegions: ['east', 'east'],
     replicas: ['west', 'west'],
@@ -99,7 +104,10 @@ beforeAll(async () => {
   await eventually(() => cluster.node(4).hasServingWorker(), 'the worker serves');
 }, 240_000);
 
-afterAll(() => cluster[Symbol.asyncDispose]());
+afterAll(async () => {
+  await cluster[Symbol.asyncDispose]();
+  hsm[Symbol.dispose]();
+});
 
 test('replicas tell the console that they serve', async () => {
   for (const node of west)

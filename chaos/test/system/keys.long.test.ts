@@ -37,6 +37,11 @@ test.each([
   expect(
     record.checks.map(({ name: check, kind, ...why }) => ({ check, kind, why })),
   ).toMatchObject(scenario.checks.map((check) => ({ check, kind: 'ok' })));
+  const unproven = record.faults.filter(
+    ({ evidence }) => !(evidence?.injection.seen && evidence.heal?.seen),
+  );
+  expect(unproven).toEqual([]);
+  expect(record.ending).toMatchObject({ seen: true });
   const sealed = record.objectives.find(({ text }) => text.startsWith('sealed-nodes'));
   expect(sealed?.holds ?? true).toBe(true);
 });
