@@ -206,6 +206,7 @@ const mayImport = {
     'formats/line-diff',
     'formats/reports',
     'formats/secret-files',
+    'formats/x509',
     'seal/ceremony',
     'cli/local-cluster',
     'server/config',

@@ -14,7 +14,7 @@ const SLOWLY = { interval: 4_000, timeout: 300_000 };
 const NEVER = 'error-rate > 100% for 1s';
 
 /** Types the three commands of the guide. */
-export async function holdStandardDay(installation: Installation): Promise<void> {
+export async function expectStandardDayPasses(installation: Installation): Promise<void> {
   const { sh, leftovers } = installation;
   const guide = readFileSync('docs/guides/game-days/README.md', 'utf8');
   const [write = '', dryRun = '', day = ''] =
@@ -34,7 +34,7 @@ export async function holdStandardDay(installation: Installation): Promise<void>
 }
 
 /** Kills the runner while one node is down, one is cut off and one has no HSM. Nobody heals them. */
-export async function killRunner(installation: Installation): Promise<void> {
+export async function expectHealedWithoutRunner(installation: Installation): Promise<void> {
   const { sh, leftovers } = installation;
   const run = await prepareRun(installation, 'killed', NEVER, [
     { at: '0s', fault: 'hsm-unreachable', on: 'voter-3' },
@@ -58,7 +58,7 @@ export async function killRunner(installation: Installation): Promise<void> {
 }
 
 /** Loses every packet between the voters, for far longer than the target's limit for clients allows. */
-export async function exceedLimit(installation: Installation): Promise<void> {
+export async function expectStopAtLimit(installation: Installation): Promise<void> {
   const limit = 'write-rate < 1/s for 5s';
   const run = await prepareRun(installation, 'stopped', limit, [
     { at: '0s', fault: 'loss', on: 'followers', with: { of: '100%' } },
@@ -73,7 +73,7 @@ export async function exceedLimit(installation: Installation): Promise<void> {
 }
 
 /** Restarts a node while it has no HSM. It must stay sealed, although its processes are new. */
-export async function restartWithoutHsm(
+export async function expectHsmOutageSurvivesRestart(
   installation: Installation,
   more: readonly object[] = [],
 ): Promise<void> {

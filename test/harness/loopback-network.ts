@@ -11,7 +11,11 @@ const RELAY = fileURLToPath(new URL('loopback-relay.ts', import.meta.url));
 const IS_ROOT = process.getuid?.() === 0;
 const UNSHARE = [
   ...(IS_ROOT ? [] : ['--map-current-user', '--keep-caps']),
-  ...['--net', 'sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"', 'sh'],
+  '--net',
+  'sh',
+  '-c',
+  'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"',
+  'sh',
 ];
 const INSIDE = 'STRONGROOM_TEST_LOOPBACK_ONLY';
 

@@ -4,11 +4,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { programVersion } from '../../src/lib/index.ts';
 import {
-  exceedLimit,
-  holdStandardDay,
+  expectHealedWithoutRunner,
+  expectHsmOutageSurvivesRestart,
+  expectStandardDayPasses,
+  expectStopAtLimit,
   type Installation,
-  killRunner,
-  restartWithoutHsm,
 } from '../harness/game-day.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
 import {
@@ -205,14 +205,16 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     await sh(`${label}-`);
   });
 
-  it('passes the standard game day without hooks', () => holdStandardDay(installation));
+  it('passes the standard game day without hooks', () => expectStandardDayPasses(installation));
 
   it('keeps the HSM from a container that restarts during its outage', () =>
-    restartWithoutHsm(installation));
+    expectHsmOutageSurvivesRestart(installation));
 
-  it("is healthy again after a game day's runner was killed", () => killRunner(installation));
+  it("is healthy again after a game day's runner was killed", () =>
+    expectHealedWithoutRunner(installation));
 
-  it('stops a game day whose clients suffer more than allowed', () => exceedLimit(installation));
+  it('stops a game day whose clients suffer more than allowed', () =>
+    expectStopAtLimit(installation));
 
   it("loses no write when the leader's pod is deleted", async () => {
     await sh(`

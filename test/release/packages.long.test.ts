@@ -3,10 +3,10 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
-  exceedLimit,
-  holdStandardDay,
-  killRunner,
-  restartWithoutHsm,
+  expectHealedWithoutRunner,
+  expectHsmOutageSurvivesRestart,
+  expectStandardDayPasses,
+  expectStopAtLimit,
 } from '../harness/game-day.ts';
 import { bootMachines, type Machine } from '../harness/machines.ts';
 import { releaseFile, releaseFolder } from '../harness/release.ts';
@@ -131,11 +131,11 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     await sh("sed -i 's/host: vault-2/host: vault-3/' wrong.yaml");
     await expect(sh(`${day} --yes wrong`)).rejects.toThrow('this host runs another node');
 
-    await holdStandardDay({ sh, leftovers });
+    await expectStandardDayPasses({ sh, leftovers });
     const pause = { at: '85s', after: 'healed', for: '5s', fault: 'pause', on: 'leader' };
-    await restartWithoutHsm({ sh, leftovers }, [pause]);
-    await killRunner({ sh, leftovers });
-    await exceedLimit({ sh, leftovers });
+    await expectHsmOutageSurvivesRestart({ sh, leftovers }, [pause]);
+    await expectHealedWithoutRunner({ sh, leftovers });
+    await expectStopAtLimit({ sh, leftovers });
   }, 2_400_000);
 
   test('an npm installation of 7405ab97 is upgraded node by node, with its data and its configuration', async () => {

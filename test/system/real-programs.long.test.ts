@@ -26,6 +26,7 @@ const PROGRAMS = [
 ];
 
 describe.runIf(hasLoopbackNetwork())('unchanged programs for Vault, on one cluster', () => {
+  // oxlint-disable-next-line no-restricted-globals -- tests run on Node 24
   const stack = new AsyncDisposableStack();
   const running = new Map<string, Program>();
   let deployment: Deployment;

@@ -102,7 +102,7 @@ beforeAll(async () => {
   ];
   token = await newToken();
   await eventually(() => cluster.node(4).hasServingWorker(), 'the worker serves');
-}, 240_000);
+});
 
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
@@ -111,7 +111,7 @@ afterAll(async () => {
 
 test('replicas tell the console that they serve', async () => {
   for (const node of west)
-    await eventually(async () => (await send(node, 'GET /ui/serves')).status === 204, 'it serves');
+    await expect.poll(() => send(node, 'GET /ui/serves')).toMatchObject({ status: 204 });
 });
 
 test('reads have no age until the operator sets a rule', async () => {

@@ -5,7 +5,8 @@ import type { LinkShape } from '../fault-controls.ts';
 import type { Connection } from './connection.ts';
 import { isBuiltIn } from './live-capabilities.ts';
 import { hsmAction, linkAction } from './platforms/actions.ts';
-import type { Action, Platform } from './platforms/platform.ts';
+import type { Platform } from './platforms/platform.ts';
+import type { Action } from './platforms/remote-action.ts';
 
 /** An action as a dry run shows it. */
 export type Preview = Readonly<

@@ -6,9 +6,10 @@ import { mountIdOf, pathOf, VALUE_BYTES_MAX } from './storage-keys.ts';
 
 /** Stores what a plug-in has stored in another vault. In a key, "{mount}" stands for the id that the plug-in is given. */
 export function entryImporter(external: ExternalPlugins): Importer<{ readonly base64: string }> {
-  const locate = ({ mount, afterCommit }: ImportContext, key: string) => {
+  const locate = (c: ImportContext, key: string) => {
+    const { mount } = c;
     // A running plug-in has cached the previous entries.
-    afterCommit(() => external.loaded?.stopMount(mount));
+    c.afterCommit(() => external.loaded?.stopMount(mount));
     return [mount.area(kinds.entry), pathOf(key.replaceAll('{mount}', mountIdOf(mount)))] as const;
   };
   return {

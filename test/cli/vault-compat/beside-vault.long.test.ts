@@ -15,6 +15,7 @@ import { type Session, startSession } from './beside-vault/session.ts';
 const OUR_VAULT = fileURLToPath(new URL('../../../bin/vault', import.meta.url));
 
 describe.runIf(hasHashicorpVault && hasPostgres)('the same script', () => {
+  // oxlint-disable-next-line no-restricted-globals -- tests run on Node 24
   const stack = new AsyncDisposableStack();
   let reference: Session;
   let mixed: Session;

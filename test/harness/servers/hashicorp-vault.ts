@@ -37,8 +37,7 @@ export interface HashicorpVaultOptions {
 
 export type HashicorpVault = Awaited<ReturnType<typeof startHashicorpVault>>;
 
-// biome-ignore lint/suspicious/noExplicitAny: tests read the responses of a server that we have no types for
-type Json = any;
+type Json = ReturnType<typeof JSON.parse>;
 
 /** A real HashiCorp Vault, unsealed and active, that can reach only loopback. It is deleted at the end of its scope. */
 export async function startHashicorpVault(options: HashicorpVaultOptions = {}) {

@@ -2,7 +2,8 @@ import { shellWord } from '../../../../src/lib/index.ts';
 import type { LinkChange } from '../../fault-controls.ts';
 import type { Target } from '../target.ts';
 import { filterTraffic, type Traffic } from './firewall.ts';
-import type { Action, Platform } from './platform.ts';
+import type { Platform } from './platform.ts';
+import type { Action } from './remote-action.ts';
 
 /**
  * Returns a node's part of a change of links. Each node filters the connections that it opens, because only their

@@ -5,7 +5,7 @@
 import { parseAddress } from '../../../../src/client/address.ts';
 import { shellWord } from '../../../../src/lib/index.ts';
 import type { LinkShape } from '../../fault-controls.ts';
-import type { Action } from './platform.ts';
+import type { Action } from './remote-action.ts';
 
 /** One direction of the connections that a node opens to an address. */
 export interface Traffic {

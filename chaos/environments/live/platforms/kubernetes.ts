@@ -10,8 +10,9 @@ import { machineClock } from '../../machine-clock.ts';
 import type { KubernetesSettings, Target } from '../target.ts';
 import { closePorts } from './firewall.ts';
 import type { Leases } from './leases.ts';
-import type { Action, Check, Ending, Platform, RemoteShell, Scope } from './platform.ts';
+import type { Check, Ending, Platform } from './platform.ts';
 import { forwardPort } from './port-forward.ts';
+import type { Action, RemoteShell, Scope } from './remote-action.ts';
 import { runScript, runTool } from './run-tool.ts';
 
 const CONTAINER = 'strongroom';

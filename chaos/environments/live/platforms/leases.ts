@@ -8,12 +8,16 @@ import { shellWord, sleep } from '../../../../src/lib/index.ts';
 import type { HealPlan } from '../../../heal/heal-plan.ts';
 import { machineClock } from '../../machine-clock.ts';
 import { allOf } from '../hook-switch.ts';
-import type { Action, Platform, RemoteShell } from './platform.ts';
+import type { Action, RemoteShell, Scope } from './remote-action.ts';
 import { runScript, TOOL_MS, wholeScript } from './run-tool.ts';
 
 const RENEWALS_PER_LEASE = 4;
 const ID_BYTES = 6;
 const EXPIRED = 'lease expired';
+
+interface Shells {
+  shell(node: string, scope: Scope): RemoteShell;
+}
 
 interface Lease {
   readonly id: string;
@@ -27,12 +31,12 @@ interface Lease {
 }
 
 export class Leases {
-  readonly #platform: Pick<Platform, 'shell'>;
+  readonly #platform: Shells;
   readonly #healPlan: HealPlan;
   readonly #seconds: number;
   readonly #held = new Set<Lease>();
 
-  constructor(platform: Pick<Platform, 'shell'>, healPlan: HealPlan, undoAfterMs: number) {
+  constructor(platform: Shells, healPlan: HealPlan, undoAfterMs: number) {
     this.#platform = platform;
     this.#healPlan = healPlan;
     this.#seconds = Math.ceil(undoAfterMs / 1_000);

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { safeForTerminal } from '../../../../src/cli/output/table.ts';
 import { deferred } from '../../../../src/lib/index.ts';
 import { hookEnvironment } from '../../../heal/heal-step.ts';
-import type { RemoteShell } from './platform.ts';
+import type { RemoteShell } from './remote-action.ts';
 
 /** Longer than a node may take to stop. */
 export const TOOL_MS = 60_000;

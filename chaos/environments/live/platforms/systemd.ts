@@ -1,6 +1,7 @@
 import { shellWord } from '../../../../src/lib/index.ts';
 import type { SystemdSettings, Target } from '../target.ts';
-import type { Platform, RemoteShell } from './platform.ts';
+import type { Platform } from './platform.ts';
+import type { RemoteShell } from './remote-action.ts';
 import { runScript } from './run-tool.ts';
 
 const UNIT = 'strongroom.service';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../../test/harness/temporary-folder.ts';
 import { filterTraffic } from '../../../environments/live/platforms/firewall.ts';
 import { Leases } from '../../../environments/live/platforms/leases.ts';
-import type { Action, RemoteShell } from '../../../environments/live/platforms/platform.ts';
+import type { Action, RemoteShell } from '../../../environments/live/platforms/remote-action.ts';
 import { wholeScript } from '../../../environments/live/platforms/run-tool.ts';
 import { HealPlan } from '../../../heal/heal-plan.ts';
 

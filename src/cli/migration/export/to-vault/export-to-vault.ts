@@ -158,11 +158,13 @@ async function rulesAbove(
   if (inner.namespace === '') return undefined;
   const target = inner.at(inner.namespace.split('/').slice(0, -1).join('/'));
   const access = await targetAccess(run, target).catch(unlessRejected);
-  if (access === undefined)
-    return void source.warn(
+  if (access === undefined) {
+    source.warn(
       '',
       `not checked: who has access from above the target's namespace "${inner.namespace}", because the token may not read that`,
     );
+    return undefined;
+  }
   return new Rules({
     plan: new Plan(source, target, false),
     sides: new Sides(new Access(readerOf(source)), access),

@@ -76,5 +76,6 @@ async function engineSetting(plan: Plan, setting: Setting): Promise<Item | undef
     const compare = () => Promise.resolve(different(why));
     return { ...item, isExact: true, compare, write: () => item.write(true) };
   }
-  return void plan.source.remark(item.path, `${why}; --overwrite writes it`);
+  plan.source.remark(item.path, `${why}; --overwrite writes it`);
+  return undefined;
 }

@@ -81,7 +81,11 @@ export async function tryOut(plan: Plan, setting: Setting): Promise<void> {
   const name = `export-${crypto.randomUUID()}`;
   const path = `${mount.at}/${itemOf(collection, name)}`;
   await plan.target.write(path, { ...collection.first?.(), ...settings });
-  await requireStored(plan, { ...setting, name, settings }).finally(() => plan.target.delete(path));
+  try {
+    await requireStored(plan, { ...setting, name, settings });
+  } finally {
+    await plan.target.delete(path);
+  }
 }
 
 /** Vaults ignore unknown fields, so only reading a role back shows that it has lost a restriction. */
