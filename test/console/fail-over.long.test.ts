@@ -21,7 +21,7 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     [cluster, browser] = await Promise.all([TestCluster.start({ voters: 3 }), startBrowser()]);
     const client = await cluster.client();
     await client.kv.put('team/db', { password: 'one' });
-  }, PATIENCE_MS);
+  });
   afterAll(async () => {
     await browser?.close();
     await cluster?.[Symbol.asyncDispose]();

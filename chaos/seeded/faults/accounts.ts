@@ -25,9 +25,9 @@ export const accountFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'plugins/engines/database/login-lease',
-        search: 'await database.dropLogin(lease.username, statements, limit());',
+        search: 'await database.dropLogin(lease.username, statements, limit(), lease.location);',
         replacement:
-          'if (/[02468]$/.test(lease.username))\n            await database.dropLogin(lease.username, statements, limit());',
+          'if (/[02468]$/.test(lease.username))\n            await database.dropLogin(lease.username, statements, limit(), lease.location);',
       },
     ],
     trials: trialsBy('logins-in-book'),

@@ -186,7 +186,7 @@ function handlerOf(
 ): Rehearse {
   const http = portlessHttp({ vault, facts, clock, random, log, metrics: quietMetrics });
   return async (
-    { step, path, body, token, inNamespace: namespace },
+    { step, path, body, token, inNamespace },
     { remoteAddress, correlationId, signal },
   ) => {
     if (step === 'call') {
@@ -197,7 +197,7 @@ function handlerOf(
         payload: decodeStrictly(method.request, body),
         requestId: undefined,
         consistency: undefined,
-        namespace,
+        namespace: inNamespace,
         token,
         remoteAddress,
         correlationId,
@@ -209,7 +209,7 @@ function handlerOf(
     const headers = new Map([
       ['x-vault-token', [token]],
       ['x-strongroom-needless-fields', ['list']],
-      ['x-vault-namespace', [namespace]],
+      ['x-vault-namespace', [inNamespace]],
     ]);
     const response = await http.answer(
       { method: step, target, headers, body },

@@ -251,7 +251,8 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
   it('bring unused one-time passwords, which another import does not make valid again', async () => {
     expect(await verify('unused')).toEqual(HOST);
     expect((await bring()).faults).toEqual(first.faults);
-    for (const otp of ['used', 'unused']) await expect(verify(otp)).rejects.toThrow('not valid');
+    for (const otp of ['used', 'unused'])
+      await expect(verify(otp)).rejects.toThrow('OTP not found');
   });
 
   it('are renewed, but not beyond the end of their secret in Azure', async () => {
@@ -279,7 +280,7 @@ describe.runIf(hasRabbitmq && hasDirectory && hasMoto())('the leases of a snapsh
 
     it('a one-time password is revoked with its lease', async () => {
       await revoke('ssh/creds/revoked');
-      await expect(verify('revoked')).rejects.toThrow('not valid');
+      await expect(verify('revoked')).rejects.toThrow('OTP not found');
     });
 
     it('a revocation fails if its LDIF misses the account', async () => {
