@@ -51,7 +51,7 @@ function linesOf(line: string, { status, stdout, stderr }: Output): string[] {
         .map((one) => one.replace(/^=+ (.*) =+$/, '= $1 =').replace(/ {2,}/g, ' | '))
         .filter((one) => !/^[- |]*$/.test(one));
   // Vault prints these rows in a random order.
-  if (/verify-sign|list-intermediates/.test(line)) printed.sort();
+  if (/verify-sign|list-intermediates|health-check/.test(line)) printed.sort();
   const end = line.includes('-field=') && stdout.endsWith('\n') ? ['a final line break'] : [];
   return [`exit ${status}`, ...(/^Code: \d+/m.exec(stderr) ?? []), ...printed, ...end];
 }
