@@ -2,7 +2,7 @@
 const sources = [
   { name: 'writes', pattern: /^\| Writes a second.*?\(([\d.]+) times\)/m },
   { name: 'reads', pattern: /^\| Reads a second.*?\(([\d.]+) times\)/m },
-  { name: 'encrypted messages', pattern: /^\| Encrypt a message +\| ([\d.]+) /m },
+  { name: 'fail-over', pattern: /^\| From killing the leader.*?\(([\d.]+) times/m },
 ] as const;
 
 /** @returns the figures in the README ("**3.4 times**") that differ from the page about performance. */
