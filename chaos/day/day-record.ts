@@ -15,7 +15,7 @@ const exerciseSchema = z.object({
   title: z.string(),
   /** `unproven`: the fault failed, or the cluster did not show it. */
   outcome: z.enum(['played', 'unproven', 'skipped']),
-  /** What was done, or why it was not. */
+  /** A description of the exercise, or the reason why it was not played. */
   text: z.string(),
   /** The fault and its selector, such as "kill leader". */
   variant: z.string().optional(),

@@ -44,7 +44,7 @@ export interface Probes {
   readonly after: Probe;
 }
 
-/** What a fault must make observable. */
+/** The observations that prove a fault and its heal. */
 export interface FaultEvidence<Parameters = unknown> {
   /** When `during` is first called. The default is the end of the injection. */
   readonly from?: 'start' | 'heal';

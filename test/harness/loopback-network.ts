@@ -100,7 +100,7 @@ export class LoopbackNetwork implements AsyncDisposable {
     ];
   }
 
-  /** Starts a program, which is killed at the end. Of the test's environment it gets only `PATH`. */
+  /** Starts a program, which is killed at the end. It inherits only `PATH` from the test. */
   spawn(program: string, args: readonly string[], options: SpawnOptions = {}): ChildProcess {
     const own = { PATH: process.env['PATH'], HOME: this.home, TMPDIR: this.home, [INSIDE]: '1' };
     const env = { ...own, ...options.env };

@@ -44,7 +44,7 @@ export const vaultLists = lists.filter(
   (list) => list !== system.namespaces && list !== ssh.issuers,
 );
 
-/** What nearly every client uses. No request in it generates a key pair or hashes a password. */
+/** The requests that nearly every client sends. None generates a key pair or hashes a password. */
 export const quickLists = [
   ...[secrets, policies, tokens, refusals].flatMap((module) => Object.values(module)),
   mounts.versions,

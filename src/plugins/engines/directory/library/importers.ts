@@ -64,6 +64,6 @@ const library: Importer<ImportedLibrary> = {
 
 export const libraryImporters = {
   library,
-  // Who has an account comes with its library, so replacing a lease changes nothing else.
+  // Borrowers are imported with their library, so replacing a lease changes nothing else.
   checkOut: leaseImporter('lent', {}, (_, username: string) => ({ username })),
 };
