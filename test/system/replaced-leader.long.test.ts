@@ -9,7 +9,8 @@ const STOPS_WAITING = 'Some voters have not reported';
 /** Longer than a leader needs to give up on a request: two election timeouts. */
 const timeoutMs = 6_000;
 
-const UNAVAILABLE = /^(raft\..*|.*\.(unreachable|cancelled|deadline-exceeded))$/;
+/** The code depends on which timer ends first: the client's, the leader's, or that of the read's round. */
+const UNAVAILABLE = /^(raft\..*|replication\.stale|.*\.(unreachable|cancelled|deadline-exceeded))$/;
 
 const remove = (folder: string) => rm(folder, { recursive: true, force: true });
 const copyOf = ({ dataDir }: NodeProcess) => `${dataDir}.copy`;
