@@ -47,19 +47,27 @@ export async function observeNode(
     if (hasCode(error, 'audit.sink-failed'))
       return { ...silent, ...lag, up: true, seal: 'unknown' };
     const isSealed = hasCode(error, 'seal.sealed') || (await reportsSealed(observer, address));
-    return { ...silent, ...lag, up: isSealed, seal: isSealed ? 'sealed' : 'unknown' };
+    return {
+      ...silent,
+      ...lag,
+      up: isSealed !== undefined,
+      seal: isSealed === true ? 'sealed' : 'unknown',
+    };
   }
 }
 
-/** If all nodes are sealed, no token can be checked, and only this request is answered. */
+/**
+ * If all nodes are sealed, no token can be checked, and only this request is answered.
+ * @returns undefined if the node does not respond.
+ */
 async function reportsSealed(
   observer: Pick<VaultClient, 'call'>,
   address: string,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   try {
     const options = { address, attemptsMax: 1, timeoutMs: SEALED_MS };
     return (await observer.call('seal.status', {}, options)).sealed;
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -31,6 +31,10 @@ export interface Scene<Parameters = unknown> {
   readonly random: Random;
   /** The cluster just before the injection. */
   readonly before: Observation;
+  /** The planned time between the injection and the heal. */
+  readonly plannedMs: number;
+  /** Whether no other fault has overlapped with this one so far. */
+  readonly isAlone: () => boolean;
   /** The result of `calibrate`. */
   readonly usual: Levels;
   /** Names of things that the injection has created. They say where to look, and prove nothing. */
@@ -40,6 +44,11 @@ export interface Scene<Parameters = unknown> {
 export interface Probes {
   /** Sees the fault while it lasts. */
   readonly during: Probe;
+  /**
+   * Sees that the fault has ended before its heal, as when systemd restarts a killed node. It is first called when
+   * `during` has seen the fault. Absent if nothing but the runner can end the fault.
+   */
+  readonly gone?: Probe;
   /** Sees that the fault is gone. It is first called after the heal. */
   readonly after: Probe;
 }
@@ -107,7 +116,7 @@ export function steadily({ clock }: Observed, forMs: number, probe: Probe): Prob
   };
 }
 
-/** On a running cluster, a silence must last for a second look, because one request can fail for other reasons. */
+/** On a running cluster, a sign must last for a second look, because one request can mislead. */
 export function confirmed(cluster: Observed, create: () => Probe): Probe {
   return cluster.aftermath === undefined ? create() : steadily(cluster, 500, () => create()());
 }

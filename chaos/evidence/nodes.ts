@@ -1,6 +1,8 @@
 import { type Observation, whyBehind } from '../environments/observation.ts';
+import { withElection } from './elections.ts';
 import {
   all,
+  any,
   confirmed,
   type FaultEvidence,
   finding,
@@ -55,10 +57,21 @@ export function sealed(cluster: Observed, node: string): Probe {
 }
 
 export const nodesDown: FaultEvidence = {
-  watch: ({ cluster, nodes }) => ({
-    during: all(nodes.map((node) => confirmed(cluster, () => down(cluster, node)))),
-    after: back(cluster, nodes),
-  }),
+  watch(scene) {
+    const { cluster, nodes } = scene;
+    const silent = all(nodes.map((node) => confirmed(cluster, () => down(cluster, node))));
+    const responds = (node: string) => async () =>
+      finding(
+        (await observed(cluster, node))?.up === true,
+        `${node} responded again`,
+        `${node} did not respond`,
+      );
+    return {
+      during: withElection(scene, (from) => nodes.includes(from), silent),
+      gone: any(nodes.map(responds)),
+      after: back(cluster, nodes),
+    };
+  },
 };
 
 export const nodesRestarted: FaultEvidence = {

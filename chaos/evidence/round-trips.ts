@@ -15,6 +15,7 @@ import {
   type Probe,
   type Probes,
   type Scene,
+  steadily,
 } from './evidence.ts';
 import { callAt, withClient } from './readings.ts';
 
@@ -30,6 +31,7 @@ const TRANSFER_BYTES_MAX = 2 * 1024 * 1024;
 const SECRET_BYTES_MAX = 256 * 1024;
 const TRANSFER_POLL_MS = 50;
 const TRANSFER_MS_MAX = 10_000;
+const GONE_MS = 3_000;
 
 const usualTrips = (cluster: Observed): Promise<Levels> =>
   levelsOf(cluster, (node) =>
@@ -49,7 +51,7 @@ export const slowTrips = {
         const what = `a round trip from ${node} took ${Math.round(ms)} ms, usually ${Math.round(usualMs)} ms`;
         return { seen: ms >= limitMs === isSlow, what };
       });
-    return { during: all(trips(true)), after: all(trips(false)) };
+    return { during: all(trips(true)), ...ended(cluster, () => all(trips(false))) };
   },
 };
 
@@ -71,7 +73,7 @@ export const stalledTrips = {
         const what = `${stalls} of ${made} round trips from ${node} stalled`;
         return { seen: (stalls === stallsMax) === isLossy, what };
       });
-    return { during: all(trips(true)), after: all(trips(false)) };
+    return { during: all(trips(true)), ...ended(cluster, () => all(trips(false))) };
   },
 };
 
@@ -96,10 +98,15 @@ export const slowTransfers = {
       });
     return {
       during: (nodes.length > 0 ? all : any)(transfers(true)),
-      after: all(transfers(false)),
+      ...ended(cluster, () => all(transfers(false))),
     };
   },
 };
+
+/** Jitter and loss spare a few trips by chance, so an early end must show for a while. */
+function ended(cluster: Observed, create: () => Probe): Pick<Probes, 'gone' | 'after'> {
+  return { gone: steadily(cluster, GONE_MS, () => create()()), after: create() };
+}
 
 const bytesFor = (bytesPerSecond: number) =>
   Math.ceil(Math.min(TRANSFER_BYTES_MAX, bytesPerSecond * TRANSFER_SECONDS));

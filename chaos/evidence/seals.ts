@@ -38,6 +38,7 @@ export const slotsFail: FaultEvidence = {
   ...ofSlots,
   watch: (scene) => ({
     during: onEnough(scene, (node) => slotFails(scene, node)),
+    gone: slotsOpen(scene, affected(scene)),
     after: slotsOpen(scene, affected(scene)),
   }),
 };
@@ -111,6 +112,7 @@ export const hsmCallsSlow: FaultEvidence<{ readonly by: number }> = {
     };
     return {
       during: onEnough(scene, (node) => calls(node, true)),
+      gone: all(affected(scene).map((node) => calls(node, false))),
       after: all(affected(scene).map((node) => calls(node, false))),
     };
   },
@@ -119,6 +121,7 @@ export const hsmCallsSlow: FaultEvidence<{ readonly by: number }> = {
 export const allSealed: FaultEvidence = {
   watch: ({ cluster }) => ({
     during: all(namesOf(cluster).map((node) => sealed(cluster, node))),
+    gone: back(cluster),
     after: back(cluster),
   }),
 };

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { errorMessage, sleep } from '../../src/lib/index.ts';
 import type { LinkChange } from '../environments/fault-controls.ts';
 import { linksAre } from '../evidence/cut-links.ts';
+import { withElection } from '../evidence/elections.ts';
 import { confirmed, type Scene, steadily } from '../evidence/evidence.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
@@ -39,10 +40,13 @@ export const partition = defineFault<Parameters>({
       const links = changesOf(scene);
       const { flapping } = scene.parameters;
       const open = () => linksAre(cluster, links, 'open');
-      return {
-        during: confirmed(cluster, () => linksAre(cluster, links, 'cut')),
-        after: flapping === undefined ? open() : steadily(cluster, 2 * flapping, () => open()()),
-      };
+      const allOpenAtOnce = () => open()();
+      const cut = confirmed(cluster, () => linksAre(cluster, links, 'cut'));
+      if (flapping !== undefined)
+        return { during: cut, after: steadily(cluster, 2 * flapping, allOpenAtOnce) };
+      const isCut = (from: string, to: string) =>
+        links.some((link) => link.from === from && link.to === to);
+      return { during: withElection(scene, isCut, cut), gone: allOpenAtOnce, after: open() };
     },
   },
   async inject(injection) {

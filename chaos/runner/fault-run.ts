@@ -3,6 +3,7 @@ import type { Cluster } from '../environments/environment.ts';
 import type { Levels, Probe, Probes } from '../evidence/evidence.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { TimelineStep } from '../scenario/scenario.ts';
+import { formatDuration } from '../scenario/units.ts';
 import { chooseNodes } from './choose-nodes.ts';
 import { Lookout } from './lookout.ts';
 import type { Progress } from './progress.ts';
@@ -55,6 +56,7 @@ export class FaultRun {
   readonly #record: Mutable<FaultRecord>;
   readonly #undos: { readonly what: string; readonly action: () => Promise<void> }[] = [];
   readonly #clues = new Map<string, string>();
+  readonly #overlapping = new Set<FaultRun>();
   /** Whether the fault ends without any progress of the timeline or of its own evidence. */
   #endsByItself = true;
 
@@ -88,6 +90,10 @@ export class FaultRun {
   async run(usual: Levels): Promise<boolean> {
     const { active, interrupted } = this.#parts;
     const record = this.#record;
+    for (const other of active) {
+      other.#overlapping.add(this);
+      this.#overlapping.add(other);
+    }
     active.add(this);
     const probes = await this.#inject(usual).catch((error: unknown) => {
       this.fail(errorMessage(error));
@@ -110,7 +116,7 @@ export class FaultRun {
 
   /** Injects the fault, and resolves when its heal is due. */
   async #inject(usual: Levels): Promise<Probes | undefined> {
-    const { cluster, now, progress, records, aborted, over } = this.#parts;
+    const { cluster, now, records, aborted, over } = this.#parts;
     const { id, step } = this.#occurrence;
     const { lasting, evidence, inject } = this.#fault;
     const record = this.#record;
@@ -123,7 +129,12 @@ export class FaultRun {
     records.push(record);
     this.#report('injected');
     using lookout = new Lookout(cluster.clock, now);
-    if (evidence.from === 'start') lookout.start(probes.during);
+    using earlyEnd = new Lookout(cluster.clock, now);
+    const watch = () =>
+      lookout.start(probes.during, () => {
+        if (probes.gone !== undefined) earlyEnd.start(probes.gone);
+      });
+    if (evidence.from === 'start') watch();
     await inject({
       ...choice,
       id,
@@ -135,17 +146,15 @@ export class FaultRun {
         const deadline = now() + ms;
         return (await lookout.until(() => deadline, aborted)).seen;
       },
-      note(what) {
-        record.notes = [...(record.notes ?? []), what];
-        progress({ kind: 'remark', text: what });
-      },
+      note: (what) => this.#note(what),
       undo: (what, action) => this.#undos.push({ what, action }),
     });
     record.effectiveAt = now();
-    if (evidence.from === undefined) lookout.start(probes.during);
+    if (evidence.from === undefined) watch();
     this.#endsByItself = step.forMs !== undefined;
     if (lasting) await sleep(cluster.clock, step.forMs ?? FOREVER_MS, over);
     if (evidence.from !== 'heal') await this.#hold(lookout);
+    if (earlyEnd.sighting !== undefined) this.#endedEarly(earlyEnd.sighting);
     return probes;
   }
 
@@ -164,9 +173,17 @@ export class FaultRun {
         throw new Error(`There was no ${step.on?.kind ?? 'node'} within ${CHOOSE_MS} ms`);
       };
       try {
-        const { parameters } = step;
-        const scene = { ...choose(), id, cluster, parameters, before, usual, clues: this.#clues };
-        const probes = await this.#fault.evidence.watch(scene);
+        const probes = await this.#fault.evidence.watch({
+          ...choose(),
+          id,
+          cluster,
+          parameters: step.parameters,
+          before,
+          plannedMs: step.forMs ?? FOREVER_MS,
+          isAlone: () => this.#overlapping.size === 0,
+          usual,
+          clues: this.#clues,
+        });
         return { ...choose(), leader: before.leader, probes };
       } catch (error) {
         if (now() > deadline) throw error;
@@ -186,9 +203,24 @@ export class FaultRun {
       [...active].some((one) => one.#endsByItself),
     );
     const waiting = lookout.until(() => Math.min(deadline(), allowedUntil), aborted);
-    const sighting = await (lookout.hasSeen ? waiting : timeline.pauseFor(waiting));
+    const sighting = await (lookout.sighting === undefined ? timeline.pauseFor(waiting) : waiting);
     if (sighting.seen || sighting.at < allowedUntil) this.#judge(sighting);
     else this.#judge({ ...sighting, what: `${sighting.what}, and the target allows no more time` });
+  }
+
+  /** A fault that did not last does not count, unless another fault on the same nodes may have ended it as planned. */
+  #endedEarly({ what, at }: Sighting): void {
+    const { nodes, effectiveAt } = this.#record;
+    const text = `it ended after ${formatDuration(Math.round(at - effectiveAt))}, before its heal: ${what}`;
+    const isShared = (others: readonly string[]) =>
+      others.length === 0 || nodes.length === 0 || others.some((node) => nodes.includes(node));
+    if ([...this.#overlapping].some((other) => isShared(other.#record.nodes))) this.#note(text);
+    else this.#judge({ seen: false, what: text, at });
+  }
+
+  #note(text: string): void {
+    this.#record.notes = [...(this.#record.notes ?? []), text];
+    this.#parts.progress({ kind: 'remark', text });
   }
 
   #judge(injection: Sighting): Sighting {

@@ -18,12 +18,12 @@ export class Lookout implements Disposable {
     this.#now = now;
   }
 
-  get hasSeen(): boolean {
-    return this.#sighting !== undefined;
+  get sighting(): Sighting | undefined {
+    return this.#sighting;
   }
 
-  start(probe: Probe): void {
-    void this.#repeat(probe);
+  start(probe: Probe, onSighting?: () => void): void {
+    void this.#repeat(probe, onSighting);
   }
 
   /**
@@ -44,13 +44,14 @@ export class Lookout implements Disposable {
     this.#over.abort();
   }
 
-  async #repeat(probe: Probe): Promise<void> {
+  async #repeat(probe: Probe, onSighting?: () => void): Promise<void> {
     const { signal } = this.#over;
     for (let ms = PAUSE_MS.first; !signal.aborted; ms = Math.min(PAUSE_MS.max, ms * 1.5)) {
       this.#last = await look(probe);
       if (this.#last.seen) {
         this.#sighting = { ...this.#last, at: this.#now() };
         this.#over.abort();
+        onSighting?.();
       }
       await sleep(this.#clock, ms, signal);
     }

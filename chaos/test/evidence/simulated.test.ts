@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { SeededRandom } from '../../../src/lib/index.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { simulationEnvironment } from '../../environments/simulation/simulation-environment.ts';
-import { faults } from '../../faults/catalogue.ts';
+import { faultNamed, faults } from '../../faults/catalogue.ts';
+import type { Fault } from '../../faults/fault.ts';
 import { play, playTrial, reasonOf, reasonsFor, scenarioOf, startGroup } from './play-trial.ts';
 import { onProcesses, replacing, simulated } from './trials.ts';
 
@@ -81,6 +82,54 @@ test('a running cluster gets no further fault while a voter stays cut off, and t
   ]);
   expect(reasonOf(run)).toContain('no evidence that partition voter-1 was healed');
   expect(reasonOf(run)).toMatch(/not every member is back: .*voter-1/);
+});
+
+test.each(['kill', 'pause', 'partition'])(
+  'a %s that something else undoes before its heal does not pass',
+  async (name) => {
+    await using cluster = await start();
+    const fault = faultNamed(name);
+    const inject: Fault['inject'] = (injection) =>
+      fault.inject({
+        ...injection,
+        undo: (_, action) => cluster.clock.after(2_000, () => void action()),
+      });
+    const timeline = [{ ...cut, for: '8s', fault: name, on: 'follower' }];
+    const run = await play(cluster, scenarioOf(simulated.cluster, timeline, '9s'), {
+      faultNamed: () => ({ ...fault, inject }),
+    });
+    expect(reasonOf(run)).toMatch(
+      /^no evidence of \w+ voter-.: it ended after [23].*before its heal/,
+    );
+  },
+);
+
+test.each(['kill', 'pause', 'partition'])(
+  'a long %s of the leader passes only with a new term',
+  async (fault) => {
+    await using cluster = await start();
+    const scenario = scenarioOf(
+      simulated.cluster,
+      [{ ...cut, for: '3s', fault, on: 'leader' }],
+      '4s',
+    );
+    const run = await play(cluster, scenario);
+    expect(reasonOf(run)).toBe('passed');
+    expect(run.faults[0]?.evidence?.injection.what).toContain('led in the new term');
+    const observe = async () => ({ ...(await cluster.observe()), term: 1 });
+    const sameTerm = await play(replacing(cluster, { observe }), scenario, { waitMs });
+    expect(reasonOf(sameTerm)).toMatch(/^no evidence of .*: no node took over from/);
+  },
+);
+
+test('a running cluster gets no further fault after a heal that failed', async () => {
+  await using cluster = await start();
+  const removeLayer = () => Promise.reject(new Error('the hook failed'));
+  const network = replacing(cluster.controls.network ?? {}, { removeLayer });
+  const running = replacing(cluster, { controls: { ...cluster.controls, network }, aftermath: {} });
+  const run = await play(running, scenarioOf(simulated.cluster, [cut, laterKill], '3s'));
+  expect(run.faults.map(({ fault }) => fault)).toEqual(['partition']);
+  expect(reasonOf(run)).toContain('the hook failed');
 });
 
 test('a member that is lost without any fault fails the run', async () => {
