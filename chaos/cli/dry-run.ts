@@ -23,7 +23,7 @@ export async function dryRun(
   const faults = timeline.map(({ fault }) => fault);
   const checks = [
     ...(await runChecks('token', tokenChecks(connection.admin, faults))),
-    ...(await checkNodes(connection, new Set(timeline.flatMap(needsOf)))),
+    ...(await checkNodes(connection, new Set(timeline.flatMap(needsOf)), faults)),
   ];
   const steps = timeline.map((step) => describeStep(step, connection));
   const stopIf = aborts.map(({ text }) => text);
@@ -64,7 +64,7 @@ function describeStep(step: TimelineStep, connection: Connection) {
     `(at most ${atOnce} of ${nodes.join(', ')})`,
   ].join(' ');
   const actions = needsOf(step).flatMap((need) =>
-    previewsOf(connection, need, nodes[0] ?? '', parameters ?? {}),
+    previewsOf(connection, fault, need, nodes[0] ?? '', parameters ?? {}),
   );
   return { title, fault, nodes, actions };
 }

@@ -10,7 +10,7 @@ const phaseWords: Readonly<Record<Phase, string>> = {
   start: 'The cluster is up',
   steady: 'Watching the steady state',
   timeline: 'Steady: the faults begin',
-  settle: 'Everything is healed: settling',
+  settle: 'The faults are over: waiting for every member',
   check: 'Checking',
 };
 

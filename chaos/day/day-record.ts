@@ -13,7 +13,7 @@ const alertSchema = z.object({
 
 const exerciseSchema = z.object({
   title: z.string(),
-  /** `unproven`: the fault failed, or the cluster did not show it. */
+  /** `unproven`: the fault failed, or the cluster did not show it or its heal. */
   outcome: z.enum(['played', 'unproven', 'skipped']),
   /** A description of the exercise, or the reason why it was not played. */
   text: z.string(),

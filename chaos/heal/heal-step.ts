@@ -104,9 +104,12 @@ export async function runStep(step: HealStep): Promise<string | undefined> {
   }
 }
 
-/** The shell that started the game day may contain a token, which other programs must not get. */
+/**
+ * The shell that started the game day may contain our token, which other programs must not get. `VAULT_TOKEN` stays,
+ * because hooks and the login helpers of `ssh` and `kubectl` may get their credentials with it.
+ */
 export function hookEnvironment(): NodeJS.ProcessEnv {
-  const { STRONGROOM_TOKEN: _, VAULT_TOKEN: __, ...env } = process.env;
+  const { STRONGROOM_TOKEN: _, ...env } = process.env;
   return env;
 }
 

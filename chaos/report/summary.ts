@@ -126,14 +126,18 @@ function exerciseChanges(now: ExerciseResult, before: ExerciseResult, withAlerts
     changes.push(`failed requests went from ${before.clients.failed} to ${now.clients.failed}`);
   if (!withAlerts) return changes;
   for (const name of new Set([...now.alerts, ...before.alerts].map((alert) => alert.name))) {
-    const nowMs = now.alerts.find((alert) => alert.name === name)?.afterMs;
-    const beforeMs = before.alerts.find((alert) => alert.name === name)?.afterMs;
+    const alert = now.alerts.find((one) => one.name === name);
+    const earlier = before.alerts.find((one) => one.name === name);
+    const nowMs = alert?.afterMs;
+    const beforeMs = earlier?.afterMs;
     if (nowMs !== undefined && beforeMs !== undefined)
       changes.push(...timeChange(`the time until ${name} fired`, beforeMs, nowMs));
     else if (nowMs !== beforeMs)
       changes.push(
         `${name} fired ${nowMs === undefined ? 'before, but not this time' : 'this time, but not before'}`,
       );
+    else if (alert && earlier && alert.outcome !== earlier.outcome)
+      changes.push(`${name} ${alert.text}. Before, it ${earlier.text}`);
   }
   return changes;
 }

@@ -1,4 +1,4 @@
-import { capabilitiesOf, isBuiltIn } from '../environments/live/live-capabilities.ts';
+import { capabilitiesOf, deadlineOf, isBuiltIn } from '../environments/live/live-capabilities.ts';
 import type { Allowance, Target } from '../environments/live/target.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { invalidFile } from '../scenario/problems.ts';
@@ -85,8 +85,17 @@ function refusal(step: TimelineStep, scenario: Scenario, target: Target): string
     .filter(
       (need) => !capabilities.has(need) || (step.fault === 'hsm-slow' && isBuiltIn(target, need)),
     );
-  if (lacking.length === 0) return undefined;
+  if (lacking.length === 0) return withoutDeadline(step, target);
   return `there is no hook for ${step.fault} on "${name}": give ${file} "hooks" for ${lacking.join(', ')}`;
+}
+
+/** On a platform, every fault must end without the runner, except for the team's own hooks. */
+function withoutDeadline({ fault, parameters }: TimelineStep, target: Target): string | undefined {
+  const platform = (['systemd', 'kubernetes'] as const).find((one) => target[one] !== undefined);
+  const needs = faultNamed(fault).needs(parameters);
+  if (platform === undefined || needs.every((need) => deadlineOf(target, fault, need) !== 'none'))
+    return undefined;
+  return `${fault} has no deadline, so it would stay if the runner died. To accept that, use a target file with "addresses" and without "${platform}"`;
 }
 
 /** Returns the reason if a step exceeds an allowance. */

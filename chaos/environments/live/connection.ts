@@ -1,6 +1,8 @@
 import type { StrongroomClient } from '../../../src/client/index.ts';
 import { hasCode, StrongroomError } from '../../../src/lib/index.ts';
+import type { VaultClient } from '../environment.ts';
 import { clientOf, verifyTarget } from './live-client.ts';
+import { nodeCalls } from './node-calls.ts';
 import { KubernetesPlatform } from './platforms/kubernetes.ts';
 import type { Platform } from './platforms/platform.ts';
 import { systemdPlatform } from './platforms/systemd.ts';
@@ -18,6 +20,8 @@ export interface Connection extends AsyncDisposable {
   readonly routes: ReadonlyMap<string, string>;
   /** The peer address of each node, by name. */
   readonly peers: ReadonlyMap<string, string>;
+  /** Returns a function that calls one node, without retries. */
+  readonly callAt: (node: string) => VaultClient['call'];
 }
 
 /** Changes nothing. @throws StrongroomError `cli.usage` if the cluster differs from the file; errors of the cluster. */
@@ -35,6 +39,8 @@ export async function connectTo(written: Target): Promise<Connection> {
     admin = await clientOf(target);
     const members = await verifyTarget(target, admin);
     const route = (one: (typeof members)[number]) => tunnels?.get(one.name) ?? one.apiAddress;
+    const calls = new Map<string, VaultClient['call']>();
+    for (const one of members) calls.set(one.name, nodeCalls(admin, one, route(one)));
     return {
       target,
       platform,
@@ -42,6 +48,8 @@ export async function connectTo(written: Target): Promise<Connection> {
       addresses: new Map(members.map((one) => [one.name, route(one)])),
       routes: new Map(members.map((one) => [one.apiAddress, route(one)])),
       peers: new Map(members.map((one) => [one.name, one.peerAddress])),
+      callAt: (node) =>
+        calls.get(node) ?? (() => Promise.reject(new Error(`${node} is not a member`))),
       [Symbol.asyncDispose]: close,
     };
   } catch (error) {

@@ -14,6 +14,14 @@ const byApi: readonly Capability[] = [
 ];
 /** Capabilities that need only signals to processes on this machine. */
 const bySignal: readonly Capability[] = ['process.kill', 'process.pause', 'process.stop'];
+/** Faults that leave nothing to undo. Tokens expire, and a rotation may be interrupted at any point. */
+const onlyRequests: readonly string[] = [
+  'transfer-leadership',
+  'client-storm',
+  'lease-storm',
+  'snapshot-pressure',
+  'rotate',
+];
 
 /** All capabilities that a target could offer. */
 export const liveCapabilities: ReadonlySet<Capability> = new Set([...byApi, ...hookNames]);
@@ -32,6 +40,22 @@ export function capabilitiesOf(target: Target): ReadonlySet<Capability> {
 export const isBuiltIn = (target: Target, capability: Capability) =>
   byPlatform(target).includes(capability) &&
   ![...target.hooks.keys()].some((name) => name === capability);
+
+/**
+ * Says how one part of a fault ends if the runner dies:
+ * - `lease`: the node undoes it.
+ * - `runner`: it consists of the runner's requests, and leaves nothing to undo.
+ * - `hook` and `none`: it stays. To undo a change by the API, a node would have to store an administrator's token.
+ */
+export function deadlineOf(
+  target: Target,
+  fault: string,
+  need: Capability,
+): 'lease' | 'runner' | 'hook' | 'none' {
+  if (isBuiltIn(target, need)) return 'lease';
+  if ([...target.hooks.keys()].some((name) => name === need)) return 'hook';
+  return onlyRequests.includes(fault) ? 'runner' : 'none';
+}
 
 function byPlatform({ systemd, kubernetes }: Target): readonly Capability[] {
   const both = [

@@ -7,7 +7,7 @@ import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { Capability } from '../capabilities.ts';
 import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
 import type { FaultControls } from '../fault-controls.ts';
-import { callOnly, type Instruments } from '../instruments.ts';
+import type { Instruments } from '../instruments.ts';
 import { machineClock } from '../machine-clock.ts';
 import { type Observation, observationOf } from '../observation.ts';
 import { observeNode } from '../observe-node.ts';
@@ -53,10 +53,11 @@ export class LiveCluster implements Cluster {
     target: Target,
     healPlan: HealPlan,
     needs: ReadonlySet<Capability>,
+    faults: readonly string[],
   ): Promise<LiveCluster> {
     const cluster = new LiveCluster(await connectTo(target), healPlan);
     try {
-      await cluster.#prepare(needs);
+      await cluster.#prepare(needs, faults);
       await cluster.#makeNamespace();
       return cluster;
     } catch (error) {
@@ -99,7 +100,7 @@ export class LiveCluster implements Cluster {
   }
 
   get instruments(): Instruments {
-    return { callAt: (node) => callOnly(async () => this.#admin, this.#addresses.get(node) ?? '') };
+    return { callAt: this.#connection.callAt };
   }
 
   async observe(
@@ -140,14 +141,14 @@ export class LiveCluster implements Cluster {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  async #prepare(needs: ReadonlySet<Capability>): Promise<void> {
-    if (this.#platform === undefined) return;
-    const problems = (await checkNodes(this.#connection, needs)).flatMap(({ on, what, problem }) =>
+  async #prepare(needs: ReadonlySet<Capability>, faults: readonly string[]): Promise<void> {
+    const checks = await checkNodes(this.#connection, needs, faults);
+    const problems = checks.flatMap(({ on, what, problem }) =>
       problem === undefined ? [] : [`${on}: cannot ${what}: ${problem}`],
     );
     if (problems.length > 0)
       throw new StrongroomError('cli.usage', `Nothing was done: ${problems.join('\n')}`);
-    await this.#platform.prepare(needs).catch((cause: unknown) => {
+    await this.#platform?.prepare(needs).catch((cause: unknown) => {
       throw new StrongroomError('cli.usage', `No fault was injected: ${errorMessage(cause)}`, {
         cause,
       });

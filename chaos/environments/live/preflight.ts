@@ -6,6 +6,7 @@ import { eachHsmProcess } from './platforms/actions.ts';
 import { firewallTrial } from './platforms/firewall-trial.ts';
 import type { Check } from './platforms/platform.ts';
 import { runScript } from './platforms/run-tool.ts';
+import { missingRule, SEEN_IN_METRICS } from './token-policy.ts';
 
 const CALL_MS = 10_000;
 
@@ -17,13 +18,17 @@ export type CheckResult = {
   readonly problem?: string;
 };
 
-/** Checks that each node could take the faults of a run, and recover from them. Changes nothing. */
+/** Checks that each node could take the faults of a run, show them, and recover from them. Changes nothing. */
 export async function checkNodes(
   connection: Connection,
   needs: ReadonlySet<Capability>,
+  faults: readonly string[],
 ): Promise<readonly CheckResult[]> {
   const results = connection.target.nodes.map(({ name }) =>
-    runChecks(name, checksOf(name, connection, needs)),
+    runChecks(name, [
+      ...checksOf(name, connection, needs),
+      ...evidenceChecks(name, connection, faults),
+    ]),
   );
   return (await Promise.all(results)).flat();
 }
@@ -42,6 +47,21 @@ export async function runChecks(
   return results;
 }
 
+function evidenceChecks(
+  node: string,
+  { callAt }: Connection,
+  faults: readonly string[],
+): readonly Check[] {
+  const fault = faults.find((one) => SEEN_IN_METRICS.includes(one));
+  if (fault === undefined) return [];
+  return [
+    {
+      what: `read its metrics, which show ${fault}`,
+      run: () => callAt(node)('cluster.metrics', {}),
+    },
+  ];
+}
+
 function checksOf(
   node: string,
   connection: Connection,
@@ -49,6 +69,8 @@ function checksOf(
 ): readonly Check[] {
   const { target, platform, admin, addresses } = connection;
   const uses = (one: Capability) => needs.has(one) && isBuiltIn(target, one);
+  const endsNode = uses('process.kill') || uses('process.stop');
+  const needsSlots = endsNode || needs.has('hsm.link') || needs.has('cluster.seal');
   const seal = async () => {
     const status = await admin.call(
       'seal.status',
@@ -56,11 +78,12 @@ function checksOf(
       { address: addresses.get(node), timeoutMs: CALL_MS },
     );
     if (status.sealed) throw new Error('it is sealed');
+    if (needsSlots && status.slots.length === 0) throw new Error(missingRule('sys/seal-status'));
     return status.nodes.find((one) => one.node === status.node);
   };
   const checks: Check[] = [{ what: 'use its API', run: seal }];
   if (platform === undefined || ![...needs].some(uses)) return checks;
-  if (uses('process.kill') || uses('process.stop'))
+  if (endsNode)
     checks.push({
       what: 'unseal by itself after a restart',
       async run() {

@@ -3,7 +3,7 @@ import { formatDuration } from '../../scenario/units.ts';
 import { type Capability, capabilities } from '../capabilities.ts';
 import type { LinkShape } from '../fault-controls.ts';
 import type { Connection } from './connection.ts';
-import { isBuiltIn } from './live-capabilities.ts';
+import { deadlineOf } from './live-capabilities.ts';
 import { hsmAction, linkAction } from './platforms/actions.ts';
 import type { Platform } from './platforms/platform.ts';
 import type { Action } from './platforms/remote-action.ts';
@@ -26,6 +26,7 @@ const NO_DEADLINE = 'none: if the runner dies, run "strongroom chaos heal"';
 /** Returns what a fault does with a capability, if it chooses this node. */
 export function previewsOf(
   connection: Connection,
+  fault: string,
   need: Capability,
   node: string,
   parameters: Parameters,
@@ -41,7 +42,10 @@ export function previewsOf(
         deadline: NO_DEADLINE,
       },
     ];
-  if (platform === undefined || !isBuiltIn(target, need))
+  const deadline = deadlineOf(target, fault, need);
+  if (deadline === 'runner')
+    return [{ action: capabilities[need], deadline: 'it ends with the runner' }];
+  if (platform === undefined || deadline !== 'lease')
     return [{ action: capabilities[need], deadline: NO_DEADLINE }];
   const { what, scope, shown, inject, undo } = actionOf(
     connection,

@@ -20,6 +20,19 @@ const BY_FAULT: Readonly<Record<string, Grants>> = {
   'snapshot-pressure': { 'sys/storage/raft/snapshot': ['read', 'sudo'] },
 };
 
+/** The faults whose evidence is in the nodes' metrics. */
+export const SEEN_IN_METRICS: readonly string[] = [
+  'rolling-restart',
+  'hsm-slow',
+  'audit-sink',
+  'client-storm',
+  'lease-storm',
+  'snapshot-pressure',
+];
+
+export const missingRule = (path: string) =>
+  `the token's policy lacks the rule: path "${path}" { capabilities = ["read"] }`;
+
 const grantsFor = (faults: readonly string[]) =>
   [EVERY_RUN, ...[...new Set(faults)].map((fault) => BY_FAULT[fault] ?? {})].flatMap((grants) =>
     Object.entries(grants),
@@ -36,7 +49,9 @@ export const policyFor = (faults: readonly string[]) =>
 
 /** Checks that the client's token has what `policyFor` grants. */
 export function tokenChecks(client: StrongroomClient, faults: readonly string[]): readonly Check[] {
-  return grantsFor(faults).map(([path, needed]) => ({
+  // `checkNodes` tries the metrics, which few faults need, and which have a second source.
+  const grants = grantsFor(faults).filter(([path]) => path !== 'sys/metrics');
+  return grants.map(([path, needed]) => ({
     what: `use ${path}`,
     async run() {
       const { paths } = await client.call('token.capabilities', {

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { factsFrom } from '../../day/cluster-facts.ts';
 import type { DayRecord } from '../../day/day-record.ts';
 import { latestDay, readDay } from '../../day/earlier-day.ts';
 import type { Lacks } from '../../day/exercises.ts';
@@ -39,13 +40,17 @@ async function steps(allow: string, lacks: Partial<Lacks> = {}, rules: AlertRule
   );
 }
 
+const evidence = {
+  injection: { seen: true, what: 'voter-1 did not respond', at: 11_000 },
+  heal: { seen: true, what: 'voter-1 was back', at: 110_000 },
+};
+
 /** Judges a day whose only exercise killed the leader at 10 s. */
 function dayOf(
   heldMs: number,
   alerts?: Parameters<typeof judgeDay>[2],
   changes: Partial<RunRecord> = {},
 ) {
-  const evidence = { injection: { seen: true, what: 'voter-1 did not respond', at: 11_000 } };
   const faults = [killAt(10_000, 'voter-1', { healedAt: 10_020 + heldMs, evidence })];
   const { exercises } = planDay({ facts: factsOf(), target: undefined, rules: [] });
   const planned = [...exercises.slice(0, 1), { title: 'HSM outage', skipped: 'no <HSM>' }];
@@ -75,6 +80,20 @@ test('a cluster that needs shares has no node ended, and one without replicas le
     'no HSM',
     'shares',
   ]);
+});
+
+test('restarts are left out for shares, but broken or hidden auto-unseal refuses the day', async () => {
+  const target = await targetOf(newFolder(), staging('allow: [kill]'));
+  const nodes = target.nodes.map((one) => ({
+    ...one,
+    restartReady: one.name !== 'a2',
+    reason: 'wrong PIN',
+  }));
+  const facts = (...kinds: string[]) =>
+    factsFrom({ slots: kinds.map((kind) => ({ kind })), nodes }, target);
+  expect(facts('shamir').lacks.autoUnseal).toContain('needs shares');
+  expect(() => facts('shamir', 'pkcs11')).toThrow(/a2 could not unseal itself.*wrong PIN/);
+  expect(() => facts()).toThrow('path "sys/seal-status"');
 });
 
 test('the day stays within what the target allows, and is refused if that is nothing', async () => {
@@ -113,6 +132,15 @@ test('a missing rule, unreadable alerts, and a fault that is absent or unproven 
   expect(days.map(({ verdict }) => verdict.kind)).toEqual(Array(4).fill('failed'));
 });
 
+test.each([
+  ['undone early', { evidence, error: 'undone early' }],
+  ['still down', { evidence: { ...evidence, heal: { seen: false, what: 'still down', at: 0 } } }],
+])('an exercise whose node is %s does not count as played', (why, fault) => {
+  const record = dayOf(0, undefined, { faults: [killAt(10_000, 'voter-1', fault)] });
+  expect(record.verdict.kind).toBe('failed');
+  expect(textOf(record)).toContain(`was not seen to end as planned (${why})`);
+});
+
 test('the report says before any chart what was not played, and that alerts were not checked', () => {
   const [top] = reportPage(dayOf(20_000), 'day').split('<svg');
   expect(top).toContain('1 of 2 exercises played');
@@ -137,6 +165,14 @@ test('a comparison names longer waits and alerts that no longer fire', () => {
   expect(text).toMatch(/Fail-over: the longest wait rose from \d+ ms to 4.00 s/);
   expect(text).toContain(`${name} fired before, but not this time`);
   expect(textOf({ ...now, earlierDay: now.day })).toContain('No exercise went noticeably');
+});
+
+test('a comparison names an alert that no longer becomes pending', () => {
+  const before = dayOf(30_000, { rules: [rule], episodes: [pending] });
+  const now = dayOf(30_000, { rules: [rule], episodes: [] });
+  expect(textOf({ ...now, earlierDay: before.day })).toContain(
+    'did not. Before, it noticed the fault',
+  );
 });
 
 test('the earlier day is the latest complete one of the same cluster', async () => {

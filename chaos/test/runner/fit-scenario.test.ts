@@ -33,6 +33,28 @@ test('faults that only use the API need no hooks', async () => {
   await expect(fit(step, '  - transfer-leadership', '')).resolves.toBeDefined();
 });
 
+test.each(['systemd: {}', 'kubernetes: { namespace: vault }'])(
+  'with %s, only hooks may outlast the runner',
+  async (platform) => {
+    const fits = (fault: string, more: string) =>
+      fit(
+        `  - { at: 1s, for: 2s, fault: ${fault} }`,
+        `  - ${fault.split(',')[0]}`,
+        `may-harm-majority: true\n${capabilities}${more}`,
+      );
+    for (const fault of [
+      'seal',
+      'demote, on: follower',
+      'switch-region, with: { region: local }',
+    ]) {
+      await expect(fits(fault, platform)).rejects.toThrow('has no deadline');
+      await expect(fits(fault, '')).resolves.toBeDefined();
+    }
+    for (const fault of ['kill, on: leader', 'loss, on: leader, with: { of: 5% }', 'lease-storm'])
+      await expect(fits(fault, platform)).resolves.toBeDefined();
+  },
+);
+
 test.each([
   [
     'a fault that is not allowed',

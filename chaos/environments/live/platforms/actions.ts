@@ -55,8 +55,12 @@ export function hsmAction(
 }
 
 /** Runs a command with the `$pid` of each HSM process, also of one that has not set its title yet. */
-export const eachHsmProcess = ({ cgroup }: Platform, command: string) =>
-  `for file in $(grep -ls 'hsm[ /]agent' /proc/[0-9]*/cmdline); do
+export function eachHsmProcess({ cgroup, pidFiles }: Platform, command: string): string {
+  const listed =
+    pidFiles && `$(sed 's|.*|/proc/&/cmdline|' ${pidFiles.join(' ')} 2> /dev/null || true)`;
+  return `files=${listed ?? ''}
+for file in $(grep -ls 'hsm[ /]agent' \${files:-/proc/[0-9]*/cmdline}); do
   pid=\${file#/proc/}; pid=\${pid%/*}
   if grep -qs ${shellWord(cgroup)} "/proc/$pid/cgroup"; then ${command}; fi
 done`;
+}

@@ -13,6 +13,8 @@ export type Ending = 'kill' | 'stop';
 export interface Platform extends Disposable {
   /** A pattern for `/proc/PID/cgroup` that excludes the processes of other programs. */
   readonly cgroup: string;
+  /** Files that may list the node's processes, which saves a search among all processes of the machine. */
+  readonly pidFiles?: readonly string[];
   shell(node: string, scope: Scope): RemoteShell;
   /** Returns the API addresses by node, if the runner cannot use those that the nodes advertise. */
   tunnels?(): Promise<ReadonlyMap<string, string>>;

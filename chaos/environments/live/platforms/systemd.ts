@@ -44,6 +44,10 @@ has ${shellWord(`"name":"${node}"`)} 'this host runs another node'`;
   };
   return {
     cgroup: `/${UNIT}`,
+    // For cgroup v2 and v1.
+    pidFiles: ['', '/systemd'].map(
+      (tree) => `/sys/fs/cgroup${tree}/system.slice/${UNIT}/cgroup.procs`,
+    ),
     shell,
     checks: (node, firewall) =>
       [

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { temporaryFolder } from '../../../../test/harness/temporary-folder.ts';
 import { HookSwitch } from '../../../environments/live/hook-switch.ts';
+import { runCommand } from '../../../environments/live/live-capabilities.ts';
 import { HealPlan } from '../../../heal/heal-plan.ts';
 
 let folder = '';
@@ -33,6 +34,11 @@ test('a hook command gets its arguments unchanged, without a shell and without a
   vi.stubEnv('STRONGROOM_TOKEN', 'hvs.x');
   await one.addLayer('a', 'l', { node: '$(id); rm -rf "x"', delay: '5' });
   expect(calls()).toEqual(['on|$(id); rm -rf "x"|by 5']);
+});
+
+test('a hook can get its own credentials with VAULT_TOKEN', async () => {
+  vi.stubEnv('VAULT_TOKEN', 'hvs.x');
+  await expect(runCommand(['printenv', 'VAULT_TOKEN'], 60_000)).resolves.toBeUndefined();
 });
 
 test('the newest of several faults applies, and removing the last one heals', async () => {
