@@ -68,6 +68,8 @@ export class LoginSession {
   readonly #options: LoginSessionOptions;
   readonly #listeners = new Set<OnLogin>();
   #current: Login | undefined;
+  /** The connection of a certificate login. Renewals use it, because they must present the same certificate. */
+  #loginHttp: VaultHttp | undefined;
   #isOver = false;
   #waiting: LinkedCancel | undefined;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
@@ -177,6 +179,7 @@ export class LoginSession {
       proof.kind === 'token'
         ? await lookUp(http, proof.token, signal)
         : await sendLogin(http, proof, wrapTtlMs, signal);
+    this.#loginHttp = proof.kind === 'login' ? proof.http : undefined;
     await method.accepted?.();
     return login;
   }
@@ -213,7 +216,7 @@ export class LoginSession {
     const { http, log, memory } = this.#options;
     try {
       // `keepRenewed` retries, because it knows when the token expires.
-      const login = await renewed(http, token, signal, { retriesMax: 0 });
+      const login = await renewed(this.#loginHttp ?? http, token, signal, { retriesMax: 0 });
       const { ttlMs = 0, isRenewable } = login;
       log.debug({ ttlSeconds: secondsOf(ttlMs) }, 'Renewed the token');
       memory?.store(login);
