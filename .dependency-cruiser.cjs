@@ -174,6 +174,13 @@ const mayImport = {
     'lib',
     'lib/telemetry',
   ],
+  'delivery/kubernetes/kms': [
+    'delivery',
+    'delivery/kubernetes',
+    'client/vault-http',
+    'lib',
+    'lib/telemetry',
+  ],
   'cli/migration': [
     'client',
     'formats/hcl',
@@ -198,6 +205,7 @@ const mayImport = {
     'formats/database-setup',
     'delivery',
     'delivery/kubernetes',
+    'delivery/kubernetes/kms',
     'cli/migration',
     'delivery/sandbox',
     'client/vault-http',

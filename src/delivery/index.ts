@@ -1,5 +1,6 @@
 // Parts of the agent, for code that delivers secrets by other means than files.
 export { FollowedChanges } from './agent/changes/followed-changes.ts';
+export { decodeFields, encodeFields } from './agent/changes/small-protobuf.ts';
 export {
   type AgentConfig,
   type AgentFlags,
@@ -22,7 +23,14 @@ export {
   StaleMonitor,
 } from './agent/reads/stale-monitor.ts';
 export { Rendering } from './agent/templates/rendering.ts';
-export { LoginSession } from './login/index.ts';
+export {
+  appRole,
+  CredentialFile,
+  certificateLogin,
+  isSameToken,
+  type LoginMethod,
+  LoginSession,
+} from './login/index.ts';
 export { endAlike, statusOf } from './program/end-alike.ts';
 export { passSignals } from './program/pass-signals.ts';
 export {

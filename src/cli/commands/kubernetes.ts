@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import type { VaultHttpOptions } from '../../client/vault-http/index.ts';
+import type { LoginMethod } from '../../delivery/index.ts';
 import { SystemRandom, systemClock, waitingClock } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -17,9 +18,11 @@ const metricsFlag = {
   }),
 };
 
-/** Commands that run the programs that deliver secrets to pods. Each runs in a pod itself. */
+/** Commands that run the programs for a Kubernetes cluster. Each runs in a pod. */
 export const kubernetesCommands: CommandTable = {
-  kubernetes: { about: 'deliver secrets to the pods of a Kubernetes cluster' },
+  kubernetes: {
+    about: 'deliver secrets to the pods of a Kubernetes cluster, and encrypt its Secrets',
+  },
   'kubernetes controller': {
     about: 'sync secrets from the vault to Kubernetes Secrets',
     flags: { '--audience <name>': 'audience of the service account tokens', ...metricsFlag },
@@ -48,6 +51,21 @@ export const kubernetesCommands: CommandTable = {
       }),
     },
     run: injector,
+  },
+  'kubernetes kms-provider': {
+    about: "encrypt the cluster's Secrets in etcd under a transit key (KMS v2)",
+    flags: {
+      '--key <name>': flag.text('name of the transit key', { isRequired: true }),
+      '--mount <path>': flag.text('path of the transit engine', { preset: 'transit' }),
+      '--socket <path>': flag.text('socket where the API server expects it', { isRequired: true }),
+      '--role-id-file <file>': 'log in with AppRole: file with the role id',
+      '--secret-id-file <file>': 'file with the secret id',
+      '--client-cert <file>': 'log in with this client certificate (PEM)',
+      '--client-key <file>': 'private key of the certificate (PEM)',
+      '--role <name>': 'role of the certificate; default: any that accepts it',
+      '--auth-mount <path>': 'path of the auth method; default: approle or cert',
+    },
+    run: kmsProvider,
   },
 };
 
@@ -95,6 +113,48 @@ async function injector(cli: Cli): Promise<void> {
       listen: { host, port: Number(port) },
     },
     cli.io.signal,
+  );
+}
+
+async function kmsProvider(cli: Cli): Promise<void> {
+  const { io, options } = cli;
+  const login = await kmsLoginOf(cli);
+  const { runKmsProvider } = await import('../../delivery/kubernetes/kms/index.ts');
+  await runKmsProvider(
+    {
+      ...(await portsOf(cli)),
+      vault: { ...vaultOf(cli), namespace: resolveTarget(io, options).namespace },
+      login,
+      mount: options.text('mount')?.replace(/\/$/, '') ?? '',
+      key: options.text('key') ?? '',
+      socket: options.text('socket')?.replace(/^unix:\/\//, '') ?? '',
+    },
+    io.signal,
+  );
+}
+
+/** The provider cannot use a service account, because the API server is not ready without the provider. */
+async function kmsLoginOf({
+  options,
+}: Cli): Promise<(connection: VaultHttpOptions) => LoginMethod> {
+  const { appRole, CredentialFile, certificateLogin } = await loadDelivery();
+  const credential = (name: string, what: string) => {
+    const path = options.text(name);
+    return path === undefined ? undefined : new CredentialFile({ path, what });
+  };
+  const roleId = credential('role-id-file', 'role id');
+  const secretId = credential('secret-id-file', 'secret id');
+  const certificateFile = options.text('client-cert');
+  const keyFile = options.text('client-key');
+  const name = options.text('role');
+  const method = options.text('auth-mount') ?? (roleId ? 'approle' : 'cert');
+  const mount = `auth/${method.replace(/^auth\/|\/$/g, '')}`;
+  if (roleId && !certificateFile && !keyFile && !name)
+    return () => appRole({ mount, roleId, secretId });
+  if (certificateFile && keyFile && !roleId && !secretId)
+    return (connection) => certificateLogin({ mount, name, connection, certificateFile, keyFile });
+  throw usageError(
+    'Choose one login: --role-id-file with --secret-id-file, or --client-cert with --client-key',
   );
 }
 

@@ -52,6 +52,11 @@ export interface VaultHttpOptions {
   readonly timeoutMs?: number | undefined;
   /** How often to retry if a server is temporarily unable to answer. */
   readonly retriesMax?: number | undefined;
+  /**
+   * All requests are safe to repeat. They then also move on from a server that is silent, sealed or cut off, and later
+   * requests start with the server that has answered.
+   */
+  readonly isRepeatable?: boolean | undefined;
   readonly socketsMax?: number | undefined;
   readonly clock?: Clock | undefined;
   readonly random?: Random | undefined;
@@ -94,7 +99,7 @@ const PAUSE: Backoff = { minMs: 1_000, maxMs: 15_000 };
 /** Connects to servers with Vault's HTTP API: our own nodes, or other programs. */
 export class VaultHttp implements Disposable {
   readonly #options: VaultHttpOptions;
-  readonly #servers: readonly URL[];
+  #servers: readonly URL[];
   readonly #plain: PlainAgent;
   readonly #secure: SecureAgent;
   readonly #clock: Clock;
@@ -136,7 +141,7 @@ export class VaultHttp implements Disposable {
         if (isLast || !isTemporary(response.status)) return response;
       } catch (error) {
         request.signal?.throwIfAborted();
-        if (isLast || !mayRetry(request, error)) throw error;
+        if (isLast || !this.#mayRetry(request, error)) throw error;
       }
       await sleep(this.#clock, spreadBackoffMs(PAUSE, failures, this.#random), request.signal);
       request.signal?.throwIfAborted();
@@ -150,17 +155,30 @@ export class VaultHttp implements Disposable {
   }
 
   async #sendToAny(request: VaultHttpRequest): Promise<VaultResponse> {
+    const servers = this.#servers;
     let failure: unknown;
-    for (const server of this.#servers) {
+    let unavailable: VaultResponse | undefined;
+    for (const [at, server] of servers.entries()) {
       try {
-        return await this.#sendTo(server, request);
+        const response = await this.#sendTo(server, request);
+        if (this.#options.isRepeatable !== true) return response;
+        if (!isTemporary(response.status)) {
+          if (at > 0) this.#servers = [...servers.slice(at), ...servers.slice(0, at)];
+          return response;
+        }
+        unavailable = response;
       } catch (error) {
         request.signal?.throwIfAborted();
-        if (!mayRetry(request, error)) throw error;
+        if (!this.#mayRetry(request, error)) throw error;
         failure = error;
       }
     }
+    if (unavailable !== undefined) return unavailable;
     throw failure;
+  }
+
+  #mayRetry(request: VaultHttpRequest, error: unknown): boolean {
+    return this.#options.isRepeatable === true || mayRetry(request, error);
   }
 
   #sendTo(server: URL, request: VaultHttpRequest): Promise<VaultResponse> {

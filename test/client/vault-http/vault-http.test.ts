@@ -116,3 +116,16 @@ it('a list of errors, as Vault sends it, is reported in one line', async () => {
     'Cannot read a: permission denied; invalid token; ask again (403)',
   );
 });
+
+it('repeatable requests pass sealed and broken servers, and stay with the one that answers', async () => {
+  let refusals = 0;
+  const addresses = [
+    await listen((_, response) => response.writeHead(503).end(`${++refusals}`)),
+    await listen((request) => request.socket.destroy()),
+    await listen((_, response) => response.end('{}')),
+  ];
+  using vault = new VaultHttp({ addresses, isRepeatable: true });
+  expect((await vault.send({ method: 'POST', path: 'a' })).status).toBe(200);
+  expect((await vault.send({ method: 'POST', path: 'b' })).status).toBe(200);
+  expect(refusals).toBe(1);
+});

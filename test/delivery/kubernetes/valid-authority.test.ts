@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { withValidAuthority } from '../../../src/delivery/kubernetes/csi/valid-authority.ts';
+import { withValidAuthority } from '../../../src/delivery/kubernetes/valid-authority.ts';
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n').toString('hex');
 const frame = (typeAndFlags: string, payload: string) =>

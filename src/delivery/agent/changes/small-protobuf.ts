@@ -9,8 +9,10 @@ const BYTES = 2;
 /** Sizes of the fixed-size wire types, which later versions of a message may use. */
 const SIZES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 
-/** Encodes texts and numbers with the numbers of their fields. */
-export function encodeFields(fields: readonly (readonly [number, string | number])[]): Buffer {
+/** Encodes texts, bytes and numbers with the numbers of their fields. */
+export function encodeFields(
+  fields: readonly (readonly [number, string | number | Buffer])[],
+): Buffer {
   return Buffer.concat(
     fields.flatMap(([number, value]) => {
       if (value === '' || value === 0) return [];

@@ -1,0 +1,1 @@
+export { runKmsProvider } from './run-kms-provider.ts';
