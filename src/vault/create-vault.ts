@@ -206,10 +206,6 @@ const noBackups: BackupControls = {
   },
 };
 
-function hexOf(base64url: string): string {
-  return Buffer.from(base64url, 'base64url').toString('hex');
-}
-
 /** Runs a read; undefined if the node is sealed. */
 function unlessSealed<T>(read: () => T): T | undefined {
   try {
@@ -406,6 +402,7 @@ export function createVault<Features extends VaultFeatures>(
     namespaces,
     mounts,
     authenticator,
+    acls,
     freshness,
     auditor: new Auditor(options.sinks, (...of) => options.audit.hashOf(...of), {
       clock,
@@ -447,8 +444,7 @@ export function createVault<Features extends VaultFeatures>(
         return { namespace, path, mounted: undefined, ...(isClosed ? { closedBy: error } : {}) };
       }
     },
-    // Tokens contain no spaces, so a marked text can never be mistaken for one.
-    markOf: (text) => unlessSealed(() => hexOf(authenticator.hash(`mark ${text}`))),
+    markOf: (text) => unlessSealed(() => authenticator.markOf(text)),
     signWrapped: (claims) => unlessSealed(() => WrappingKey.of(records.barrier()).sign(claims)),
     cors: () => unlessSealed(() => features.browsers.cors()),
     pageHeaders: () => unlessSealed(() => features.browsers.pageHeaders()),

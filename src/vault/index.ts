@@ -129,6 +129,7 @@ export { pageOfItems } from './plugin/page-of-items.ts';
 export type { PendingChange, PendingRequest } from './plugin/pending-change.ts';
 export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
 export { pluginError } from './plugin/plugin-errors.ts';
+export { PORT_MARK, type PortClient } from './plugin/port-client.ts';
 export type { IssuedToken, ProofContext } from './plugin/proof.ts';
 export type { Recognised } from './plugin/recognised.ts';
 export { eachAlone } from './plugin/record-store.ts';

@@ -11,6 +11,7 @@ import { type Connection, connections } from './database/connections.ts';
 import { kinds as databaseKinds, roots as databaseRoots } from './database/records.ts';
 import { CONFIG_KEY, readRoot } from './directory/config/config.ts';
 import { kinds as directoryKinds } from './directory/records.ts';
+import { exportedKmip } from './kmip/exported-kmip.ts';
 import { kinds as kvKinds } from './kv/secret.ts';
 import { SECRET } from './kv1/plain-secret.ts';
 import { readRecord } from './pki/mount-records.ts';
@@ -91,6 +92,7 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
       },
     },
   },
+  kmip: exportedKmip,
   acme: { actsOutside: 'this engine orders certificates and changes DNS records' },
   database: {
     pluginOf(kind, value) {

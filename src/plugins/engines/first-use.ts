@@ -5,7 +5,7 @@ import type { Cancellation } from '../../lib/index.ts';
  * @throws StrongroomError `cluster.change-refused` while a node may run such a release.
  */
 export type PrepareUse = (
-  feature: 'mldsa' | 'acme' | 'mongodb',
+  feature: 'mldsa' | 'acme' | 'mongodb' | 'kmip',
   signal: Cancellation,
 ) => Promise<void>;
 

@@ -14,6 +14,7 @@ export { directoryEngine } from './directory/directory-engine.ts';
 export type { PrepareUse } from './first-use.ts';
 export { githubEngine } from './github/github-engine.ts';
 export { googleEngine } from './google/google-engine.ts';
+export { kmipEngine } from './kmip/kmip-engine.ts';
 export { type KvOptions, kvEngine } from './kv/kv-engine.ts';
 export { Hooks as RotationHooks } from './kv/rotation/hooks.ts';
 export { isDeleted, kinds as kvKinds, versionOf } from './kv/secret.ts';
@@ -26,6 +27,9 @@ export { serviceAccountEngine } from './service-accounts/service-account-engine.
 export { sshEngine } from './ssh/ssh-engine.ts';
 export { totpEngine } from './totp/totp-engine.ts';
 export { transitEngine } from './transit/transit-engine.ts';
+
+/** Loads the KMIP server, which only nodes with its port need. */
+export const loadKmipPort = () => import('./kmip/port/kmip-port.ts');
 
 /** Credentials that engines deliver to programs, so that people can see which program has which version. */
 export const handedOut = [deliveredSecrets, deliveredLogins] as const;

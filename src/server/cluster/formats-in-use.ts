@@ -22,6 +22,7 @@ import {
   FOREIGN_MOUNTS_FORMAT,
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
+  KMIP_FORMAT,
   LINKED_FORMAT,
   MONGODB_FORMAT,
   NEW_KEYS_FORMAT,
@@ -97,6 +98,7 @@ export const DUAL_CONTROL: Feature = {
 };
 /** The features that engines announce with `prepareUse`. */
 export const ENGINE_FEATURES = {
+  kmip: { format: KMIP_FORMAT, record: 'format/kmip', name: 'KMIP setting' },
   mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
   acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
   mongodb: { format: MONGODB_FORMAT, record: 'format/mongodb', name: 'MongoDB connection' },
@@ -110,7 +112,7 @@ export const MARKED_FEATURES = [
   ...Object.values(ENGINE_FEATURES),
   KEY_RECORDS,
   LINKS,
-];
+].sort((a, b) => b.format - a.format);
 const FEATURES = [DUAL_CONTROL, ...MARKED_FEATURES, SEAL_WRAPPED];
 
 /** The newest format that the cluster may store. */

@@ -75,6 +75,14 @@ const profile = z.strictObject({
 
 const listener = { listen: address, advertise: address.optional() };
 
+/** A KMIP port, which serves one mount. */
+const kmipPort = z.strictObject({
+  ...listener,
+  mount: z.string().min(1).max(512).default('kmip'),
+  namespace: z.string().max(1024).default(''),
+  listener: z.string().max(128).default(''),
+});
+
 /** A certificate of another CA, for clients only. Nodes continue to use those of the cluster. */
 const ownCertificate = z.strictObject({ certificateFile: path, keyFile: path });
 
@@ -158,6 +166,7 @@ export const nodeConfigSchema = z
       routes: z.record(z.string().max(NAME_CHARS_MAX), address).default({}),
     }),
     metrics: z.strictObject(listener).optional(),
+    kmip: kmipPort.extend({ alsoListen: z.array(kmipPort).max(64).default([]) }).optional(),
     profile: profile.optional(),
     bootstrap: z.boolean().default(false),
     emptyAtFirst: z.boolean().default(false),
@@ -306,6 +315,7 @@ export const nodeConfigSchema = z
         connectionsMax: z.int().min(1).max(1_000_000).default(8_192),
         peerConnectionsMax: z.int().min(8).max(1_000_000).default(1_024),
         metricsConnectionsMax: z.int().min(1).max(1_000_000).default(100),
+        kmipConnectionsMax: z.int().min(1).max(1_000_000).default(1_024),
         addressSharePercent: z.int().min(1).max(100).default(75),
         namespacesBelowMax: z.int().min(1).max(4_096).default(1_024),
       })

@@ -8,13 +8,14 @@ const GREETING_MS_MAX = 10_000;
 /** Files that the node opens for itself: log, state, audit files, connections to other nodes. */
 const OWN_FILES = 100;
 const OWN_PERCENT = 25;
-/** If few files may be open, each port gets this share of those that are left. */
-const SHARE_PERCENT = { api: 70, peer: 25, metrics: 5 } as const;
+/** If few files may be open, each port gets this share of those that are left. KMIP's comes out of `OWN_PERCENT`. */
+const SHARE_PERCENT = { api: 70, peer: 25, metrics: 5, kmip: 10 } as const;
 
 const WANTED = {
   api: 'connectionsMax',
   peer: 'peerConnectionsMax',
   metrics: 'metricsConnectionsMax',
+  kmip: 'kmipConnectionsMax',
 } as const;
 
 export type PortGates = Set<Pick<ConnectionGate, 'crowd'>>;

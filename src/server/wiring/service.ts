@@ -76,6 +76,7 @@ import { clusterAccessOf } from './cluster-access.ts';
 import { type Exchange, openExchange } from './exchange.ts';
 import type { Foundation } from './foundation.ts';
 import { Gate } from './gate.ts';
+import { listenForKmip } from './kmip.ts';
 import { openLocalReads } from './local-reads.ts';
 import { openMemberSearch } from './member-search.ts';
 import { forgetCaKey, readCaKey } from './open-identity.ts';
@@ -430,6 +431,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   closers.add('api', async () => {
     await Promise.all([api.stop(API_GRACE_MS), workers.stop(API_GRACE_MS)]);
   });
+  await listenForKmip(foundation, { vault, keyring, core: opened.features.core }, closers);
   closers.own('member search', openMemberSearch(foundation));
   closers.own('CA', followAuthority(foundation, service));
   if (devices !== undefined) closers.own('audit device watch', followDevices(foundation, devices));

@@ -15,6 +15,7 @@ import type { MessageSpec, OperationFace } from './operation.ts';
 import type { BoundRun, OperationRun, UndeclaredFields } from './operation-run.ts';
 import { type OtherPathFinder, otherPathFinder, type RequestScope } from './other-paths.ts';
 import { authMountPath, pathFinder, templateParts, templatesOf } from './path-template.ts';
+import type { PortClient, PortClientContext } from './port-client.ts';
 import {
   declaredParameters,
   type GuardedParameters,
@@ -36,6 +37,8 @@ export interface OperationOptions<
   readonly namedBy?: { readonly [Name in keyof Request & string]?: string };
   readonly capability: OperationFace['capability'];
   readonly access?: 'token' | 'anonymous';
+  /** For operations that only the engine's own port sends: identifies its client. Tokens are refused. */
+  portClient?(c: PortClientContext, request: MessageOf<Request>): PortClient | undefined;
   /** Requires `sudo` in addition to the capability: always, or for some requests. */
   needsSudo?(request: MessageOf<Request>): boolean;
   /** Whether the request uses `sudo`, if the handler checks for it itself so that it can explain a refusal. */
@@ -174,6 +177,9 @@ export interface Operation extends OperationFace {
    * works outside the log or shows something only once.
    */
   readonly repeat: 'always' | 'by-id' | 'never';
+  readonly portClient:
+    | ((c: PortClientContext, request: Payload) => PortClient | undefined)
+    | undefined;
   needsSudo(request: Payload): boolean;
   requestsSudo(request: Payload): boolean;
   policyPath(request: Payload): string;
@@ -283,6 +289,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       isGranting && !('warnings' in options.response)
         ? { ...options.response, warnings }
         : options.response,
+    portClient: options.portClient && ((c, request) => options.portClient?.(c, typed(request))),
     needsSudo: (request) => options.needsSudo?.(typed(request)) ?? false,
     requestsSudo: (request) => options.requestsSudo?.(typed(request)) ?? false,
     policyPath,

@@ -12,11 +12,12 @@ import type { FieldSpec } from './operation.ts';
 export type ReadProtected = (
   c: { readonly storage: StorageView; readonly mount: MountRef },
   name: string,
+  parent: string,
 ) => Payload | string | undefined;
 
 /** How the mounts of a plug-in are exported. */
 export interface Exported {
-  /** By the item's path below the mount, such as "keys/{name}". */
+  /** By the item's path below the mount, such as "keys/{name}" or "scope/{parent}/object/{name}". */
   readonly protectedItems?: Readonly<Record<string, ReadProtected>>;
   /** The other names of a protected item. A rule that restricts one of them restricts the export. */
   readonly otherNames?: FieldSpec['otherNames'];

@@ -5,6 +5,7 @@ import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
 import { authoriseRequest, resolveAnonymous } from './authorise-request.ts';
 import { noteAge, PROVEN } from './freshness-rules.ts';
+import { portCaller } from './port-caller.ts';
 import { provenRefusal } from './proven-refusal.ts';
 import { requireFinal } from './recheck.ts';
 import type { RequestDeps } from './request-deps.ts';
@@ -36,6 +37,12 @@ export class CallerCheck {
     const { request, operation, namespace, nowMs } = resolved;
     let preparation: Promise<unknown> | undefined;
     try {
+      if (operation.portClient !== undefined) {
+        const { caller, refusal } = portCaller(this.#deps, resolved);
+        return refusal
+          ? this.#refuse(resolved, caller, refusal)
+          : this.#authorise(resolved, caller);
+      }
       const anonymous =
         operation.access === 'anonymous' ? resolveAnonymous(this.#deps, resolved) : undefined;
       if (anonymous !== undefined) return anonymous;

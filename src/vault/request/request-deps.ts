@@ -7,6 +7,7 @@ import type { Refusals } from '../core-operations/refusals.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/define-operation.ts';
+import type { AclSource } from '../policy-store/acl-source.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
@@ -21,6 +22,7 @@ export interface RequestDeps {
   readonly namespaces: NamespaceRegistry;
   readonly mounts: MountTable;
   readonly authenticator: Authenticator;
+  readonly acls: AclSource;
   readonly freshness: FreshnessRules;
   readonly auditor: Auditor;
   readonly consents: Consents;

@@ -353,6 +353,11 @@ export class Authenticator {
     return hashToken(this.#broughtKey(namespaceOfToken(token)) ?? key, token);
   }
 
+  /** A keyed hash of a text. Tokens contain no spaces, so a marked text can never be mistaken for one. */
+  markOf(text: string): string {
+    return Buffer.from(this.hash(`mark ${text}`), 'base64url').toString('hex');
+  }
+
   /** Clears all data about tokens. Call it when the node is sealed. */
   forget(): void {
     this.#known.clear();

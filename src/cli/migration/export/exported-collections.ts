@@ -56,6 +56,7 @@ export function collectionsOf(mount: Mount): readonly Collection[] | undefined {
 }
 
 export function isProtected(mount: Mount, { item }: Collection): boolean {
+  if (mount.type === 'kmip') return /^ca\b|\/object\/\{name\}$/.test(item);
   return PROTECTED[kindOf(mount)] === item;
 }
 

@@ -41,6 +41,7 @@ const READABLE: Readonly<Record<string, readonly Collection[]>> = {
   database: [listed('static-roles'), listed('static-roles', 'static-creds')],
   aws: [listed('static-roles'), listed('static-roles', 'static-creds')],
   ldap: [listed('static-role'), listed('static-role', 'static-cred'), listed('library')],
+  kmip: [{ item: 'config' }, { item: 'ca' }, listed('ca'), listed('listener')],
   'auth/cert': [listed('crls')],
   identity: [listed('entity/name'), listed('group/name'), ...identityCollections],
   sys: [listed('policies/acl'), listed('policies/password')],
@@ -112,7 +113,7 @@ async function addNamespace(namespace: ExportedNamespace, writeLine: Write): Pro
 async function addMount(namespace: ExportedNamespace, mount: Mounted, write: Write) {
   const { at, type, isVersioned } = mount;
   await write({ kind: 'item', path: mountPath(mount), data: mount.inSource });
-  if (collectionsOf(mount) === undefined)
+  if (collectionsOf(mount) === undefined && READABLE[kindOf(mount)] === undefined)
     return void namespace.fault(at, `an archive cannot contain mounts of the type "${type}"`);
   if (type === 'kv')
     await namespace.each(
@@ -128,7 +129,18 @@ async function addMount(namespace: ExportedNamespace, mount: Mounted, write: Wri
     );
   if (namespace.options.scope.folder !== '') return;
   await addSettings(namespace, mount, write);
+  if (type === 'kmip') await addScopes(namespace, mount, write);
   await reportLeft(namespace, 'archive', mount);
+}
+
+function addScopes(namespace: ExportedNamespace, mount: Mount, write: Write): Promise<void> {
+  const pathOf = (scope: string) => `${mount.at}/scope/${scope}`;
+  return namespace.each(pathOf('*'), namespace.names(mount.at, 'scope'), pathOf, async (scope) => {
+    await write({ kind: 'item', path: pathOf(scope), data: {} });
+    for (const folder of ['role', 'object'])
+      await addCollection(namespace, mount, listed(`scope/${scope}/${folder}`), write);
+    return 'brought';
+  });
 }
 
 async function addVersions(namespace: ExportedNamespace, at: string, name: string, write: Write) {

@@ -117,13 +117,15 @@ function requireMount({ storage, namespace }: ReadContext, at: string): MountRef
 function protectedPart({ exported }: ExportDeps, c: ReadContext, mount: MountRef, item: string) {
   const { storage } = c;
   const { protectedItems = {}, otherNames } = exported[mount.type] ?? {};
-  const [, folder, name = ''] = /^([^/]+)\/([^/]+)$/.exec(item) ?? [];
+  const [, above, parent = '', folder, name = ''] =
+    /^(?:([^/]+)\/([^/]+)\/)?([^/]+)\/([^/]+)$/.exec(item) ?? [];
   if (name !== name.trim()) throw invalidRequest('Invalid request: "item" has blanks at its end');
   const names = name === '' ? undefined : otherNames?.(storage, mount, name);
   const others = names?.map((other) => `${mount.path}/${folder}/${other}`);
   new CallerRights(c).demand(`${mount.path}/${item}`, 'read', false, others);
-  const template = Object.hasOwn(protectedItems, item) ? item : `${folder}/{name}`;
-  return protectedItems[template]?.({ storage, mount }, name);
+  const prefix = above === undefined ? '' : `${above}/{parent}/`;
+  const template = Object.hasOwn(protectedItems, item) ? item : `${prefix}${folder}/{name}`;
+  return protectedItems[template]?.({ storage, mount }, name, parent);
 }
 
 /** Counts records by their keys alone, and skips the rest of a kind after `COUNTED_MAX`. */

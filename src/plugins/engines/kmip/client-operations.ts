@@ -1,0 +1,37 @@
+import {
+  defaultHttpName,
+  defineOperation,
+  type Operation,
+  type ReadContext,
+} from '../../../vault/index.ts';
+import { identifyClient } from './clients.ts';
+import { type ItemRequest, type ItemResult, itemRequest, itemResult } from './item-messages.ts';
+import { ROLE_PATH } from './role-operations.ts';
+import { capitalized, servedNames, servedOperations } from './served-operations.ts';
+
+type RunItem = typeof import('./objects/run-item.ts');
+let handlers: RunItem | undefined;
+
+/** One operation of the vault for each of KMIP. Only a node's KMIP port can send them. */
+export function clientOperations(): readonly Operation[] {
+  return servedNames.map((name) => {
+    const { capability, target } = servedOperations[name];
+    const handle = async (c: ReadContext, item: ItemRequest): Promise<ItemResult> => {
+      handlers ??= await import('./objects/run-item.ts');
+      return await handlers.runItem(c, name, item);
+    };
+    return defineOperation({
+      name: `kmip.${name}`,
+      summary: `Runs ${capitalized(name)} for a client of the KMIP port, and refuses all other callers`,
+      engine: 'kmip',
+      pathTemplate: `${ROLE_PATH}/operation/${defaultHttpName(name)}${target === 'existing' ? '/{id}' : ''}`,
+      capability,
+      makesNew: target === 'new',
+      portClient: (c, item) => identifyClient(c, item, name),
+      http: { hasOwnRoute: true },
+      request: itemRequest,
+      response: itemResult,
+      run: capability === 'read' ? { kind: 'read', handle } : { kind: 'write', handle },
+    });
+  });
+}

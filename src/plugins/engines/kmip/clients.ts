@@ -1,0 +1,132 @@
+import { X509Certificate } from 'node:crypto';
+import {
+  certificatePem,
+  nameParts,
+  readAttributes,
+  readCertificate,
+} from '../../../formats/x509/index.ts';
+import { RecentCache } from '../../../lib/index.ts';
+import type { PortClient, ReadsMount } from '../../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
+import { certificatesIn, serialOf, signingCa } from './certificates.ts';
+import {
+  type Ca,
+  CONFIG,
+  cas,
+  configs,
+  credentials,
+  find,
+  listeners,
+  missing,
+  requireConfig,
+  revocations,
+  roles,
+} from './records.ts';
+import { capitalized, type ServedName } from './served-operations.ts';
+
+export const subjectFields: ReadonlyMap<string, string> = new Map([
+  ['CN', nameParts.commonName],
+  ['O', nameParts.organization],
+  ['OU', nameParts.ou],
+  ['UID', nameParts.userId],
+]);
+
+const OWN_MAPPING = { scopeName: '', scopeField: 'OU', roleName: '', roleField: 'CN' } as const;
+/** The policy that restricts all clients in a namespace. Roles don't name it, so their managers can't detach it. */
+const POLICIES = ['kmip-clients'] as const;
+
+/** The results of `verify`, by both certificates. They depend on nothing else, and a P-521 signature takes a millisecond. */
+const verified = new RecentCache<string, ReturnType<typeof verify>>({ sizeMax: 2048 });
+
+/** The TLS settings of a port. @param name its listener; empty for the settings in `config`. */
+export function portSettings(c: ReadsMount, name: string) {
+  if (name === '') {
+    const config = requireConfig(c);
+    return { server: config, tlsMaxVersion: '', ca: config.ca, clientCas: [config.ca] };
+  }
+  const server = find(listeners, c, name) ?? missing('listener');
+  const ca = signingCa(c, server.ca);
+  const clientCas = [
+    ca,
+    server.alsoUseLegacyCa ? configs.read(c, CONFIG)?.ca : undefined,
+    ...server.additionalClientCas.map((other) => cas.read(c, other)),
+  ].filter((found) => found !== undefined);
+  return { server, tlsMaxVersion: server.tlsMaxVersion, ca, clientCas };
+}
+
+/** The scope and role of a certificate that one of these CAs has signed. It may be revoked or have expired. */
+export function clientOf(trusted: readonly Ca[], der: Uint8Array) {
+  const pem = certificatePem(der);
+  for (const ca of trusted) {
+    const key = pem + ca.certificate;
+    const facts = verified.get(key) ?? verify(der, ca.certificate);
+    verified.set(key, facts);
+    if (facts === false) continue;
+    const mapping = 'privateKey' in ca ? OWN_MAPPING : ca;
+    const part = (field: string) => {
+      const found = facts.subject.filter(({ id }) => id === subjectFields.get(field));
+      return found.length === 1 ? (found[0]?.text ?? '') : '';
+    };
+    const scope = mapping.scopeName || part(mapping.scopeField);
+    const role = mapping.roleName || part(mapping.roleField);
+    if ([scope, role, facts.serial].every((name) => recordNames.isName(name)))
+      return { scope, role, pem, facts, isImported: mapping !== OWN_MAPPING };
+  }
+  return undefined;
+}
+
+/** Identifies the client of one request from the current records, so every change applies to open connections. */
+export function identifyClient(
+  c: ReadsMount & { readonly nowMs: number; readonly certificate: Uint8Array },
+  request: { readonly listener: string; readonly scope: string; readonly role: string },
+  operation: ServedName,
+): PortClient | undefined {
+  const client = clientOf(portSettings(c, request.listener).clientCas, c.certificate);
+  if (client?.scope !== request.scope || client.role !== request.role) return undefined;
+  const { scope, role, facts } = client;
+  const refusal = () => {
+    const flags = roles.read(c, scope, role)?.operations;
+    if (flags === undefined) return "the certificate's role does not exist";
+    const name = capitalized(operation);
+    const isAllowed = flags.includes('operationAll') || flags.includes(`operation${name}`);
+    return isAllowed ? undefined : `the role does not allow ${name}`;
+  };
+  return {
+    name: `${scope}/${role}/${facts.serial}`,
+    meta: { scope, role, serial_number: facts.serial },
+    policies: POLICIES,
+    refusal: faultOf(c, client, c.nowMs) ?? refusal(),
+  };
+}
+
+/** Why a client's certificate is no longer valid, if so. */
+export function faultOf(
+  c: ReadsMount,
+  client: NonNullable<ReturnType<typeof clientOf>>,
+  nowMs: number,
+): string | undefined {
+  const path = [client.scope, client.role, client.facts.serial];
+  const isRevoked = client.isImported
+    ? revocations.read(c, ...path) !== undefined
+    : credentials.read(c, ...path)?.certificate !== client.pem;
+  if (isRevoked) return 'the certificate was revoked';
+  return nowMs < client.facts.expiresAtMs ? undefined : 'the certificate or its CA has expired';
+}
+
+/** Checks only the signature, because TLS has checked purposes and constraints. */
+function verify(der: Uint8Array, caPem: string) {
+  try {
+    const client = new X509Certificate(der);
+    const ca = new X509Certificate(caPem);
+    if (!client.checkIssued(ca) || !client.verify(ca.publicKey)) return false;
+    const read = readCertificate(der);
+    return {
+      serial: serialOf(read),
+      subject: readAttributes(read.subject).flat(),
+      expiresAtMs: Math.min(read.notAfterMs, certificatesIn(caPem)[0].notAfterMs),
+    };
+  } catch {
+    // A malformed certificate identifies nobody.
+    return false;
+  }
+}

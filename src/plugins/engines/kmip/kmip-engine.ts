@@ -1,0 +1,55 @@
+/**
+ * The KMIP engine holds the keys of databases and storage systems. This folder has Vault's API for CAs, scopes, roles
+ * and credentials. The subfolders are loaded at their first use:
+ * - `protocol/`: TTLV, the tags and the limits of KMIP 1.0 to 1.4.
+ * - `port/`: TLS and batches. It turns each item of a batch into a request to the vault, and grants nothing itself.
+ * - `objects/`: the handlers of those requests.
+ */
+import { decodeRecord, type Plugin } from '../../../vault/index.ts';
+import { alwaysPrepared } from '../first-use.ts';
+import { recordKinds } from '../record-kinds.ts';
+import { caOperations } from './ca-operations.ts';
+import { clientOperations } from './client-operations.ts';
+import { configOperations } from './config-operations.ts';
+import { credentialOperations } from './credential-operations.ts';
+import { declaredKeys } from './declared-keys.ts';
+import { endingCertificates } from './ending-certificates.ts';
+import { kinds, type Revocation } from './records.ts';
+import { roleOperations } from './role-operations.ts';
+import { scopeOperations } from './scope-operations.ts';
+
+export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
+  return {
+    kind: 'secrets',
+    type: 'kmip',
+    about: 'Holds the keys of databases and storage systems that speak KMIP.',
+    keys: declaredKeys,
+    endings: endingCertificates,
+    records: recordKinds(
+      kinds,
+      {
+        // A restore doesn't bring back a credential that was revoked after the snapshot.
+        credential: { survives: () => true },
+        revocation: {
+          endingOf: (path, value) => ({
+            what: `KMIP certificate ${path.join('/')}, revoked`,
+            atMs: decodeRecord<Revocation>(value).atMs,
+          }),
+        },
+      },
+      { archive: ['config', 'ca', 'listener', 'scope', 'role', 'object', 'index'] },
+    ),
+    errors: {
+      'kmip.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+      'kmip.refused': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
+    },
+    operations: [
+      ...configOperations(prepareUse),
+      ...caOperations(prepareUse),
+      ...scopeOperations(prepareUse),
+      ...roleOperations(),
+      ...credentialOperations(),
+      ...clientOperations(),
+    ],
+  };
+}

@@ -1,0 +1,115 @@
+import { decodeRecord, type ReadContext, throwIfAborted } from '../../../../vault/index.ts';
+import { states } from '../protocol/constants.ts';
+import { Fields, typed } from '../protocol/fields.ts';
+import { refuse } from '../protocol/refuse.ts';
+import { type Item, item } from '../protocol/ttlv.ts';
+import { kinds, type StoredObject } from '../records.ts';
+import { type Attribute, isSame, readAttributes, readTemplate, ruleOf } from './attributes.ts';
+import { ManagedObject } from './managed-object.ts';
+import { type Call, findObject, INDEXED, type IndexEntry, indexKey } from './object-store.ts';
+
+/** The bits of the Storage Status Mask. No object is ever archived. */
+const ONLINE = 1;
+const ARCHIVED = 2;
+
+/** Finds the objects that match all filters, newest first (KMIP 1.4, 4.9). */
+export async function locate(
+  c: ReadContext,
+  { scope, payload, minorVersion }: Call,
+): Promise<Item[]> {
+  const fields = new Fields(payload, [
+    'MaximumItems',
+    'OffsetItems',
+    'StorageStatusMask',
+    'Attribute',
+    'TemplateAttribute',
+  ]);
+  const filters = [
+    ...readAttributes(fields.all('Attribute', 'structure')),
+    // FortiGate puts its filters here.
+    ...readTemplate(fields.optional('TemplateAttribute', 'structure')),
+  ];
+  const offset = fields.optional('OffsetItems', 'integer') ?? 0;
+  const limit = fields.optional('MaximumItems', 'integer') ?? Number.POSITIVE_INFINITY;
+  const status = fields.optional('StorageStatusMask', 'integer') ?? ONLINE;
+  if (Math.min(offset, limit, status) < 0 || status > ONLINE + ARCHIVED)
+    refuse('InvalidField', 'Maximum Items, Offset Items or Storage Status Mask is out of range');
+  const ids = status === ARCHIVED ? [] : await matchingIds(c, scope, filters);
+  const page = ids
+    .sort()
+    .reverse()
+    .slice(offset, offset + limit);
+  const found = page.map((id) => item('UniqueIdentifier', 'text', id));
+  return minorVersion < 3 ? found : [item('LocatedItems', 'integer', ids.length), ...found];
+}
+
+async function matchingIds(
+  c: ReadContext,
+  scope: string,
+  filters: readonly Attribute[],
+): Promise<string[]> {
+  const named = (name: string) => filters.filter((filter) => filter.name === name);
+  const tests = filters.map((filter) => testOf(filter, named(filter.name)));
+  // Destroyed objects are found only by their state, and aren't in the index.
+  const wantsDestroyed = named('State').some(
+    ({ value }) => typed(value, 'enumeration') >= states.Destroyed,
+  );
+  const matches = (object: ManagedObject | undefined) =>
+    object !== undefined &&
+    object.state.startsWith('Destroyed') === wantsDestroyed &&
+    tests.every((test) => test(object));
+  const [only] = named('Unique Identifier').map(({ value }) => typed(value, 'text'));
+  if (only !== undefined) return matches(findObject(c, scope, only)) ? [only] : [];
+  const [indexed] = wantsDestroyed ? [] : INDEXED.flatMap(named);
+  if (indexed === undefined)
+    return await idsIn(c, kinds.object, [scope], (_, value) =>
+      matches(
+        ManagedObject.open({ attributes: decodeRecord<StoredObject>(value).attributes }, c.nowMs),
+      ),
+    );
+  const types = named('Object Type');
+  const isIndexEnough = indexed.name === 'Object Group' && filters.length === types.length + 1;
+  return await idsIn(c, kinds.index, [scope, indexKey(indexed)], (id, entry) =>
+    isIndexEnough
+      ? types.every(({ value }) => value.value === decodeRecord<IndexEntry>(entry).type)
+      : matches(findObject(c, scope, id)),
+  );
+}
+
+async function idsIn(
+  c: ReadContext,
+  kind: number,
+  folder: readonly string[],
+  matches: (id: string, value: Uint8Array) => boolean,
+): Promise<string[]> {
+  const ids: string[] = [];
+  for await (const { path, value } of c.storage.walk(c.mount.area(kind), folder)) {
+    throwIfAborted(c.signal);
+    const id = path.at(-1) ?? '';
+    if (matches(id, value)) ids.push(id);
+  }
+  return ids;
+}
+
+/** @param siblings all filters with this name. Two dates are a range. */
+function testOf({ name, value: wanted }: Attribute, siblings: readonly Attribute[]) {
+  const any = (test: (value: Item) => boolean) => (object: ManagedObject) =>
+    object.all(name).some(({ value }) => test(value));
+  if (ruleOf(name).type === 'date') {
+    if (siblings.length > 2) refuse('InvalidField', `The filter "${name}" has more than two dates`);
+    const bounds = siblings.map(({ value }) => typed(value, 'date'));
+    return any((value) => {
+      const date = typed(value, 'date');
+      return bounds.some((bound) => bound <= date) && bounds.some((bound) => bound >= date);
+    });
+  }
+  if (name === 'Cryptographic Usage Mask')
+    return any((value) => (typed(wanted, 'integer') & ~typed(value, 'integer')) === 0);
+  if (wanted.type !== 'structure') return any((value) => isSame(value, wanted));
+  // A filter may leave out fields of a structure.
+  return any(
+    ({ type, value }) =>
+      type === 'structure' &&
+      wanted.value.every((field) => value.some((other) => isSame(field, other))),
+  );
+}

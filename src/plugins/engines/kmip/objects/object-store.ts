@@ -1,0 +1,90 @@
+/** Reads and writes the objects of one scope. The index changes in the same transaction as its object. */
+import { createHash } from 'node:crypto';
+import { hex } from '../../../../lib/index.ts';
+import { MountRecords, type ReadContext, type WriteContext } from '../../../../vault/index.ts';
+import { limits } from '../protocol/limits.ts';
+import { refuse } from '../protocol/refuse.ts';
+import { dateOf, encode, type Item, structure } from '../protocol/ttlv.ts';
+import { find, kinds, objects, requireScope } from '../records.ts';
+import { type Attribute, attributeItem, ruleOf, textOf } from './attributes.ts';
+import { ManagedObject } from './managed-object.ts';
+
+/** One item of a batch, for its handler. */
+export interface Call {
+  readonly scope: string;
+  /** The object that policies were checked for. The port has taken it out of the payload. */
+  readonly id: string;
+  readonly minorVersion: number;
+  readonly payload: readonly Item[];
+}
+
+/** An entry of the index, at scope, `indexKey` and id. It has the type, because clients add that to most searches. */
+export interface IndexEntry {
+  readonly type: number | undefined;
+}
+
+/** The indexed attributes, the most selective first. */
+export const INDEXED = ['Name', 'Object Group'] as const;
+
+const index = new MountRecords<IndexEntry>(kinds.index);
+
+export function indexKey(attribute: Attribute): string {
+  return createHash('sha256')
+    .update(`${attribute.name}:${textOf(attribute)}`)
+    .digest('base64url');
+}
+
+/** A UUID of version 7 (RFC 9562), so that ids sort by age. The revision orders those of one millisecond. */
+export function newId({ nowMs, storage, random }: WriteContext): string {
+  const time = Math.floor(nowMs).toString(16).padStart(12, '0');
+  const order = (storage.revision % 0x1000).toString(16).padStart(3, '0');
+  const rest = hex(random.bytes(8));
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${order}-8${rest.slice(1, 4)}-${rest.slice(4)}`;
+}
+
+export function findObject(c: ReadContext, scope: string, id: string): ManagedObject | undefined {
+  const stored = find(objects, c, scope, id);
+  return stored && ManagedObject.open(stored, c.nowMs);
+}
+
+export function loadObject(c: ReadContext, { scope, id }: Call): ManagedObject {
+  return findObject(c, scope, id) ?? refuse('ItemNotFound', 'The scope has no object with this id');
+}
+
+export function saveObject(c: WriteContext, scope: string, object: ManagedObject): void {
+  // This read makes the transaction conflict with a deletion of the scope.
+  requireScope(c, scope);
+  object.followDates(c.nowMs);
+  object.set('Last Change Date', dateOf(c.nowMs));
+  requireWithinLimits(object);
+  const { id, content, attributes } = object;
+  const before = indexKeys(findObject(c, scope, id));
+  const after = indexKeys(object);
+  for (const key of before) if (!after.has(key)) index.delete(c, scope, key, id);
+  for (const key of after)
+    if (!before.has(key)) index.write(c, [scope, key, id], { type: object.get('Object Type') });
+  objects.write(c, [scope, id], {
+    attributes: encodeAttributes(attributes).toString('base64'),
+    content: content && encode(content).toString('base64'),
+  });
+}
+
+/** Counts only what clients can add at will, so that a full object can still be revoked and destroyed. */
+function requireWithinLimits({ attributes }: ManagedObject): void {
+  const { attributesMax, allAttributesBytesMax } = limits;
+  const added = attributes.filter(({ name }) => ruleOf(name).set === 'always');
+  if (added.length > attributesMax || encodeAttributes(added).length > allAttributesBytesMax)
+    refuse(
+      'InvalidField',
+      `An object can have ${attributesMax} attributes, with ${allAttributesBytesMax} bytes in all`,
+    );
+}
+
+function encodeAttributes(attributes: readonly Attribute[]): Buffer {
+  return encode(structure('TemplateAttribute', attributes.map(attributeItem)));
+}
+
+function indexKeys(object: ManagedObject | undefined): ReadonlySet<string> {
+  if (object?.content === undefined) return new Set();
+  return new Set(INDEXED.flatMap((name) => object.all(name)).map(indexKey));
+}

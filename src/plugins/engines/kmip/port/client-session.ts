@@ -1,0 +1,120 @@
+import {
+  type Cancellation,
+  type Clock,
+  hex,
+  type Random,
+  StrongroomError,
+  sleep,
+} from '../../../../lib/index.ts';
+import type { Logger } from '../../../../lib/telemetry/index.ts';
+import { PORT_MARK, type Vault } from '../../../../vault/index.ts';
+import type { ItemRequest, ItemResult } from '../item-messages.ts';
+import { refuse } from '../protocol/refuse.ts';
+import { type ServedName, servedOperations } from '../served-operations.ts';
+
+export interface SessionDeps {
+  readonly vault: Pick<Vault, 'handle' | 'markOf' | 'refused'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** The facts of a connection. The vault checks them again for each request. */
+export interface Peer {
+  readonly namespace: string;
+  readonly mount: string;
+  readonly listener: string;
+  /** Undefined if the certificate leads to none. */
+  readonly client: { readonly scope: string; readonly role: string } | undefined;
+  readonly certificate: Uint8Array;
+  readonly remoteAddress: string;
+}
+
+/** The failures of a fail-over. The port retries them, because KMIP clients have no request ids to do so safely. */
+const PASSING =
+  /^(raft\.|replication\.|store\.conflict|node\.stopping|seal\.sealed|client\.unreachable)/;
+const PAUSE_MS_MAX = 500;
+
+/** Sends the requests of one connection to the vault. */
+export class ClientSession {
+  readonly #deps: SessionDeps;
+  readonly #peer: Peer;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** The node can't serve, so the connection should close and let the client try another node. */
+  isOver = false;
+
+  constructor(deps: SessionDeps, peer: Peer) {
+    this.#deps = deps;
+    this.#peer = peer;
+    this.clock = deps.clock;
+    this.log = deps.log;
+  }
+
+  async run(
+    name: ServedName,
+    item: Pick<ItemRequest, 'id' | 'payload' | 'minorVersion' | 'responseBytesMax'>,
+    signal: Cancellation,
+  ): Promise<ItemResult> {
+    const { vault, clock, random } = this.#deps;
+    // The vault refuses and audits a client without a scope, because no certificate matches these names.
+    const {
+      namespace,
+      mount,
+      listener,
+      client = { scope: '?', role: '?' },
+      certificate,
+      remoteAddress,
+    } = this.#peer;
+    const id = random.bytes(16);
+    const startedMs = clock.monotonicMs();
+    for (let attempt = 0; ; attempt++) {
+      const token = vault.markOf(PORT_MARK);
+      this.isOver = token === undefined;
+      if (this.isOver)
+        refuse('GeneralFailure', 'The node is sealed, or a snapshot is being restored');
+      try {
+        const { payload } = await vault.handle({
+          operation: `kmip.${name}`,
+          payload: { mount, listener, scope: client.scope, role: client.role, ...item },
+          namespace,
+          token,
+          clientCertificates: [certificate],
+          remoteAddress,
+          consistency: { kind: 'linearizable' },
+          requestId: servedOperations[name].capability === 'read' ? undefined : id,
+          requestAgeMs: attempt === 0 ? 0 : Math.ceil(clock.monotonicMs() - startedMs) + 1,
+          correlationId: hex(id),
+          signal,
+        });
+        return payload as ItemResult;
+      } catch (error) {
+        if (isPassing(error)) await sleep(clock, Math.min(20 * 2 ** attempt, PAUSE_MS_MAX), signal);
+        if (isPassing(error) && !signal.aborted) continue;
+        this.isOver = error instanceof StrongroomError && error.traits.retry === 'other-node';
+        throw error;
+      }
+    }
+  }
+
+  /** Records a message or an item that was refused before it became a request. */
+  async audit(error: unknown): Promise<void> {
+    if (!(error instanceof StrongroomError)) return;
+    const { namespace, remoteAddress } = this.#peer;
+    const correlationId = hex(this.#deps.random.bytes(16));
+    const request = {
+      operation: 'kmip.message',
+      namespace,
+      token: undefined,
+      correlationId,
+      remoteAddress,
+    };
+    // The client is refused anyway, and a failing sink reports itself.
+    await this.#deps.vault.refused(request, error).catch(() => undefined);
+  }
+}
+
+function isPassing(error: unknown): boolean {
+  if (!(error instanceof StrongroomError) || error.details['isFinal'] === true) return false;
+  return error.traits.retry !== 'never' && PASSING.test(error.code);
+}

@@ -1,0 +1,150 @@
+import type { Socket } from 'node:net';
+import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { CancelSource, errorMessage, sleep, TcpPort, withTimeout } from '../../../../lib/index.ts';
+import { mountAt, type ReadsMount, type VaultCore } from '../../../../vault/index.ts';
+import { clientOf, faultOf, portSettings } from '../clients.ts';
+import { missing } from '../records.ts';
+import { ClientSession, type SessionDeps } from './client-session.ts';
+import { Connection } from './connection.ts';
+import { RENEWAL_MS, tlsOptions } from './tls-options.ts';
+
+interface PortConfig {
+  readonly listen: string;
+  readonly namespace: string;
+  readonly mount: string;
+  readonly listener: string;
+  /** The node's own names and addresses, for its certificate. */
+  readonly hosts: readonly string[];
+}
+
+interface PortDeps extends SessionDeps {
+  readonly core: Pick<VaultCore, 'backend' | 'storage' | 'namespaces'>;
+  /** Limits connections, and closes those that aren't greeted in time. */
+  readonly gate: { enter(socket: Socket): boolean; greeted(socket: Socket): void };
+}
+
+const CATCH_UP_MS = 1_000;
+const GRACE_MS = 3_000;
+const LOG_MS = 10_000;
+
+/** A port that serves one mount. It looks the mount up for each connection, so nothing has to watch for changes. */
+export class KmipPort implements AsyncDisposable {
+  readonly #config: PortConfig;
+  readonly #deps: PortDeps;
+  readonly #connections = new Set<Connection>();
+  #port: TcpPort | undefined;
+  #tls:
+    | { readonly settings: string; readonly atMs: number; readonly server: Promise<Server> }
+    | undefined;
+  #loggedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(config: PortConfig, deps: PortDeps) {
+    this.#config = { ...config, mount: config.mount.replace(/^\/|\/$/g, '') };
+    this.#deps = deps;
+  }
+
+  /** @returns the address. @throws StrongroomError `node.address-unavailable` */
+  async listen(): Promise<string> {
+    const take = (socket: Socket) => {
+      if (this.#deps.gate.enter(socket))
+        this.#accept(socket).catch((error: unknown) => this.#refuse(socket, error));
+    };
+    this.#port = await TcpPort.open(this.#config.listen, 'KMIP clients', take, true);
+    return this.#port.address;
+  }
+
+  /** Drops the server's key. Call it when the node is sealed. */
+  forget(): void {
+    this.#tls = undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#port?.stopAccepting();
+    for (const connection of this.#connections) connection.stop();
+    const done = new CancelSource();
+    const served = Promise.all([...this.#connections].map((connection) => connection.served));
+    await Promise.race([served, sleep(this.#deps.clock, GRACE_MS, done)]);
+    done.abort(undefined);
+    this.#port?.[Symbol.dispose]();
+  }
+
+  async #accept(socket: Socket): Promise<void> {
+    socket.setKeepAlive(true, 60_000);
+    using limit = withTimeout(new CancelSource(), CATCH_UP_MS);
+    try {
+      await this.#deps.core.backend.freshen({ kind: 'linearizable' }, limit);
+    } catch {
+      // Older settings will do during an election, because each request is checked on current ones.
+    }
+    const server = await this.#server();
+    if (!socket.destroyed) server.emit('connection', socket);
+  }
+
+  #server(): Promise<Server> {
+    const { clock, random } = this.#deps;
+    const nowMs = clock.wallMs();
+    const current = this.#read((c) => portSettings(c, this.#config.listener));
+    const settings = JSON.stringify(current, (key, value: unknown) =>
+      key === 'privateKey' ? '' : value,
+    );
+    const ageMs = nowMs - (this.#tls?.atMs ?? 0);
+    // After the clock was set back, the certificate may not be valid yet.
+    if (this.#tls?.settings === settings && ageMs > -60_000 && ageMs < RENEWAL_MS)
+      return this.#tls.server;
+    const server = tlsOptions({ nowMs, random }, current, this.#config.hosts).then((options) =>
+      createServer(options, (socket) => this.#serve(socket)).on('tlsClientError', (error, socket) =>
+        this.#refuse(socket, socket.authorizationError ?? error),
+      ),
+    );
+    server.catch(() => this.forget());
+    this.#tls = { settings, atMs: nowMs, server };
+    return server;
+  }
+
+  #serve(socket: TLSSocket): void {
+    const { namespace, mount, listener } = this.#config;
+    try {
+      const certificate = socket.getPeerCertificate().raw;
+      const client = this.#read((c) => {
+        const found = clientOf(portSettings(c, listener).clientCas, certificate);
+        // A revoked client gets its refusal, but can't hold a connection.
+        if (found && !faultOf(c, found, this.#deps.clock.wallMs())) this.#deps.gate.greeted(socket);
+        return found;
+      });
+      const remoteAddress = `${socket.remoteAddress}:${socket.remotePort}`;
+      const peer = { namespace, mount, listener, client, certificate, remoteAddress };
+      const connection = new Connection(socket, new ClientSession(this.#deps, peer));
+      this.#connections.add(connection);
+      socket.once('close', () => this.#connections.delete(connection));
+    } catch (error) {
+      this.#refuse(socket, error);
+    }
+  }
+
+  #read<T>(read: (c: ReadsMount) => T): T {
+    const { core } = this.#deps;
+    using storage = core.storage.view();
+    const namespace = core.namespaces.find(this.#config.namespace);
+    if (namespace.isAbsent === true) missing('namespace');
+    const found = mountAt(storage, namespace.uuid, this.#config.mount);
+    if (found?.mount.type !== 'kmip' || found.path !== '')
+      missing('mount', 'no KMIP engine is enabled there');
+    return read({ storage, mount: found.mount });
+  }
+
+  /** Closes a connection that can't get a KMIP error, and logs why for the operator. */
+  #refuse(socket: Socket, error: unknown): void {
+    const from = socket.remoteAddress;
+    socket.destroy();
+    const nowMs = this.#deps.clock.monotonicMs();
+    // Health checks of load balancers connect and hang up.
+    const isHangUp = error instanceof Error && 'code' in error && error.code === 'ECONNRESET';
+    if (isHangUp || nowMs - this.#loggedAtMs < LOG_MS) return;
+    this.#loggedAtMs = nowMs;
+    const { listen, namespace, mount } = this.#config;
+    this.#deps.log.warn(
+      { listen, namespace, mount, from, error: errorMessage(error) },
+      'Refused a KMIP connection',
+    );
+  }
+}

@@ -1,0 +1,145 @@
+/** Runs the items of a request in order, and builds its Response Message. */
+import { type Cancellation, StrongroomError } from '../../../../lib/index.ts';
+import { recordNames } from '../../common-fields.ts';
+import { resultReasons, tags } from '../protocol/constants.ts';
+import { fieldIn, typed } from '../protocol/fields.ts';
+import { refuse } from '../protocol/refuse.ts';
+import {
+  dateOf,
+  decode,
+  encode,
+  encodedBytes,
+  type Item,
+  item,
+  structure,
+} from '../protocol/ttlv.ts';
+import { versionItem } from '../protocol/versions.ts';
+import { servedNames, servedOperations } from '../served-operations.ts';
+import type { ClientSession } from './client-session.ts';
+import { type BatchItem, minorVersionOf, readRequest } from './read-request.ts';
+
+const SUCCESS = item('ResultStatus', 'enumeration', 0);
+const FAILED = item('ResultStatus', 'enumeration', 1);
+const ENVELOPE_BYTES = responseMessage(0, 0, []).length;
+
+const REASONS: Readonly<Record<string, keyof typeof resultReasons>> = {
+  'auth.permission-denied': 'PermissionDenied',
+  'mount.not-found': 'AuthenticationNotSuccessful',
+  'kmip.not-found': 'AuthenticationNotSuccessful',
+};
+
+/** Never throws, because every failure has a response. */
+export async function respond(
+  session: ClientSession,
+  bytes: Uint8Array,
+  signal: Cancellation,
+): Promise<Buffer> {
+  let minorVersion = 0;
+  let request: ReturnType<typeof readRequest>;
+  try {
+    const message = typed(decode(bytes), 'structure');
+    minorVersion = minorVersionOf(message);
+    request = readRequest(message);
+  } catch (error) {
+    return await rejectMessage(session, error, minorVersion);
+  }
+  const results: Item[] = [];
+  let bytesLeft = request.responseBytesMax - ENVELOPE_BYTES;
+  /** The ID Placeholder. A failure empties it, so that the next item can't hit an earlier object by mistake. */
+  let placeholder: string | undefined;
+  for (const batchItem of request.items) {
+    const { operation, batchId } = batchItem;
+    const result = (...fields: readonly Item[]) =>
+      structure('BatchItem', [
+        item('Operation', 'enumeration', operation),
+        batchId && item('UniqueBatchItemId', 'bytes', batchId),
+        ...fields,
+      ]);
+    const add = (...fields: readonly Item[]) => {
+      const added = result(...fields);
+      results.push(added);
+      bytesLeft -= encodedBytes(added);
+    };
+    try {
+      const { name, id, payload } = await resolve(session, batchItem, placeholder);
+      const responseBytesMax = Math.max(0, bytesLeft - encodedBytes(result(SUCCESS)));
+      const response = await session.run(
+        name,
+        { id, payload, minorVersion, responseBytesMax },
+        signal,
+      );
+      if (name === 'locate' || response.ids.length > 0) placeholder = response.ids[0];
+      add(SUCCESS, decode(Buffer.from(response.payload, 'base64')));
+    } catch (error) {
+      placeholder = undefined;
+      add(...failure(session, error));
+      if (!request.continues) break;
+    }
+  }
+  return responseMessage(minorVersion, session.clock.wallMs(), results);
+}
+
+/** The response to a message of which nothing has run. Every client can read version 1.0. */
+export async function rejectMessage(
+  session: ClientSession,
+  error: unknown,
+  minorVersion = 0,
+): Promise<Buffer> {
+  await session.audit(error);
+  const result = structure('BatchItem', failure(session, error));
+  return responseMessage(minorVersion, session.clock.wallMs(), [result]);
+}
+
+/** Finds an item's operation and object. The id leaves the payload, so a handler sees only the one that policies see. */
+async function resolve(
+  session: ClientSession,
+  { operation, payload }: BatchItem,
+  placeholder: string | undefined,
+) {
+  try {
+    const name =
+      servedNames.find((served) => servedOperations[served].code === operation) ??
+      refuse('OperationNotSupported', `The operation 0x${operation.toString(16)} is not supported`);
+    if (servedOperations[name].target !== 'existing')
+      return { name, id: '', payload: encode(structure('RequestPayload', payload)) };
+    const id =
+      fieldIn(payload, 'UniqueIdentifier', 'text') ??
+      placeholder ??
+      refuse(
+        'MissingData',
+        'The item names no object, and the previous one has not returned exactly one',
+      );
+    if (!recordNames.isName(id)) refuse('ItemNotFound', 'The scope has no object with this id');
+    const others = payload.filter(({ tag }) => tag !== tags.UniqueIdentifier);
+    return { name, id, payload: encode(structure('RequestPayload', others)) };
+  } catch (error) {
+    await session.audit(error);
+    throw error;
+  }
+}
+
+/** Only a missing object is Item Not Found, because clients react to that by creating a new key. */
+function failure({ log }: ClientSession, error: unknown): Item[] {
+  const known = error instanceof StrongroomError ? error : undefined;
+  if (known === undefined)
+    log.error({ error: String(error) }, 'A KMIP request has failed unexpectedly');
+  const name =
+    known?.code.toString() === 'kmip.refused'
+      ? known.details['reason']
+      : REASONS[known?.code ?? ''];
+  const reason = Object.entries(resultReasons).find(([candidate]) => candidate === name)?.[1];
+  return [
+    FAILED,
+    item('ResultReason', 'enumeration', reason ?? resultReasons.GeneralFailure),
+    item('ResultMessage', 'text', known?.message ?? "Internal error: see the node's log"),
+  ];
+}
+
+function responseMessage(minorVersion: number, nowMs: number, results: readonly Item[]): Buffer {
+  const header = structure('ResponseHeader', [
+    versionItem(minorVersion),
+    item('TimeStamp', 'date', dateOf(nowMs)),
+    item('BatchCount', 'integer', results.length),
+  ]);
+  return encode(structure('ResponseMessage', [header, ...results]));
+}

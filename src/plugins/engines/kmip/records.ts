@@ -1,0 +1,123 @@
+import { MountRecords, pluginError, type ReadsMount } from '../../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
+
+/** On disk: never renumber. From `role` on, each path begins with the scope. */
+export const kinds = {
+  config: 1,
+  ca: 2,
+  listener: 3,
+  scope: 4,
+  role: 5,
+  credential: 6,
+  revocation: 7,
+  object: 8,
+  index: 9,
+} as const;
+
+export const CONFIG = 'config';
+
+/** A CA whose key the mount has. */
+export interface GeneratedCa {
+  readonly certificate: string;
+  /** PKCS#8 in base64. */
+  readonly privateKey: string;
+}
+
+/** A CA of clients. Scope and role are each fixed, or a part of the client's subject. */
+export interface ImportedCa {
+  readonly certificate: string;
+  readonly scopeName: string;
+  readonly scopeField: string;
+  readonly roleName: string;
+  readonly roleField: string;
+}
+
+export type Ca = GeneratedCa | ImportedCa;
+
+interface ServerSettings {
+  readonly serverHostnames: readonly string[];
+  readonly serverIps: readonly string[];
+  readonly tlsMinVersion: string;
+}
+
+interface Config extends ServerSettings {
+  readonly listenAddrs: readonly string[];
+  readonly tlsCaKeyType: string;
+  readonly tlsCaKeyBits: number;
+  readonly defaultTlsClientKeyType: string;
+  readonly defaultTlsClientKeyBits: number;
+  readonly defaultTlsClientTtlMs: number;
+  /** The default CA, which Vault calls the legacy CA. */
+  readonly ca: GeneratedCa;
+}
+
+export interface Listener extends ServerSettings {
+  readonly ca: string;
+  readonly address: string;
+  readonly additionalClientCas: readonly string[];
+  readonly alsoUseLegacyCa: boolean;
+  readonly tlsMaxVersion: string;
+}
+
+export interface Role {
+  /** The flags that are set, such as "operationGet". */
+  readonly operations: readonly string[];
+  readonly ca: string;
+  readonly tlsClientKeyType: string;
+  readonly tlsClientKeyBits: number;
+  readonly tlsClientTtlMs: number;
+}
+
+/** An issued certificate, at scope, role and serial number. A revocation deletes it. */
+export interface Credential {
+  readonly certificate: string;
+  readonly caCertificate: string;
+  readonly createdAtMs: number;
+  readonly expiresAtMs: number;
+}
+
+/** The revocation of a certificate from an imported CA, at scope, role and serial number. */
+export interface Revocation {
+  readonly atMs: number;
+}
+
+/** A managed object, at scope and id. Both fields are TTLV in base64. */
+export interface StoredObject {
+  readonly attributes: string;
+  /** Absent once the object is destroyed. */
+  readonly content?: string | undefined;
+}
+
+export const configs = new MountRecords<Config>(kinds.config);
+export const cas = new MountRecords<Ca>(kinds.ca);
+export const listeners = new MountRecords<Listener>(kinds.listener);
+export const scopes = new MountRecords<{ readonly createdAtMs: number }>(kinds.scope);
+export const roles = new MountRecords<Role>(kinds.role);
+export const credentials = new MountRecords<Credential>(kinds.credential);
+export const revocations = new MountRecords<Revocation>(kinds.revocation);
+export const objects = new MountRecords<StoredObject>(kinds.object);
+
+/** Reads a record whose path a caller has chosen, and which may therefore be invalid. */
+export function find<Stored extends object>(
+  records: MountRecords<Stored>,
+  c: ReadsMount,
+  ...path: readonly string[]
+): Stored | undefined {
+  return path.every((name) => recordNames.isName(name)) ? records.read(c, ...path) : undefined;
+}
+
+export function missing(what: string, why = 'it does not exist'): never {
+  throw pluginError('kmip.not-found', `Cannot find the ${what}: ${why}`);
+}
+
+export function requireConfig(c: ReadsMount): Config {
+  return configs.read(c, CONFIG) ?? missing('configuration', 'write "config" of the mount first');
+}
+
+export function requireScope(c: ReadsMount, scope: string): void {
+  if (find(scopes, c, scope) === undefined) missing('scope');
+}
+
+export function requireRole(c: ReadsMount, scope: string, role: string): Role {
+  return find(roles, c, scope, role) ?? missing('role');
+}

@@ -1,0 +1,134 @@
+import { invalidRequest } from '../../../lib/index.ts';
+import {
+  defineOperation,
+  longPageFields,
+  type MessageOf,
+  moreField,
+  type Operation,
+  pageOf,
+  type ReadContext,
+  revision,
+} from '../../../vault/index.ts';
+import { flag, mountField as mount, recordNames, texts } from '../common-fields.ts';
+import type { PrepareUse } from '../first-use.ts';
+import { find, kinds, missing, objects, requireScope, scopes } from './records.ts';
+
+export const SCOPE_PATH = '{mount}/scope/{scope}';
+export const inScope = {
+  mount,
+  scope: { type: 'string', max: 128, isName: true, about: 'The scope' },
+} as const;
+
+export const listing = {
+  engine: 'kmip',
+  capability: 'list',
+  filtersNames: true,
+  response: { revision, keys: texts('Sorted unless `anyOrder` is set'), more: moreField },
+} as const;
+
+export async function listNames(
+  c: ReadContext,
+  kind: number,
+  folder: readonly string[],
+  request: MessageOf<typeof longPageFields>,
+) {
+  const page = { ...pageOf(request), isShown: c.isShown };
+  const checked = folder.map((name) => recordNames.check(name));
+  const { names, more } = await c.storage.list(c.mount.area(kind), checked, page);
+  return { keys: names, more };
+}
+
+export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
+  const atScope = { engine: 'kmip', pathTemplate: SCOPE_PATH, response: { revision } } as const;
+  return [
+    defineOperation({
+      ...atScope,
+      name: 'kmip.putScope',
+      summary: 'Creates a scope, whose objects only its own clients can reach',
+      capability: 'create-or-update',
+      isCreatedByEither: true,
+      exists: (storage, at, { scope }) => find(scopes, { storage, mount: at }, scope) !== undefined,
+      request: inScope,
+      run: {
+        kind: 'write',
+        async handle(c, { scope }) {
+          if (scopes.read(c, recordNames.check(scope)) !== undefined) return {};
+          await prepareUse('kmip', c.signal);
+          scopes.write(c, [scope], { createdAtMs: c.nowMs });
+          return {};
+        },
+      },
+    }),
+    defineOperation({
+      ...atScope,
+      name: 'kmip.deleteScope',
+      summary: 'Deletes a scope with its roles and credentials',
+      capability: 'delete',
+      request: { ...inScope, force: flag('Also destroy its objects') },
+      run: {
+        kind: 'write',
+        async handle(c, { scope, force }) {
+          if (find(scopes, c, scope) === undefined) return {};
+          if (!force)
+            for await (const _ of c.storage.walk(c.mount.area(kinds.object), [scope]))
+              throw invalidRequest(
+                'Cannot delete the scope: it contains managed objects. Set "force" to destroy them',
+              );
+          scopes.delete(c, scope);
+          // Revocations stay, because an imported CA would admit its clients to a new scope of this name.
+          for (const kind of [kinds.role, kinds.credential, kinds.object, kinds.index])
+            c.storage.deleteBelow(c.mount.area(kind), [scope]);
+          return {};
+        },
+      },
+    }),
+    defineOperation({
+      ...listing,
+      name: 'kmip.listScopes',
+      summary: 'Lists scopes',
+      pathTemplate: '{mount}/scope',
+      request: { mount, ...longPageFields },
+      run: { kind: 'read', handle: (c, request) => listNames(c, kinds.scope, [], request) },
+    }),
+    defineOperation({
+      ...listing,
+      name: 'kmip.listObjects',
+      summary: "Lists the ids of a scope's objects",
+      pathTemplate: `${SCOPE_PATH}/object`,
+      request: { ...inScope, ...longPageFields },
+      run: {
+        kind: 'read',
+        handle: (c, request) => listNames(c, kinds.object, [request.scope], request),
+      },
+    }),
+    defineOperation({
+      name: 'kmip.getObject',
+      summary: 'Describes an object, without its key material',
+      engine: 'kmip',
+      pathTemplate: `${SCOPE_PATH}/object/{id}`,
+      capability: 'read',
+      request: { ...inScope, id: { type: 'string', max: 128, isName: true, about: 'The object' } },
+      response: {
+        revision,
+        type: { type: 'string', about: 'Such as "SymmetricKey"' },
+        state: { type: 'string', about: 'Such as "PreActive" or "Active"' },
+        algorithm: {
+          type: 'string',
+          about: 'With its size, such as "aes-256"; empty if it has none',
+        },
+        names: { ...texts('The names that clients have set'), sensitive: true },
+        createdAtMs: { type: 'uint64', about: 'When it was created or registered' },
+      },
+      run: {
+        kind: 'read',
+        async handle(c, { scope, id }) {
+          requireScope(c, scope);
+          const stored = find(objects, c, scope, id) ?? missing('object');
+          const { describeObject } = await import('./objects/describe-object.ts');
+          const { endsAtMs: _, ...described } = describeObject(stored, c.nowMs);
+          return described;
+        },
+      },
+    }),
+  ];
+}

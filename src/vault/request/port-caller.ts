@@ -1,0 +1,61 @@
+/**
+ * Makes a caller of the client of an engine's port, so that policies, locks and the audit log apply as to a token. The
+ * caller exists for one request of an operation with `portClient`, so it can't reach anything else.
+ *
+ * A request needs two things that no client of the API can name: a certificate from a TLS handshake, which only
+ * trusted nodes can pass on, and the mark of the port.
+ */
+import { hex, StrongroomError } from '../../lib/index.ts';
+import { isSameSecret } from '../identity/same-secret.ts';
+import { PORT_MARK } from '../plugin/port-client.ts';
+import { Acl } from '../policy/acl.ts';
+import type { Caller } from '../records/caller.ts';
+import { unstored } from '../records/token-record.ts';
+import type { RequestDeps } from './request-deps.ts';
+import type { ResolvedRequest } from './resolved-request.ts';
+
+/** The engine's grant. Every rule of a policy is at least as specific, so a denial always wins. */
+const GRANT = { path: '*', capabilities: ['create', 'read', 'update', 'delete'] } as const;
+const withGrant = new WeakMap<Acl, Acl>();
+
+/** @throws StrongroomError `auth.permission-denied`, `mount.not-found` */
+export function portCaller(
+  deps: RequestDeps,
+  { request, operation, namespace, payload, nowMs }: ResolvedRequest,
+): { readonly caller: Caller; readonly refusal: StrongroomError | undefined } {
+  const [certificate] = request.clientCertificates ?? [];
+  if (
+    certificate === undefined ||
+    !isSameSecret(request.token ?? '', deps.authenticator.markOf(PORT_MARK))
+  )
+    throw denied("only clients of the engine's own port can use this operation");
+  if (namespace.isAbsent === true) throw denied('the namespace does not exist');
+  const mount = deps.mounts.find(namespace, operation.mountPath(payload), operation.engine ?? '');
+  using storage = deps.storage.view();
+  const client = operation.portClient?.({ storage, mount, nowMs, certificate }, payload);
+  if (client === undefined)
+    throw denied('no trusted CA has issued the certificate directly, or it names no role');
+  const { name, meta, policies, refusal } = client;
+  const rules = deps.acls.aclOf(namespace, policies);
+  const acl =
+    withGrant.get(rules) ?? Acl.over(rules, { policies: [[GRANT]], names: [], refused: [] });
+  withGrant.set(rules, acl);
+  const record = {
+    ...unstored,
+    policies,
+    meta,
+    path: mount.path,
+    displayName: `${mount.type}-${name}`,
+    createdAtMs: nowMs,
+    expiresAtMs: 0,
+    creationTtlMs: 0,
+  };
+  return {
+    caller: { record, hash: `${hex(mount.uuid)}/${name}`, namespace, acl },
+    refusal: refusal === undefined ? undefined : denied(refusal),
+  };
+}
+
+function denied(why: string): StrongroomError {
+  return new StrongroomError('auth.permission-denied', `Permission denied: ${why}`);
+}
