@@ -69,6 +69,12 @@ const NOT_TO_BE_DONE = new Set([
   'gcpcredentials.postKey',
   'gcpcredentials.issueRolesetKey',
   'gcpcredentials.postRolesetKey',
+  // They need a client's certificate, request or object, as in test/plugins/engines/kmip/.
+  ...['signCredential', 'lookupCredential', 'revokeCredential', 'getObject'].map(
+    (verb) => `kmip.${verb}`,
+  ),
+  // A generated CA has this name, and a listener uses it.
+  ...['generate', 'import', 'update', 'delete'].map((verb) => `kmip.${verb}Ca`),
   // Nothing listens at the address of the store.
   'sync.testDestination',
   'namespace.remounted',
@@ -133,8 +139,9 @@ afterAll(async () => {
 /** All operations that need a right, except the log, which has no end. */
 const operations = () =>
   [...both.vault.vault.operations.values()].filter(
-    ({ name, access, capability, streams }) =>
+    ({ name, access, capability, streams, portClient }) =>
       access === 'token' &&
+      portClient === undefined &&
       capability !== 'none' &&
       streams === undefined &&
       name !== 'cluster.readLog',

@@ -14,14 +14,13 @@ import { unstored } from '../records/token-record.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
 
-/** The engine's grant. Every rule of a policy is at least as specific, so a denial always wins. */
-const GRANT = { path: '*', capabilities: ['create', 'read', 'update', 'delete'] } as const;
-const withGrant = new WeakMap<Acl, Acl>();
+/** The engine's grant, for paths without a rule. It isn't merged with the rules, because it would outrank "+/a/*". */
+const GRANT = Acl.of([[{ path: '*', capabilities: ['create', 'read', 'update', 'delete'] }]]);
 
 /** @throws StrongroomError `auth.permission-denied`, `mount.not-found` */
 export function portCaller(
   deps: RequestDeps,
-  { request, operation, namespace, payload, nowMs }: ResolvedRequest,
+  { request, operation, namespace, payload, policyPath, nowMs }: ResolvedRequest,
 ): { readonly caller: Caller; readonly refusal: StrongroomError | undefined } {
   const [certificate] = request.clientCertificates ?? [];
   if (
@@ -37,9 +36,7 @@ export function portCaller(
     throw denied('no trusted CA has issued the certificate directly, or it names no role');
   const { name, meta, policies, refusal } = client;
   const rules = deps.acls.aclOf(namespace, policies);
-  const acl =
-    withGrant.get(rules) ?? Acl.over(rules, { policies: [[GRANT]], names: [], refused: [] });
-  withGrant.set(rules, acl);
+  const acl = rules.decidingGrant(policyPath, 'read') === undefined ? GRANT : rules;
   const record = {
     ...unstored,
     policies,

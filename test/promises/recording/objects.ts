@@ -41,7 +41,7 @@ export async function storeObjects(
     given.set('accessor', kept.get('namespace.getAuth.accessor') ?? '');
   }
   return [...allOperations().values()]
-    .filter(({ name, effect }) => effect === 'read' && READS.test(name))
+    .filter(({ name, effect, portClient }) => effect === 'read' && !portClient && READS.test(name))
     .flatMap((operation) => {
       const request = typicalRequest(operation, 'mine', given, certificate);
       const call = { call: operation.name, request: withoutBytes(request) };

@@ -114,7 +114,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
         state: { type: 'string', about: 'Such as "PreActive" or "Active"' },
         algorithm: {
           type: 'string',
-          about: 'With its size, such as "aes-256"; empty if it has none',
+          about: 'With its size, such as "aes256"; empty if it has none',
         },
         names: { ...texts('The names that clients have set'), sensitive: true },
         createdAtMs: { type: 'uint64', about: 'When it was created or registered' },

@@ -2,9 +2,17 @@ import { constants } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { TlsOptions } from 'node:tls';
 import { newKeyPair, softwareKey } from '../../../../formats/key-pairs/index.ts';
-import { certificatePem, noAltNames, orderedName, toPem } from '../../../../formats/x509/index.ts';
+import {
+  certificatePem,
+  extendedKeyUsages,
+  noAltNames,
+  objectId,
+  orderedName,
+  sequence,
+  toPem,
+} from '../../../../formats/x509/index.ts';
 import type { Random } from '../../../../lib/index.ts';
-import { DAY_MS, issueCertificate, keyOfCa } from '../certificates.ts';
+import { certificatesIn, DAY_MS, issueCertificate, keyOfCa } from '../certificates.ts';
 import type { portSettings } from '../clients.ts';
 
 const TTL_MS = 365 * DAY_MS;
@@ -40,9 +48,7 @@ export async function tlsOptions(
   return {
     key: toPem(pkcs8, 'PRIVATE KEY'),
     cert: `${certificatePem(der)}\n${ca.certificate}`,
-    ca: clientCas.map(({ certificate }) => certificate),
-    // An imported CA is often an intermediate.
-    allowPartialTrustChain: true,
+    ca: clientCas.map(({ certificate }) => asTrustAnchor(certificate)),
     requestCert: true,
     rejectUnauthorized: true,
     minVersion: server.tlsMinVersion === 'tls13' ? 'TLSv1.3' : 'TLSv1.2',
@@ -51,4 +57,10 @@ export async function tlsOptions(
     // Without tickets no session is resumed, so each connection proves its key.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
+}
+
+/** Marks a CA as trusted for clients, like `openssl x509 -addtrust`. Otherwise an intermediate would need its root. */
+function asTrustAnchor(pem: string): string {
+  const trust = sequence(sequence(objectId(extendedKeyUsages.ClientAuth)));
+  return toPem(Buffer.concat([certificatesIn(pem)[0].der, trust]), 'TRUSTED CERTIFICATE');
 }
