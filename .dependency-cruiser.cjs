@@ -145,6 +145,7 @@ const mayImport = {
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
   'formats/database-setup': [],
+  'formats/kmip-clients': [],
   'formats/qr-code': [],
   'formats/line-diff': [],
   'formats/reports': [],
@@ -203,6 +204,7 @@ const mayImport = {
     'delivery/broker-access',
     'delivery/run',
     'formats/database-setup',
+    'formats/kmip-clients',
     'delivery',
     'delivery/kubernetes',
     'delivery/kubernetes/kms',
@@ -346,6 +348,7 @@ for (const folder of folders) {
 const consoleMayImport = [
   'formats/broker-rules',
   'formats/database-setup',
+  'formats/kmip-clients',
   'formats/line-diff',
   'formats/reports',
   'formats/qr-code',

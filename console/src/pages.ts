@@ -139,6 +139,14 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/ssh.tsx')).SshPage,
   },
   {
+    name: 'kmip',
+    title: 'KMIP',
+    about: 'Keys of encrypted databases and storage.',
+    menu: { group: 'Engines', icon: 'lock' },
+    uses: ['kmip.listScopes', 'namespace.mount'],
+    load: async () => (await import('./pages/kmip.tsx')).KmipPage,
+  },
+  {
     name: 'services',
     title: 'AI agents',
     about: 'Services that agents call without seeing the credentials.',

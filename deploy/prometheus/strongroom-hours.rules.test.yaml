@@ -138,6 +138,19 @@ tests:
               summary: Something expires within two days, and no program renews it
               description: It is a certificate. strongroom inventory --ending says which.
               runbook: /user/docs/guides/secrets/inventory.md#expiry-warnings
+  - name: a KMIP certificate alerts 30 days ahead, and other certificates do not
+    interval: 1m
+    input_series:
+      - series: strongroom_ending_soon{kind="kmip-certificate",within="30d",cluster="east",instance="a"}
+        values: 0x10 1x30
+      - series: strongroom_ending_soon{kind="certificate",within="14d",cluster="west",instance="b"}
+        values: 1x40
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (cluster) (ALERTS{alertname="StrongroomKmipCertificateExpires",alertstate="firing"})
+        exp_samples:
+          - labels: '{cluster="east"}'
+            value: 1
   - name: a leak that is not answered within an hour pages, and one that is does not
     interval: 1m
     input_series:

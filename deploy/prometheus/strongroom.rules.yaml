@@ -291,6 +291,14 @@ groups:
           summary: Something expires within two days, and no program renews it
           description: "It is a {{ $labels.kind }}. strongroom inventory --ending says which."
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/secrets/inventory.md#expiry-warnings'
+      - alert: StrongroomKmipCertificateExpires
+        expr: max by (cluster) (strongroom_ending_soon{kind="kmip-certificate"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A KMIP certificate has expired, or expires within 30 days
+          description: A database cannot start without it. strongroom inventory --ending says which.
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/engines/kmip.md#renew-a-certificate'
       - alert: StrongroomLeakOpen
         expr: max by (cluster) (strongroom_leaks_open) > 0
         for: 1h

@@ -12,6 +12,9 @@ peer:
 metrics:
   listen: 0.0.0.0:8202
   advertise: vault-1.example.org:8202
+# For databases and storage systems that fetch their keys by KMIP:
+# kmip:
+#   listen: 0.0.0.0:5696
 bootstrap: true
 seal:
   slots:

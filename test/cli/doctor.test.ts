@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Payload, StrongroomError } from '../../src/lib/index.ts';
+import { kmipEngine } from '../../src/plugins/engines/index.ts';
 import { randomText } from '../formats/leak-scanner/samples.ts';
 import { json, startVault, type VaultFixture } from '../harness/vault.ts';
 import { startAcmeVault } from '../plugins/engines/acme/acme-vault.ts';
@@ -509,4 +510,31 @@ it('advises adding another administrator before a root token is revoked', async 
   const root = { kind: 'token', isRoot: true, name: 'root', id: 'acc' };
   const { out } = await run(['doctor'], { ...sound, 'why.breadth': { holders: [root] } });
   expect(out).toMatch(/fix: first create another administrator .* token revoke --accessor acc/);
+});
+
+it('reports a KMIP certificate from 30 days ahead until it is revoked, and the CA earlier', async () => {
+  await using v = await startVault({ plugins: [kmipEngine()] });
+  const dayMs = 86_400_000;
+  const at = { mount: 'kmip', scope: 'shop', role: 'db' };
+  await v.call('namespace.mount', { path: 'kmip', type: 'kmip' });
+  await v.call('kmip.putConfig', { mount: 'kmip', defaultTlsClientTtlMs: 365 * dayMs });
+  await v.call('kmip.putScope', { mount: 'kmip', scope: 'shop' });
+  await v.call('kmip.putRole', at);
+  const { serialNumber } = await v.call('kmip.generateCredential', at);
+  const { out: policy } = await run(['doctor', '--show-policy']);
+  const after = async (days: number) => {
+    v.clock.advance(days * dayMs);
+    const token = await v.tokenWith(policy);
+    const { results, troubles } = await doctor({
+      'namespace.listMounts': () => v.call('namespace.listMounts', {}, { token }),
+      'kmip.listEnding': () => v.call('kmip.listEnding', { mount: 'kmip' }, { token }),
+    });
+    return troubles['kmip-expiry'] || results['kmip-expiry'];
+  };
+  expect(await after(334)).toBe('ok');
+  await v.call('kmip.generateCredential', at);
+  expect(await after(2)).toContain(serialNumber);
+  await v.call('kmip.revokeCredential', { ...at, serialNumber });
+  expect(await after(0)).toBe('ok');
+  expect(await after(3140)).toContain('KMIP CA');
 });

@@ -179,7 +179,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     await visitor(root).open('/ui/');
     expect(await offered(visitor(root))).toEqual([
       'Secrets: Secrets, Inventory, Rotation',
-      'Engines: Databases, Certificates, Encryption keys, SSH',
+      'Engines: Databases, Certificates, Encryption keys, SSH, KMIP',
       'Integrations: Secret sync, AI agents',
       'Sharing: Share text once, Open a shared secret',
       'Requests: Approvals, Emergency access',

@@ -34,6 +34,7 @@ it.runIf(hasHelm)('Helm renders the chart of a cluster as these tests do', () =>
     affinity: { podAntiAffinity: {} },
     priorityClassName: 'high',
     metricsFrom: [],
+    kmip: { ...values.server.kmip, enabled: true },
   };
   const command = ['template', 'strongroom', 'deploy/kubernetes/chart', '-n', chartNamespace];
   const { stdout } = spawnSync(helm, [...command, `--set-json=server=${JSON.stringify(server)}`], {
@@ -87,6 +88,17 @@ it.each([
   const all = chartWith({ serviceAccount: { annotations: {}, ...settings } });
   const pod = all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec;
   expect(pod.automountServiceAccountToken).toBe(isMounted);
+});
+
+it('the KMIP port is closed unless it is enabled', () => {
+  const withPort = (server: Thing) =>
+    chartWith(server)
+      .filter((one) => JSON.stringify(one).includes('kmip'))
+      .map(({ kind }) => kind);
+  expect(withPort({})).toEqual([]);
+  expect(new Set(withPort({ kmip: { ...values.server.kmip, enabled: true } }))).toEqual(
+    new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
+  );
 });
 
 it('nobody reaches the metrics if no namespace is named for them', () => {

@@ -14,6 +14,7 @@ const WORDS: Readonly<Record<string, string>> = {
   certificates: 'pki tls ssl x509 ca certs authority',
   keys: 'transit encrypt decrypt kms',
   ssh: 'otp servers',
+  kmip: 'tde scopes vsphere ceph',
   services: 'agents broker proxy services llm mcp rules',
   rotation: 'rotate rotating',
   approvals: 'approve requests review control groups',

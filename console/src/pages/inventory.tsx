@@ -71,6 +71,7 @@ export function InventoryPage({ query }: PageProps) {
 const KINDS: Readonly<Record<string, string>> = {
   secret: 'Secret',
   certificate: 'Certificate',
+  'kmip-certificate': 'KMIP certificate',
   'secret-id': 'Secret ID',
   token: 'Token',
 };

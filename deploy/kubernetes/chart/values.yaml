@@ -28,7 +28,7 @@ server:
         - name: file
           path: /var/lib/strongroom/audit.log
 
-  # Whether `helm upgrade` replaces the pods if `seal`, `config` or `service.hosts` have changed.
+  # Whether `helm upgrade` replaces the pods if `seal`, `config`, `kmip` or `service.hosts` have changed.
   includeConfigAnnotation: true
 
   # A Secret with the key "join-key", which lets pods join. Default: the chart creates one.
@@ -75,6 +75,13 @@ server:
     annotations: {}
     # More names by which clients reach the service. They are added to the nodes' certificates, and stay there.
     hosts: []
+
+  # Opens port 5696 in the pods and the service: see docs/guides/engines/kmip.md.
+  kmip:
+    enabled: false
+    # The engine that the port serves, and its namespace in the vault.
+    mount: kmip
+    namespace: ""
 
   # Namespaces whose pods may read the metrics.
   metricsFrom: [monitoring]

@@ -16,6 +16,7 @@ import { exportCommands } from './export.ts';
 import { identityCommands } from './identity.ts';
 import { importCommands } from './import.ts';
 import { inventoryCommand } from './inventory.ts';
+import { kmipCommands } from './kmip.ts';
 import { kubernetesCommands } from './kubernetes.ts';
 import { kvCommands } from './kv.ts';
 import { exportCommand } from './kv-files.ts';
@@ -87,6 +88,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     pkiCommands,
     sshCommands,
     transitCommands,
+    kmipCommands,
     rotationCommands,
   ],
   'Any path of the API:': [pathCommands],

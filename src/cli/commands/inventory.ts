@@ -211,7 +211,9 @@ async function ending(cli: Cli, below: string): Promise<void> {
             ['What', 'Path', 'Name', 'Owner', 'Expires'],
             endings.map((inventoryEnding, at) => [
               ...(rows[at] ?? []).slice(0, 4).map((text) => safeForTerminal(text) || '-'),
-              `in ${daysText(inventoryEnding.endsAtMs - nowMs)}`,
+              inventoryEnding.endsAtMs <= nowMs
+                ? 'expired'
+                : `in ${daysText(inventoryEnding.endsAtMs - nowMs)}`,
             ]),
           ),
     csv: () => csvOf([['what', 'path', 'name', 'owner', 'ends'], ...rows]),

@@ -22,6 +22,10 @@ export const upCommands: CommandTable = {
       '--base-port <port>': flag.count('first port; each node uses three (8200)', {
         range: [1, 65_000],
       }),
+      '--kmip-port <port>': flag.count(
+        'also serve KMIP; each node uses one port, from this one on',
+        { range: [1, 65_000] },
+      ),
       ...dataFlag,
       '--seal <kind>': 'pkcs11 (SoftHSM), shamir or dev; default: pkcs11 where it is installed',
       '--detach': flag.switch('run in the background; stop it with "strongroom down"', {

@@ -9,6 +9,7 @@ import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
 import { Facts } from './facts.ts';
+import { kmipCheck } from './kmip-check.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
@@ -24,6 +25,7 @@ const checks: readonly Check[] = [
   alertCheck,
   azureRolesCheck,
   renewalsCheck,
+  kmipCheck,
   pluginCheck,
   upgradeCheck,
   ...accessChecks,

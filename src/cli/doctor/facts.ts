@@ -13,6 +13,7 @@ const assumed = {
   mounts: [
     { type: 'azure', path: '+' },
     { type: 'acme', path: '+' },
+    { type: 'kmip', path: '+' },
   ],
   keys: ['+'],
 };

@@ -59,7 +59,7 @@ function whyLate(renewsAtMs: number, expiresAtMs: number, nowMs: number): string
  * The policy that earlier releases printed for `doctor` can't list all mounts. It must keep working where the engine isn't
  * used, so the mounts that the token may know of are checked then.
  */
-async function mountsOf(facts: Facts) {
+export async function mountsOf(facts: Facts) {
   try {
     return { mounts: (await facts.query('namespace.listMounts', {})).mounts, areAll: true };
   } catch (error) {

@@ -25,6 +25,8 @@ export interface LocalOptions {
   /** Region of each read replica. */
   readonly replicas: readonly string[];
   readonly basePort: number;
+  /** The first node's port for KMIP; undefined: no node has one. */
+  readonly kmipPort?: number | undefined;
   readonly data: string;
   readonly seal: 'pkcs11' | 'shamir' | 'dev';
   readonly insecurePlaintext: boolean;
@@ -246,7 +248,9 @@ function layOutNode(
           },
   });
   const raft = options.tickMs === undefined ? {} : { raft: { tickMs: options.tickMs } };
-  writeNodeConfig(files, { ...config, ...raft });
+  const { kmipPort } = options;
+  const kmip = kmipPort === undefined ? {} : { kmip: { listen: `127.0.0.1:${kmipPort + at}` } };
+  writeNodeConfig(files, { ...config, ...raft, ...kmip });
   return { name, region, kind, ...files, apiAddress: addresses.api.listen };
 }
 

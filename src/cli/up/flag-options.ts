@@ -7,6 +7,7 @@ export type FlagOptions = Partial<Omit<LocalOptions, 'data'>>;
 const flags = {
   seal: '--seal',
   basePort: '--base-port',
+  kmipPort: '--kmip-port',
   insecurePlaintext: '--insecure-plaintext',
   tickMs: '--tick-ms',
 } as const satisfies Partial<Record<keyof LocalOptions, string>>;

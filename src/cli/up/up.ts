@@ -38,6 +38,7 @@ export interface UpFlags {
   readonly replica?: readonly string[] | false;
   readonly replicas?: boolean;
   readonly basePort?: number;
+  readonly kmipPort?: number;
   readonly data: string;
   readonly seal?: string;
   readonly detach: boolean;
@@ -192,6 +193,7 @@ function localOptions(flags: UpFlags, notify: (text: string) => void): LocalOpti
           voters: requested.voters ?? 3,
           replicas: requested.replicas ?? ['eu-west', 'us-east'],
           basePort: requested.basePort ?? BASE_PORT,
+          kmipPort: requested.kmipPort,
           data,
           seal: requested.seal ?? defaultSeal(notify),
           insecurePlaintext: requested.insecurePlaintext ?? false,
@@ -207,13 +209,14 @@ function localOptions(flags: UpFlags, notify: (text: string) => void): LocalOpti
 }
 
 function optionsOfFlags(flags: UpFlags): FlagOptions {
-  const { voters, replica, replicas, basePort, seal, insecurePlaintext, tickMs } = flags;
+  const { voters, replica, replicas, basePort, kmipPort, seal, insecurePlaintext, tickMs } = flags;
   const regions = replica === false || replicas === false ? [] : (replica ?? []).flatMap(regionsOf);
   const wantsReplica = replica !== undefined || replicas === false;
   return {
     ...(voters === undefined ? {} : { voters }),
     ...(wantsReplica ? { replicas: regions } : {}),
     ...(basePort === undefined ? {} : { basePort }),
+    ...(kmipPort === undefined ? {} : { kmipPort }),
     ...(seal === undefined ? {} : { seal: sealOf(seal) }),
     ...(insecurePlaintext === undefined ? {} : { insecurePlaintext }),
     ...(tickMs === undefined ? {} : { tickMs }),

@@ -17,7 +17,7 @@ const LOOK_MS = 60_000;
 /** The pause after an inventory, as a multiple of its duration, because each run reads the names of all secrets. */
 const LOOK_REST_FACTOR = 99;
 const ENDINGS_IN_MESSAGE = 100;
-const KINDS = ['secret', 'certificate', 'secret-id', 'token'] as const;
+const KINDS = ['secret', 'certificate', 'kmip-certificate', 'secret-id', 'token'] as const;
 const WITHIN = ['2d', '14d'] as const;
 const QUANTILES = [0.5, 0.9, 1] as const;
 
@@ -109,7 +109,7 @@ function gaugesOf(foundation: Foundation) {
   });
   const ending = leaderGauge(foundation, {
     name: 'strongroom_ending_soon',
-    help: 'Items that expire within 2 or 14 days and that no program renews, by kind. The leader counts them.',
+    help: 'Items that expire within 2 or 14 days (KMIP certificates: also 30) and that no program renews, by kind. The leader counts them.',
     labels: ['kind', 'within'],
   });
   const reach = leaderGauge(foundation, {
@@ -124,7 +124,7 @@ function gaugesOf(foundation: Foundation) {
     update(ahead: Ahead) {
       for (const age of secretAges) secrets.set(ahead.ages.get(age) ?? 0, { age });
       for (const kind of KINDS)
-        for (const within of WITHIN) {
+        for (const within of kind === 'kmip-certificate' ? [...WITHIN, '30d'] : WITHIN) {
           const found = ahead.ending.filter((item) => item.kind === kind && item.within === within);
           ending.set(found.length, { kind, within });
         }

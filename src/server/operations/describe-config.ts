@@ -31,5 +31,15 @@ export function describeConfig(config: NodeConfig): ConfigDescription {
     profile: config.profile?.name ?? '',
     slots: config.seal.slots.map(({ name, kind }) => ({ name, kind })),
     settings: Object.fromEntries(settings),
+    kmipPorts: kmipPortsOf(config),
   };
+}
+
+function kmipPortsOf({ kmip, api }: NodeConfig) {
+  const apiHost = (api.advertise ?? api.listen).replace(/:\d+$/, '');
+  const ports = kmip === undefined ? [] : [kmip, ...kmip.alsoListen];
+  return ports.map(({ listen, advertise, namespace, mount, listener }) => {
+    const address = advertise ?? listen.replace(/^(0\.0\.0\.0|\[::\])/, apiHost);
+    return { address, namespace, mount, listener };
+  });
 }

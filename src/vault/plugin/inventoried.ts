@@ -50,7 +50,7 @@ export interface Inventoried {
 
 /** Something that will expire and that no program renews. */
 export interface Ending {
-  readonly kind: 'secret' | 'certificate' | 'secret-id' | 'token';
+  readonly kind: 'secret' | 'certificate' | 'kmip-certificate' | 'secret-id' | 'token';
   /** The full path of the expiring item, including the mount. */
   readonly path: string;
   /** The permission that is needed to see the item. */
@@ -66,7 +66,7 @@ export interface Ending {
   readonly endsAtMs: number;
 }
 
-/** Everything in a mount that expires before `untilMs`, sorted by time if that is cheap. */
+/** At least everything in a mount that expires before `untilMs`, sorted by time if that is cheap. */
 export type Endings = (
   at: InventoryScope & { readonly signal: Cancellation },
   untilMs: number,

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type PromMetrics, promMetrics, quietLogger } from '../../../src/lib/telemetry/index.ts';
+import { kmipEngine } from '../../../src/plugins/engines/index.ts';
 import { inventoryRun } from '../../../src/server/monitoring/inventory.ts';
 import type { Foundation } from '../../../src/server/wiring/foundation.ts';
 import type { Service } from '../../../src/server/wiring/service.ts';
@@ -19,7 +20,7 @@ const KEY = Buffer.alloc(32, 7);
 let v: VaultFixture;
 let receiver: Awaited<ReturnType<typeof listen>>;
 beforeEach(async () => {
-  [v, receiver] = await Promise.all([startVault(), listen()]);
+  [v, receiver] = await Promise.all([startVault({ plugins: [kmipEngine()] }), listen()]);
   await v.call('kv.putMetadata', {
     mount: 'secret',
     path: 'partner',
@@ -147,3 +148,47 @@ it("the inventory's counts are exported only by a leader that has counted them",
     'kind="secret",within="14d"': 1,
   });
 });
+
+it.each(['', 'tenant'])(
+  'a KMIP certificate in the namespace "%s" warns from 30 days ahead until it is replaced',
+  async (namespace) => {
+    if (namespace !== '') await v.call('namespace.create', { path: namespace });
+    const at = { mount: 'kmip', scope: 'shop', role: 'db' };
+    await v.call('namespace.mount', { path: 'kmip', type: 'kmip' }, { namespace });
+    await v.call(
+      'kmip.putConfig',
+      { mount: 'kmip', defaultTlsClientTtlMs: 365 * DAY_MS },
+      { namespace },
+    );
+    await v.call('kmip.putScope', { mount: 'kmip', scope: 'shop' }, { namespace });
+    await v.call('kmip.putRole', at, { namespace });
+    await v.call('kmip.generateCredential', at, { namespace });
+    const { metrics, look } = await inventoryOf();
+    v.vault.start();
+    const warnings = async () => {
+      // A tenant becomes due in a background job, which needs the clock to run.
+      v.clock.advance(1000);
+      await look();
+      const series = Object.entries(await shown(metrics, 'strongroom_ending_soon'));
+      const { endings } = await v.call('inventory.listEnding', {}, { namespace });
+      return [
+        ...series.flatMap(([labels, count]) => (count > 0 ? [labels] : [])),
+        ...endings.map(({ name }) => name),
+      ];
+    };
+    v.clock.advance(334 * DAY_MS);
+    await expect.poll(warnings).toEqual([]);
+    v.clock.advance(2 * DAY_MS);
+    await expect
+      .poll(warnings)
+      .toEqual(['kind="kmip-certificate",within="30d"', 'KMIP client shop/db']);
+    v.clock.advance(40 * DAY_MS);
+    await expect
+      .poll(warnings)
+      .toEqual(['kind="kmip-certificate",within="2d"', 'KMIP client shop/db']);
+    await v.call('kmip.generateCredential', at, { namespace });
+    await expect.poll(warnings).toEqual([]);
+    v.clock.advance(3250 * DAY_MS);
+    await expect.poll(warnings).toContain('KMIP CA');
+  },
+);

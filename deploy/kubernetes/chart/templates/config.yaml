@@ -22,6 +22,13 @@ data:
     api: { listen: '0.0.0.0:8200', advertise: '@POD@.{{ $domain }}:8200' }
     peer: { listen: '0.0.0.0:8201', advertise: '@POD@.{{ $domain }}:8201' }
     metrics: { listen: '0.0.0.0:8202', advertise: '@POD@.{{ $domain }}:8202' }
+{{- if and .Values.server.kmip .Values.server.kmip.enabled }}
+    kmip:
+      listen: '0.0.0.0:5696'
+      advertise: '{{ $service }}:5696'
+      mount: {{ or .Values.server.kmip.mount "kmip" | toJson }}
+      namespace: {{ or .Values.server.kmip.namespace "" | toJson }}
+{{- end }}
     join:
       keyFile: /join/join-key
       addresses: {{ $addresses | toJson }}

@@ -39,7 +39,7 @@ spec:
       annotations:
 {{- if $server.includeConfigAnnotation }}
         # A pod reads its configuration when it starts, so a change has to replace it.
-        strongroom/config: {{ list $server.seal $server.config $server.service.hosts | toJson | sha256sum | quote }}
+        strongroom/config: {{ list $server.seal $server.config $server.service.hosts $server.kmip | toJson | sha256sum | quote }}
 {{- end }}
 {{- range $annotation, $value := $server.annotations }}
         {{ $annotation }}: {{ $value | quote }}
@@ -139,6 +139,9 @@ spec:
             - { name: api, containerPort: 8200 }
             - { name: peer, containerPort: 8201 }
             - { name: metrics, containerPort: 8202 }
+{{- if and $server.kmip $server.kmip.enabled }}
+            - { name: kmip, containerPort: 5696 }
+{{- end }}
           # Over HTTP, because the kubelet can't ask a gRPC health service over TLS. Until it has joined, a node has no
           # metrics port, so the first probe waits for the others.
           startupProbe:

@@ -18,6 +18,9 @@ spec:
   selector: { app: {{ $name }} }
   ports:
     - { name: api, port: 8200, targetPort: api }
+{{- if and .Values.server.kmip .Values.server.kmip.enabled }}
+    - { name: kmip, port: 5696, targetPort: kmip }
+{{- end }}
 ---
 # Names for single pods. Sealed and starting ones must find one another, too.
 apiVersion: v1
@@ -58,6 +61,9 @@ spec:
   ingress:
     - ports:
         - { port: api }
+{{- if and .Values.server.kmip .Values.server.kmip.enabled }}
+        - { port: kmip }
+{{- end }}
     - from:
         - podSelector:
             matchLabels: { app: {{ $name }} }

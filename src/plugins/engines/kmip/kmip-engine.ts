@@ -13,7 +13,7 @@ import { clientOperations } from './client-operations.ts';
 import { configOperations } from './config-operations.ts';
 import { credentialOperations } from './credential-operations.ts';
 import { declaredKeys } from './declared-keys.ts';
-import { endingCertificates } from './ending-certificates.ts';
+import { endingCertificates, listEnding } from './ending-certificates.ts';
 import { kinds, type Revocation } from './records.ts';
 import { roleOperations } from './role-operations.ts';
 import { scopeOperations } from './scope-operations.ts';
@@ -49,6 +49,7 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
       ...scopeOperations(prepareUse),
       ...roleOperations(),
       ...credentialOperations(),
+      listEnding,
       ...clientOperations(),
     ],
   };

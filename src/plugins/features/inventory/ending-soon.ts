@@ -4,6 +4,8 @@ import type { Ending } from '../../../vault/plugin/index.ts';
 const DAY_MS = 86_400_000;
 /** People are warned this long before something ends, and once more shortly before. */
 export const WARNINGS = { first: 14 * DAY_MS, last: 2 * DAY_MS } as const;
+/** KMIP clients get an earlier warning, because a new certificate often needs the restart of a database. */
+const EARLY_MS = 30 * DAY_MS;
 /** Anything with a shorter life than this many warning periods is renewed regularly, or was never meant to last. */
 const LIFE_FACTOR = 3;
 
@@ -12,15 +14,16 @@ export type EndingSoon = Ending & {
   readonly namespace: string;
   readonly namespaceId: Uuid;
   /** Which warning is due. */
-  readonly within: '14d' | '2d';
+  readonly within: '30d' | '14d' | '2d';
 };
 
 /** The time after `nowMs` at which the first warning is due; infinite if there is none. */
 export function warningAtMs(
-  { createdAtMs, endsAtMs }: Pick<Ending, 'createdAtMs' | 'endsAtMs'>,
+  { kind, createdAtMs, endsAtMs }: Pick<Ending, 'kind' | 'createdAtMs' | 'endsAtMs'>,
   nowMs: number,
 ): number {
-  const beforeMs = [WARNINGS.first, WARNINGS.last].find(
+  const early = kind === 'kmip-certificate' ? [EARLY_MS] : [];
+  const beforeMs = [...early, WARNINGS.first, WARNINGS.last].find(
     (ms) => endsAtMs - ms > nowMs && endsAtMs - createdAtMs >= LIFE_FACTOR * ms,
   );
   return beforeMs === undefined ? Infinity : endsAtMs - beforeMs;
@@ -28,11 +31,12 @@ export function warningAtMs(
 
 /** Returns the expiry warning that is due; undefined if enough time is left, or the lifetime is short on purpose. */
 export function warningDue(
-  { createdAtMs, endsAtMs }: Pick<Ending, 'createdAtMs' | 'endsAtMs'>,
+  { kind, createdAtMs, endsAtMs }: Pick<Ending, 'kind' | 'createdAtMs' | 'endsAtMs'>,
   nowMs: number,
 ): EndingSoon['within'] | undefined {
   const isDue = (beforeMs: number) =>
     endsAtMs - nowMs <= beforeMs && endsAtMs - createdAtMs >= LIFE_FACTOR * beforeMs;
   if (isDue(WARNINGS.last)) return '2d';
-  return isDue(WARNINGS.first) ? '14d' : undefined;
+  if (isDue(WARNINGS.first)) return '14d';
+  return kind === 'kmip-certificate' && isDue(EARLY_MS) ? '30d' : undefined;
 }

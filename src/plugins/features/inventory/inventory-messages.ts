@@ -93,7 +93,10 @@ export const listResponse = {
 } as const satisfies MessageSpec;
 
 const ending = message('InventoryEnding', {
-  kind: { type: 'string', about: '"secret", "certificate", "secret-id" or "token"' },
+  kind: {
+    type: 'string',
+    about: '"secret", "certificate", "kmip-certificate", "secret-id" or "token"',
+  },
   path: { type: 'string', sensitive: true, about: 'Its path' },
   name: { type: 'string', sensitive: true, about: 'A display name' },
   owner: { type: 'string', sensitive: true, about: 'The owner, if known' },

@@ -77,10 +77,12 @@ export function inventoryPlugin(deps: InventoryDeps, core: VaultCore): Plugin {
           handle(c) {
             const rights = new CallerRights(c);
             const { endings, more, lookedAtMs } = endingsOf(c.storage, c.namespace.uuid);
-            const seen = endings.filter(({ seenBy, endsAtMs }) => {
+            const seen = endings.filter(({ kind, seenBy, endsAtMs }) => {
               const { path, capability, sudo } = seenBy;
               const policyPath = capability === 'list' ? folderPath(path) : path;
-              return endsAtMs > c.nowMs && rights.may(policyPath, capability, sudo);
+              // An expired KMIP certificate may go unnoticed until its database restarts.
+              const isListed = endsAtMs > c.nowMs || kind === 'kmip-certificate';
+              return isListed && rights.may(policyPath, capability, sudo);
             });
             const items = seen.map(({ kind, path, name, owner, endsAtMs }) => ({
               kind,

@@ -41,6 +41,12 @@ const slot = message('ConfiguredSlot', {
   name: { type: 'string', about: 'Its name' },
   kind: { type: 'string', about: 'pkcs11, shamir or dev' },
 });
+const kmipPort = message('ConfiguredKmipPort', {
+  address: { type: 'string', about: 'Its address for clients' },
+  namespace: { type: 'string', about: 'The namespace of its mount' },
+  mount: { type: 'string', about: 'The mount that it serves' },
+  listener: { type: 'string', about: "The mount's listener; empty: the default settings" },
+});
 const configuration = {
   name: { type: 'string', about: "The node's name" },
   region: { type: 'string', about: 'Its region' },
@@ -55,6 +61,7 @@ const configuration = {
   profile: { type: 'string', about: 'Its profile; empty: none' },
   slots: { type: { list: { message: slot } }, about: 'The seal slots' },
   settings: { type: 'map', about: 'Settings in force, by name, such as "raft.tickMs"' },
+  kmipPorts: { type: { list: { message: kmipPort } }, about: 'Its ports for KMIP' },
 } as const satisfies MessageSpec;
 
 /** Information about a node and its machine. */

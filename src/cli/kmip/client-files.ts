@@ -1,0 +1,71 @@
+import { X509Certificate } from 'node:crypto';
+import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { ClientFiles, KmipClient } from '../../formats/kmip-clients/index.ts';
+import { StrongroomError, utf8Bytes } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import { unwritable } from '../errors/file-trouble.ts';
+import { usageError } from '../errors/usage.ts';
+import { destinationOf } from '../output/destination.ts';
+import { newDestination, writeNewSecret, writeTo } from '../output/write-file.ts';
+
+export function filesIn(folder: string, { names }: KmipClient): ClientFiles {
+  if (/\p{Cc}/u.test(folder)) throw usageError('Invalid folder: it contains a control character');
+  return {
+    ca: join(folder, names?.ca ?? 'ca.pem'),
+    certificate: join(folder, names?.certificate ?? 'cert.pem'),
+    key: join(folder, names?.key ?? 'key.pem'),
+    bundle: join(folder, 'client.pem'),
+  };
+}
+
+/** Checks the destinations before anything is issued, because the key is returned only once. */
+export function prepareFiles({ options }: Cli, files: ClientFiles): void {
+  for (const path of Object.values(files)) {
+    try {
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      accessSync(dirname(path), constants.W_OK);
+    } catch (error) {
+      throw unwritable(path, error);
+    }
+    if (options.flag('renew')) destinationOf(path);
+    else if (!existsSync(path)) newDestination(path);
+    else
+      throw new StrongroomError(
+        'cli.file-exists',
+        `Cannot write ${path}: it already exists; add --renew to replace it, or choose another folder with --out`,
+      );
+  }
+}
+
+/** Returns the serial number of the certificate that a renewal replaces. Another client's files are refused. */
+export function previousSerial({ certificate }: ClientFiles, scope: string, role: string): string {
+  try {
+    const { subject, serialNumber } = new X509Certificate(readFileSync(certificate));
+    if (subject === `OU=${scope}\nCN=${role}`) return BigInt(`0x${serialNumber}`).toString();
+  } catch {
+    // A missing or damaged file gets the same message.
+  }
+  throw usageError(
+    `Cannot renew: ${certificate} is not a readable certificate of the role ${role} in the scope ${scope}`,
+  );
+}
+
+/** New files are only readable by their owner. Replaced ones keep their owner and permissions. */
+export async function writeFiles(
+  { io, options }: Cli,
+  files: ClientFiles,
+  { caChain, certificate, privateKey }: ResponseOf<'kmip.generateCredential'>,
+): Promise<void> {
+  for (const [path, ...blocks] of [
+    [files.ca, ...caChain],
+    [files.bundle, certificate, privateKey],
+    [files.key, privateKey],
+    [files.certificate, certificate],
+  ] as const) {
+    const text = `${blocks.join('\n')}\n`;
+    if (options.flag('renew')) await writeTo(io, destinationOf(path), [utf8Bytes(text)]);
+    else await writeNewSecret(io, path, text);
+  }
+}

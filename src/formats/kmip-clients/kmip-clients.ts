@@ -1,0 +1,161 @@
+import { OPERATIONS } from './roles.ts';
+
+/** The paths of a client's files. `bundle` has both its certificate and its key. */
+export type ClientFiles = Readonly<Record<'ca' | 'certificate' | 'key' | 'bundle', string>>;
+
+/** The values for a client's configuration. None contains a control character. */
+interface Connection {
+  /** All servers, as `host:port`. */
+  readonly addresses: readonly string[];
+  /** The servers that use `port`, for clients that have only one setting for it. */
+  readonly hosts: readonly string[];
+  readonly port: number;
+  readonly folder: string;
+  readonly files: ClientFiles;
+}
+
+export interface KmipClient {
+  readonly title: string;
+  readonly operations: readonly string[];
+  /** The file or dialog that takes the lines. */
+  readonly target: string;
+  /** File names on which the product insists. */
+  readonly names?: Partial<ClientFiles>;
+  readonly lines: (connection: Connection) => readonly string[];
+}
+
+const needs = (names: string) => ['Query', 'DiscoverVersions', 'Get', ...names.split(' ')];
+const json = (value: unknown) => JSON.stringify(value, undefined, 2);
+const sql = (text = '') => `'${text.replaceAll("'", "''")}'`;
+/** Python's `configparser` has no quotes, but expands "%". */
+const ini = (text: string) => text.replaceAll('%', '%%');
+
+const mongod: Pick<KmipClient, 'target' | 'lines'> = {
+  target: 'mongod.conf',
+  lines: ({ hosts, port, files }) => [
+    'security:',
+    '  enableEncryption: true',
+    '  kmip:',
+    `    serverName: ${json(hosts.join(','))}`,
+    `    port: ${port}`,
+    `    serverCAFile: ${json(files.ca)}`,
+    `    clientCertificateFile: ${json(files.bundle)}`,
+  ],
+};
+
+const appliance = (title: string, operations: readonly string[]): KmipClient => ({
+  title,
+  operations,
+  target: "the client's settings for key servers",
+  lines: ({ addresses, files }) => [
+    `Servers:             ${addresses.join(', ')}`,
+    `Server CA:           ${files.ca}`,
+    `Client certificate:  ${files.certificate}`,
+    `Client key:          ${files.key}`,
+  ],
+});
+
+const clients: Readonly<Record<string, KmipClient>> = {
+  mongodb: {
+    title: 'MongoDB Enterprise',
+    operations: needs('Create Activate GetAttributes Encrypt Decrypt'),
+    ...mongod,
+  },
+  'percona-mongodb': {
+    title: 'Percona Server for MongoDB',
+    operations: needs('Register Activate GetAttributes'),
+    ...mongod,
+  },
+  'mongodb-driver': {
+    title: 'MongoDB client-side encryption',
+    operations: needs('Register Create Activate Encrypt Decrypt'),
+    target: "the options of the driver's ClientEncryption",
+    lines: ({ addresses, files }) => [
+      json({
+        kmsProviders: { kmip: { endpoint: addresses[0] } },
+        tlsOptions: { kmip: { tlsCAFile: files.ca, tlsCertificateKeyFile: files.bundle } },
+      }),
+    ],
+  },
+  mysql: {
+    title: 'MySQL Enterprise',
+    operations: needs('Create Register Locate GetAttributes AddAttribute Activate Revoke Destroy'),
+    target: 'two files',
+    names: { ca: 'ssl/CA.pem', certificate: 'ssl/cert.pem', key: 'ssl/key.pem' },
+    lines: ({ addresses, folder }) => [
+      '# my.cnf',
+      '[mysqld]',
+      'early-plugin-load=keyring_okv.so',
+      `keyring_okv_conf_dir=${json(folder)}`,
+      '',
+      `# ${folder}/okvclient.ora`,
+      `SERVER=${addresses[0]}`,
+      `STANDBY_SERVER=${addresses[1] ?? addresses[0]}`,
+    ],
+  },
+  'percona-mysql': {
+    title: 'Percona Server for MySQL',
+    operations: needs('Create Register Locate GetAttributes Activate Revoke Destroy'),
+    target: 'component_keyring_kmip.cnf',
+    lines: ({ hosts, port, files }) => [
+      json({
+        server_addr: hosts[0],
+        server_port: String(port),
+        client_ca: files.certificate,
+        client_key: files.key,
+        server_ca: files.ca,
+        tls_peer_verification: true,
+        tls_hostname_verification: true,
+      }),
+    ],
+  },
+  'pg-tde': {
+    title: 'PostgreSQL with pg_tde',
+    operations: needs('Register Locate'),
+    target: 'psql',
+    // The arguments are named, because their order differs between releases.
+    lines: ({ hosts, port, files }) => [
+      "SELECT pg_tde_add_global_key_provider_kmip('strongroom',",
+      `  kmip_host => ${sql(hosts[0])}, kmip_port => ${port},`,
+      `  kmip_cert_path => ${sql(files.certificate)},`,
+      `  kmip_key_path => ${sql(files.key)},`,
+      `  kmip_ca_path => ${sql(files.ca)});`,
+    ],
+  },
+  ceph: {
+    title: 'Ceph Object Gateway',
+    operations: needs('Locate'),
+    target: "the gateway's section of ceph.conf",
+    lines: ({ addresses, files }) => [
+      'rgw crypt s3 kms backend = kmip',
+      `rgw crypt kmip addr = ${json(addresses[0])}`,
+      `rgw crypt kmip ca path = ${json(files.ca)}`,
+      `rgw crypt kmip client cert = ${json(files.certificate)}`,
+      `rgw crypt kmip client key = ${json(files.key)}`,
+    ],
+  },
+  pykmip: {
+    title: 'PyKMIP',
+    operations: OPERATIONS,
+    target: 'pykmip.conf',
+    lines: ({ hosts, port, files }) => [
+      '[client]',
+      `host=${hosts.join(',')}`,
+      `port=${port}`,
+      `ca_certs=${ini(files.ca)}`,
+      `certfile=${ini(files.certificate)}`,
+      `keyfile=${ini(files.key)}`,
+      'cert_reqs=CERT_REQUIRED',
+    ],
+  },
+  vsphere: appliance('VMware vSphere', needs('Create Activate GetAttributes AddAttribute')),
+  synology: appliance(
+    'Synology DSM',
+    needs('Locate Register ModifyAttribute Activate GetAttributes GetAttributeList'),
+  ),
+  veeam: appliance('Veeam Backup & Replication', needs('CreateKeyPair Activate Locate Destroy')),
+  other: appliance('Another client', OPERATIONS),
+};
+
+/** The products that speak KMIP, by their name on the command line. */
+export const kmipClients: ReadonlyMap<string, KmipClient> = new Map(Object.entries(clients));

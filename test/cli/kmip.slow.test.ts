@@ -1,0 +1,98 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { kmipClients, OPERATIONS } from '../../src/formats/kmip-clients/index.ts';
+import { type Payload, StrongroomError } from '../../src/lib/index.ts';
+import { anyMethods } from '../../src/lib/wire/index.ts';
+import { kmipEngine } from '../../src/plugins/engines/index.ts';
+import { capitalized, servedNames } from '../../src/plugins/engines/kmip/served-operations.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { startVault } from '../harness/vault.ts';
+import { type Answers, run } from './fake-io.ts';
+
+const mount = 'kmip';
+const at = { mount, scope: 'shop', role: 'mongodb' };
+const port = { address: 'a.example:5696', mount };
+
+async function start(configuration: Answers[string] = { kmipPorts: [port] }) {
+  const vault = await startVault({ plugins: [kmipEngine()] });
+  onTestFinished(() => vault[Symbol.asyncDispose]());
+  await vault.call('namespace.mount', { path: mount, type: 'kmip' });
+  await vault.call('kmip.putConfig', { mount });
+  const answers: Answers = {
+    ...Object.fromEntries(
+      [...anyMethods.keys()].map((name) => [name, (payload: Payload) => vault.call(name, payload)]),
+    ),
+    'cluster.status': { members: [{}] },
+    'cluster.configuration': configuration,
+  };
+  const out = join(temporaryFolder(), 'client');
+  const connect = (line: string, ...more: readonly string[]) =>
+    run(['kmip', 'connect', ...line.split(' '), ...more, '--out', out], answers);
+  return { vault, out, connect };
+}
+
+it('the help names every client, and roles know every served operation', async () => {
+  const { out } = await run(['kmip', 'connect', '--help']);
+  for (const name of kmipClients.keys()) expect(out).toContain(name);
+  expect(new Set(OPERATIONS)).toEqual(new Set(servedNames.map(capitalized)));
+});
+
+it('files are private, and only a renewal of the same client replaces them', async () => {
+  const { vault, out, connect } = await start();
+  const modeOf = (name: string) => statSync(join(out, name)).mode & 0o777;
+  const text = (name: string) => readFileSync(join(out, name), 'utf8');
+  expect((await connect('mongodb shop')).err).not.toContain('Warning');
+  expect(['', ...readdirSync(out)].map(modeOf)).toEqual([0o700, 0o600, 0o600, 0o600, 0o600]);
+  const first = text('client.pem');
+  expect((await connect('mongodb shop')).err).toContain('add --renew');
+  expect((await connect('mongodb bank --renew')).err).toContain('Cannot renew');
+  expect((await connect('mongodb shop --renew --mount other')).status).not.toBe(0);
+  expect((await connect('mongodb shop --renew --ttl 1h')).err).toContain('tls_client_ttl=3600s');
+  const { keys } = await vault.call('kmip.listCredentials', at);
+  expect([text('client.pem'), keys.length]).toEqual([first, 1]);
+  chmodSync(join(out, 'key.pem'), 0o640);
+  expect((await connect('mongodb shop --renew')).err).toContain(`serial_number=${keys[0]}`);
+  expect(text('client.pem')).not.toBe(first);
+  expect(modeOf('key.pem')).toBe(0o640);
+  expect(
+    new X509Certificate(text('cert.pem')).checkPrivateKey(createPrivateKey(text('key.pem'))),
+  ).toBe(true);
+});
+
+it('an existing role is not widened, and a port of another mount does not count', async () => {
+  const kmipPorts = [
+    { ...port, namespace: 'tenant' },
+    { ...port, mount: 'other' },
+  ];
+  const { vault, connect } = await start({ apiAddress: 'a.example:8200', kmipPorts });
+  await vault.call('kmip.putScope', { mount, scope: at.scope });
+  await vault.call('kmip.putRole', { ...at, operationNone: true });
+  const { err, out } = await connect('pg-tde shop --role mongodb --client-folder', "/Ann's");
+  expect(err).toMatch(/No node has a KMIP port.*\n.*lacks .*Register/);
+  expect(out).toContain("kmip_key_path => '/Ann''s/key.pem'");
+  expect(await vault.call('kmip.getRole', at)).toMatchObject({ operationNone: true });
+});
+
+it("a tenant names the servers, which are added to the server's certificate", async () => {
+  const { vault, connect } = await start(new StrongroomError('auth.permission-denied', 'Denied'));
+  expect((await connect('mongodb shop')).err).toContain('with --server');
+  expect((await connect('mongodb shop --server https://lb.example')).err).toContain(
+    'Invalid --server',
+  );
+  const { out, err } = await connect(
+    'mongodb shop --server lb.example,192.0.2.1 --client-folder',
+    '/a: "b" #',
+  );
+  expect(err).toContain('Not every node could be checked');
+  expect(parse(out).security.kmip).toMatchObject({
+    serverName: 'lb.example,192.0.2.1',
+    serverCAFile: '/a: "b" #/ca.pem',
+  });
+  expect(await vault.call('kmip.getConfig', { mount })).toMatchObject({
+    serverHostnames: ['localhost', 'lb.example'],
+    serverIps: ['192.0.2.1'],
+  });
+});

@@ -1,0 +1,69 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { kmipEngine } from '../../src/plugins/engines/index.ts';
+import { chromiumPath } from '../harness/chromium.ts';
+import { startConsole, timeout } from './browser.ts';
+
+it.skipIf(chromiumPath === undefined)(
+  'manages a KMIP scope, its role and its certificates',
+  { timeout },
+  async () => {
+    await using fixture = await startConsole([kmipEngine()]);
+    const { vault } = fixture.tls;
+    vault.clock.nowMs = Date.now();
+    const at = { mount: 'kmip', scope: 'shop', role: 'ceph' };
+    const visitor = await fixture.visitor(vault.rootToken);
+    const { page } = visitor;
+    const press = (name: string | RegExp) =>
+      page.getByRole('button', { name, exact: true }).click();
+    const download = async (name: string) => {
+      const [file] = await Promise.all([page.waitForEvent('download'), press(`Save ${name}`)]);
+      return readFileSync(await file.path(), 'utf8');
+    };
+    await visitor.open('/ui/kmip');
+    await press('New scope');
+    await page.getByRole('textbox', { name: 'Scope' }).fill('shop');
+    await page.getByLabel('Client').selectOption('ceph');
+    await press('Create');
+    await press('New certificate: ceph');
+    const certificate = await download('cert.pem');
+    const key = createPrivateKey(await download('key.pem'));
+    expect(new X509Certificate(certificate).checkPrivateKey(key)).toBe(true);
+    expect(await visitor.faults()).toEqual([]);
+    await press('Done');
+    await page.getByText('in 12 months').waitFor();
+    await press(/^Download/);
+    expect(await download('cert.pem')).toBe(certificate);
+    expect(await page.getByText('key.pem').count()).toBe(0);
+    await press('Done');
+
+    await press('Change operations: ceph');
+    await page.getByLabel('Query').uncheck();
+    await page.getByLabel('Activate').check();
+    await press('Save');
+    await page.getByText('Allows DiscoverVersions, Locate, Get, Activate.').waitFor();
+    expect(await visitor.faults()).toEqual([]);
+
+    const reader = await fixture.visitor(
+      await vault.tokenWith('path "kmip/*" { capabilities = ["read", "list"] }'),
+    );
+    await reader.open('/ui/kmip');
+    await reader.page.getByRole('link', { name: 'Open shop' }).click();
+    await expect
+      .poll(() => reader.page.locator('.panel button').allInnerTexts())
+      .toEqual(['Download']);
+
+    await press(/^Revoke/);
+    await press('Revoke');
+    await page.getByText('No certificates').waitFor();
+    expect((await vault.call('kmip.listCredentials', at)).keys).toEqual([]);
+    await press('Delete role: ceph');
+    await press('Delete');
+    await page.getByText('No roles').waitFor();
+    await press('Delete scope');
+    await press('Delete');
+    await page.getByText('Hold the keys of databases').waitFor();
+    expect(visitor.complaints).toEqual([]);
+  },
+);
