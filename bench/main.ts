@@ -24,6 +24,7 @@ const about = {
   idle: 'a node without requests',
   import: 'an import from another vault',
   inventory: 'lists of owners, ages and problems',
+  kmip: "KMIP beside PyKMIP's server, and Locate among many keys",
   large: 'one voter with ten million secrets beside one with a thousand',
   leader: 'a profile of the leader under load',
   leases: 'voters with many live tokens and leases',

@@ -9,6 +9,7 @@
 //   --chaos         with --system, also those that chaos scenarios need
 //   --bench         with --system, also those that benchmarks need
 //   --vault         with --system, also HashiCorp Vault, which --long includes
+//   --kmip          with --system, also PyKMIP and MongoDB's client-side encryption
 //   -- COMMAND      the command that follows; if it only asks for help, --system is ignored
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,6 +32,7 @@ const end = process.argv.includes('--') ? process.argv.indexOf('--') : process.a
 const purposes = process.argv.slice(2, end).map((flag) => flag.slice('--'.length));
 // Only one benchmark needs Vault, which is large.
 if (purposes.includes('bench') && process.argv.includes('hashicorp')) purposes.push('vault');
+if (purposes.includes('bench') && process.argv.includes('kmip')) purposes.push('kmip');
 const isHelp = process.argv.slice(2).some((word) => ['--help', '-h', 'help'].includes(word));
 const isTest = purposes.includes('test');
 const isSystem = purposes.includes('system') && !isHelp;
@@ -44,12 +46,13 @@ if (isLong) {
   // They are downloaded while the rest is unpacked and built.
   installOldestNode();
   installKubernetes();
-  if (spawnSync('go', ['version']).status !== 0)
-    installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the test of the examples is skipped');
   installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
   const loss = 'OpenTofu or cosign here, so their tests are skipped';
   installFromConda('.vault-clients', 'tofu', ['opentofu=1.11', 'cosign=3.0'], loss);
 }
+const isKmip = isSystem && purposes.includes('kmip');
+if ((isLong || isKmip) && spawnSync('go', ['version']).status !== 0)
+  installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the tests that need it are skipped');
 if (isLong || (isSystem && purposes.includes('vault'))) installVault();
 if (isSystem) unpackMissing(purposes, say);
 if (isLong) {
@@ -57,6 +60,11 @@ if (isLong) {
   installFromPypi('.moto', 'moto.server', ['moto==5.2.1', 'flask', 'flask-cors']);
   installFromPypi('.grpc-python', 'grpc_tools.protoc', ['-r', 'examples/python/requirements.txt']);
 }
+if (isKmip)
+  installFromPypi('.kmip-python', 'kmip, pymongocrypt', [
+    '-r',
+    'test/harness/kmip-clients/requirements.txt',
+  ]);
 if (isLong) run('scripts/provider-models.mjs');
 // A file that is saved during the build may not be in it.
 const startedAt = new Date();
