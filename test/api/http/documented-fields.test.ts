@@ -33,8 +33,8 @@ const IN_PATH = [
 ];
 /** We don't have these paths. The route that matches them refuses the name. */
 const ABSENT = /^(?:auth\/aws\/role\/\*\/tag|identity\/mfa\/method\/totp\/self-enroll)$/;
-/** The clouds and secret sync have pages of their own. */
-const OF_OTHER_PAGES = /^(?:aws|azure|gcp|sync)/;
+/** KMIP, the clouds and secret sync have pages of their own. */
+const OF_OTHER_PAGES = /^(?:kmip|aws|azure|gcp|sync)/;
 
 const operations = allOperations();
 const routes = allRoutes(operations, () => aLeader, Date.now).filter(({ isHint }) => !isHint);

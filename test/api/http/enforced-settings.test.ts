@@ -153,5 +153,6 @@ it('every setting that is stored and read back is also used by some code', () =>
           .map(([field]) => `${name} ${field}`),
       ),
   );
-  expect(unused).toEqual([]);
+  // The names of these flags are computed, and test/plugins/engines/kmip/ tries each.
+  expect(unused.filter((one) => !one.startsWith('kmip.putRole operation'))).toEqual([]);
 });

@@ -2,6 +2,7 @@ import {
   type Cancellation,
   type Clock,
   hex,
+  LinkedCancel,
   type Random,
   StrongroomError,
   sleep,
@@ -54,8 +55,10 @@ export class ClientSession {
   async run(
     name: ServedName,
     item: Pick<ItemRequest, 'id' | 'payload' | 'minorVersion' | 'responseBytesMax'>,
-    signal: Cancellation,
+    ofMessage: Cancellation,
   ): Promise<ItemResult> {
+    // Quotas count the requests of one signal once, so each item has its own, which its retries share.
+    using signal = new LinkedCancel(ofMessage);
     const { vault, clock, random } = this.#deps;
     // The vault refuses and audits a client without a scope, because no certificate matches these names.
     const {
